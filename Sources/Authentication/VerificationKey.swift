@@ -21,9 +21,10 @@ final class VerificationKey: @unchecked Sendable {
     static func rsa(modulus: [UInt8], exponent: [UInt8]) -> VerificationKey? {
         let numbers = [modulus, exponent].map { (bytes: [UInt8]) in BN_bin2bn(bytes, Int32(bytes.count), nil) }
         defer { for number in numbers { BN_free(number) } }
-        let made = make("RSA") { parameters in
-            OSSL_PARAM_BLD_push_BN(parameters, OSSL_PKEY_PARAM_RSA_N, numbers[0]) == 1
-                && OSSL_PARAM_BLD_push_BN(parameters, OSSL_PKEY_PARAM_RSA_E, numbers[1]) == 1
+        let made = withNames(OSSL_PKEY_PARAM_RSA_N, OSSL_PKEY_PARAM_RSA_E) { first, second in
+            make("RSA") { parameters in
+                OSSL_PARAM_BLD_push_BN(parameters, first, numbers[0]) == 1 && OSSL_PARAM_BLD_push_BN(parameters, second, numbers[1]) == 1
+            }
         }
         guard let key = VerificationKey(.rsa, made) else { return nil }
         return EVP_PKEY_get_bits(key.key) >= rsaBitsMin ? key : nil
@@ -34,15 +35,28 @@ final class VerificationKey: @unchecked Sendable {
         guard x.count == curve.bytes, y.count == curve.bytes else { return nil }
         // 4: both coordinates follow.
         let point = [4] + x + y
-        let made = make("EC") { parameters in
-            OSSL_PARAM_BLD_push_utf8_string(parameters, OSSL_PKEY_PARAM_GROUP_NAME, curve.rawValue, 0) == 1
-                && OSSL_PARAM_BLD_push_octet_string(parameters, OSSL_PKEY_PARAM_PUB_KEY, point, point.count) == 1
+        let made = withNames(OSSL_PKEY_PARAM_GROUP_NAME, OSSL_PKEY_PARAM_PUB_KEY) { first, second in
+            curve.rawValue.withCString { name in
+                point.withUnsafeBytes { point in
+                    make("EC") { parameters in
+                        OSSL_PARAM_BLD_push_utf8_string(parameters, first, name, 0) == 1
+                            && OSSL_PARAM_BLD_push_octet_string(parameters, second, point.baseAddress, point.count) == 1
+                    }
+                }
+            }
         }
         return VerificationKey(.curve(curve), made)
     }
 
     static func ed25519(_ bytes: [UInt8]) -> VerificationKey? {
         VerificationKey(.ed25519, EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nil, bytes, bytes.count))
+    }
+
+    /// OpenSSL's builder looks at names and values only when it is done: until then they have to stay where they are.
+    private static func withNames(
+        _ first: String, _ second: String, _ body: (UnsafePointer<CChar>, UnsafePointer<CChar>) -> OpaquePointer?
+    ) -> OpaquePointer? {
+        first.withCString { first in second.withCString { second in body(first, second) } }
     }
 
     /// - Parameter fill: says what the key is; false if there is no memory for it.
