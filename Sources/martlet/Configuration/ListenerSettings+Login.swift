@@ -30,18 +30,18 @@ extension ListenerSettings {
         }
         let tokenKeys = mechanisms.contains(.oauthBearer) ? try tokenKeys(of: listener, setting ?? listen) : nil
         rules.tokens = tokenKeys?.tokens
-        if let milliseconds = try number("connections.max.reauth.ms", of: listener), milliseconds > 0 {
-            rules.sessionMax = .milliseconds(milliseconds)
-        }
-        if let milliseconds = try number("connection.failed.authentication.delay.ms", of: listener) {
-            rules.refusalDelay = .milliseconds(milliseconds)
-        }
-        if let bytes = try number("sasl.server.max.receive.size", of: listener) { rules.frameBytesMax = Int(bytes) }
+        let sessionMax = try number("connections.max.reauth.ms", of: listener)
+        if sessionMax > 0 { rules.sessionMax = .milliseconds(sessionMax) }
+        rules.refusalDelay = .milliseconds(try number("connection.failed.authentication.delay.ms", of: listener))
+        rules.frameBytesMax = Int(try number("sasl.server.max.receive.size", of: listener))
         return (rules, tokenKeys)
     }
 
-    func number(_ key: String, of listener: String) throws(ConfigurationError) -> Int64? {
-        try value(key, of: listener).flatMap { Int64($0.value) }
+    /// A number that the listener has for itself or all have, or else its default.
+    func number(_ key: String, of listener: String) throws(ConfigurationError) -> Int64 {
+        let text = try value(key, of: listener)?.value ?? BrokerConfigs.definition(key)?.defaultValue
+        guard let number = text.flatMap({ Int64($0) }) else { violated("\(key) is a number with a default") }
+        return number
     }
 
     private mutating func mechanisms(of listener: String) throws(ConfigurationError) -> ([LoginMechanism], Setting?) {

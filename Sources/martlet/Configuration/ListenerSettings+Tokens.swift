@@ -32,13 +32,13 @@ extension ListenerSettings {
         if case .server(let server, _, isSecure: false) = place, !server.host.isLoopbackHost {
             warnings.append("\(setting.key)=\(address): who can change what comes over that connection can log in as anybody; use https")
         }
-        var options = TokenKeyOptions(tokens: ProviderTokens(try tokenRules(of: listener)), place: place, address: address)
-        if let module = settings["\(own)\(Self.module)"] { options.authorities = try Self.authorities(module) }
-        if let refresh = try number("sasl.oauthbearer.jwks.endpoint.refresh.ms", of: listener) { options.refresh = .milliseconds(refresh) }
-        let least = try number("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", of: listener) ?? 100
-        let most = try number("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", of: listener) ?? 10_000
-        options.backoff = .milliseconds(least) ... .milliseconds(max(least, most))
-        return options
+        let least = try number("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", of: listener)
+        let most = try number("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", of: listener)
+        return TokenKeyOptions(
+            tokens: ProviderTokens(try tokenRules(of: listener)), place: place, address: address,
+            authorities: try settings["\(own)\(Self.module)"].flatMap { module throws(ConfigurationError) in try Self.authorities(module) },
+            refresh: .milliseconds(try number("sasl.oauthbearer.jwks.endpoint.refresh.ms", of: listener)),
+            backoff: .milliseconds(least) ... .milliseconds(max(least, most)))
     }
 
     private func tokenRules(of listener: String) throws(ConfigurationError) -> ProviderTokens.Rules {
@@ -51,7 +51,7 @@ extension ListenerSettings {
         rules.scopes = (try text("expected.scope") ?? "").split(separator: " ").map(String.init)
         if let name = try text("sub.claim.name") { rules.subjectClaim = name }
         if let name = try text("scope.claim.name") { rules.scopeClaim = name }
-        if let seconds = try number("sasl.oauthbearer.clock.skew.seconds", of: listener) { rules.clockSkew = .seconds(seconds) }
+        rules.clockSkew = .seconds(try number("sasl.oauthbearer.clock.skew.seconds", of: listener))
         return rules
     }
 

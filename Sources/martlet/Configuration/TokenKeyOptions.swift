@@ -15,9 +15,9 @@ struct TokenKeyOptions {
     let address: String
     /// The CAs that the provider's certificate may come from, a PEM file; nil: what the system trusts.
     var authorities: String?
-    var refresh: Duration = .seconds(3600)
+    var refresh: Duration
     /// Between two attempts after a failure: doubled each time.
-    var backoff: ClosedRange<Duration> = .milliseconds(100) ... .seconds(10)
+    var backoff: ClosedRange<Duration>
 
     /// - Returns: nil if that is no such address.
     static func place(_ address: String) -> Place? {
