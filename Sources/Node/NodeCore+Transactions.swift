@@ -62,34 +62,38 @@ extension NodeCore {
 
     /// - Parameter done: gets nil if nobody has told: it is asked again.
     private func hasOpenTransaction(of producer: Int64, in participant: GroupID, done: @escaping (Bool?) -> Void) {
-        guard let leader = gateway.shared.leaders.leader(of: participant)?.node else {
-            return done(gateway.metadata.isDeleted(participant) ? false : nil)
-        }
-        guard leader != node.configuration.id else { return gateway.hasOpenTransaction(of: producer, in: participant, done: done) }
-        gateway.ask(for: Transactions.retryPause) { [questions = node.questions] answer in
-            let number = questions.ask(
-                leader, OpenTransactionCoding.question(producer, in: participant), read: OpenTransactionCoding.isOpen,
-                done: { answer($0 ?? nil) })
-            return { questions.close(number) }
-        } done: { (isOpen: Bool??) in
-            done(isOpen ?? nil)
-        }
+        askLeader(
+            of: participant, gone: false, OpenTransactionCoding.question(producer, in: participant), read: OpenTransactionCoding.isOpen,
+            here: { gateway.hasOpenTransaction(of: producer, in: participant, done: $0) }, done: done)
     }
 
     private func write(_ end: TransactionEnd, in partition: GroupID, done: @escaping (Bool) -> Void) {
-        // Nobody waits any longer for what was deleted.
-        guard let leader = gateway.shared.leaders.leader(of: partition)?.node else { return done(gateway.metadata.isDeleted(partition)) }
-        if leader == node.configuration.id {
-            gateway.endTransaction(end, in: partition, done: done)
-        } else {
-            gateway.ask(for: Transactions.retryPause) { [questions = node.questions] answer in
-                let number = questions.ask(
-                    leader, TransactionEndCoding.question(end, in: partition), read: TransactionEndCoding.isWritten,
-                    done: { answer($0 ?? false) })
-                return { questions.close(number) }
-            } done: { isWritten in
-                done(isWritten ?? false)
-            }
+        askLeader(
+            of: partition, gone: true, TransactionEndCoding.question(end, in: partition),
+            read: { answer throws(EntryCodingError) in try TransactionEndCoding.isWritten(answer) },
+            here: { done in gateway.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
+    }
+
+    /// Asks whoever leads what takes part in a transaction.
+    /// - Parameters:
+    ///   - gone: the answer for one that was deleted.
+    ///   - here: asks this node.
+    ///   - done: gets nil if there was no answer.
+    private func askLeader(
+        of participant: GroupID, gone: Bool, _ question: @autoclosure () -> ByteBuffer,
+        read: @escaping @Sendable (ByteBuffer) throws(EntryCodingError) -> Bool?, here: (@escaping (Bool?) -> Void) -> Void,
+        done: @escaping (Bool?) -> Void
+    ) {
+        guard let leader = gateway.shared.leaders.leader(of: participant)?.node else {
+            return done(gateway.metadata.isDeleted(participant) ? gone : nil)
+        }
+        guard leader != node.configuration.id else { return here(done) }
+        let question = question()
+        gateway.ask(for: Transactions.retryPause) { [questions = node.questions] answer in
+            let number = questions.ask(leader, question, read: read, done: { answer($0 ?? nil) })
+            return { questions.close(number) }
+        } done: { (told: Bool??) in
+            done(told ?? nil)
         }
     }
 }
@@ -104,15 +108,23 @@ extension MetadataImage {
 extension Node {
     /// Another node coordinates a transaction with records in a partition that is led here.
     func take(end question: ByteBuffer, number: UInt64, from peer: NodeID) {
-        do throws(EntryCodingError) {
-            let (partition, end) = try TransactionEndCoding.end(question)
-            inboxes[gateway.owner(of: partition)].post { [questions] core in
-                core.gateway.endTransaction(end, in: partition) { isWritten in
-                    questions.answer(number, of: peer, TransactionEndCoding.answer(isWritten))
-                }
+        guard let (partition, end) = understood(question, from: peer, TransactionEndCoding.end) else { return }
+        inboxes[gateway.owner(of: partition)].post { [questions] core in
+            core.gateway.endTransaction(end, in: partition) { isWritten in
+                questions.answer(number, of: peer, TransactionEndCoding.answer(isWritten))
             }
+        }
+    }
+
+    /// What another node asks, or tells; nil if it does so in a way that this one does not know.
+    func understood<Asked>(
+        _ question: ByteBuffer, from peer: NodeID, _ read: (ByteBuffer) throws(EntryCodingError) -> Asked
+    ) -> Asked? {
+        do throws(EntryCodingError) {
+            return try read(question)
         } catch {
-            environment.log(.warning, "node \(peer) ends a transaction in a way that this one does not know: \(error)")
+            environment.log(.warning, "node \(peer) asks in a way that this one does not know: \(error)")
+            return nil
         }
     }
 }

@@ -38,15 +38,11 @@ enum OpenTransactionCoding {
 extension Node {
     /// Another node coordinates the transactions of a producer that may have something here.
     func tellOpenTransaction(_ question: ByteBuffer, number: UInt64, to peer: NodeID) {
-        do throws(EntryCodingError) {
-            let (participant, producer) = try OpenTransactionCoding.asked(question)
-            inboxes[gateway.owner(of: participant)].post { [questions] core in
-                core.gateway.hasOpenTransaction(of: producer, in: participant) { isOpen in
-                    questions.answer(number, of: peer, OpenTransactionCoding.answer(isOpen))
-                }
+        guard let (participant, producer) = understood(question, from: peer, OpenTransactionCoding.asked) else { return }
+        inboxes[gateway.owner(of: participant)].post { [questions] core in
+            core.gateway.hasOpenTransaction(of: producer, in: participant) { isOpen in
+                questions.answer(number, of: peer, OpenTransactionCoding.answer(isOpen))
             }
-        } catch {
-            environment.log(.warning, "node \(peer) asks for a transaction in a way that this one does not know: \(error)")
         }
     }
 }

@@ -55,13 +55,9 @@ enum TransactionJoinCoding {
 extension Node {
     /// Another node leads what takes part in a transaction that is coordinated here.
     func take(join question: ByteBuffer, number: UInt64, from peer: NodeID) {
-        do throws(EntryCodingError) {
-            let join = try TransactionJoinCoding.join(question)
-            inboxes[home].post { [questions] core in
-                core.gateway.take(join) { questions.answer(number, of: peer, TransactionJoinCoding.answer($0)) }
-            }
-        } catch {
-            environment.log(.warning, "node \(peer) joins a transaction in a way that this one does not know: \(error)")
+        guard let join = understood(question, from: peer, TransactionJoinCoding.join) else { return }
+        inboxes[home].post { [questions] core in
+            core.gateway.take(join) { questions.answer(number, of: peer, TransactionJoinCoding.answer($0)) }
         }
     }
 }
