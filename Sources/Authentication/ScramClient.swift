@@ -2,18 +2,20 @@
 public struct ScramClient: Sendable {
     private let mechanism: ScramMechanism
     private let password: String
+    private let remembered: SaltedPassword
     private let nonce: String
     /// What is sent first, without what stands before it for the connection below.
     private let begun: String
     private var serverSignature: [UInt8] = []
 
-    public init(_ mechanism: ScramMechanism, user: String, password: String) {
-        self.init(mechanism, user: user, password: password, nonce: ScramMessage.nonce())
+    public init(_ mechanism: ScramMechanism, user: String, password: String, remembered: SaltedPassword = SaltedPassword()) {
+        self.init(mechanism, user: user, password: password, remembered: remembered, nonce: ScramMessage.nonce())
     }
 
-    init(_ mechanism: ScramMechanism, user: String, password: String, nonce: String) {
+    init(_ mechanism: ScramMechanism, user: String, password: String, remembered: SaltedPassword = SaltedPassword(), nonce: String) {
         self.mechanism = mechanism
         self.password = password
+        self.remembered = remembered
         self.nonce = nonce
         begun = "n=\(ScramMessage.escaped(user)),r=\(nonce)"
     }
@@ -21,14 +23,14 @@ public struct ScramClient: Sendable {
     /// The first message.
     public var first: [UInt8] { Array("n,,\(begun)".utf8) }
 
-    /// Answers the server's first message. Takes a while: that is the point of it.
+    /// Answers the server's first message. Takes a while, the first time: that is the point of it.
     /// - Returns: nil if the message makes no sense, or would keep this client busy for ever.
     public mutating func prove(to message: [UInt8]) -> [UInt8]? {
         guard let text = ScramMessage.text(of: message), let asked = ScramMessage(text[...]), let full = asked["r", at: 0],
             full.hasPrefix(nonce), full.count > nonce.count, let salt = asked["s", at: 1].flatMap(ScramMessage.bytes(base64:)),
             let iterations = asked["i", at: 2].flatMap({ Int32($0) }), (1...1_000_000).contains(iterations)
         else { return nil }
-        let salted = mechanism.salted(password, salt: salt, iterations: iterations)
+        let salted = remembered.salted(mechanism, password, salt: salt, iterations: iterations)
         let clientKey = mechanism.code(of: "Client Key", key: salted)
         // biws: "n,," in base64.
         let last = "c=biws,r=\(full)"

@@ -32,6 +32,14 @@ public protocol NodeEnvironment: Sendable {
     var cleaningLane: any Lane { get }
     /// Reads for clients and for other nodes, which shall not wait behind syncs. Here jobs may run side by side and end in another order.
     var readLane: any Lane { get }
+    /// What clients show of themselves is checked here: a thousand that log in at once hold up nobody else.
+    var loginLane: any Lane { get }
+    /// Where records are archived; nil: nowhere.
+    var archive: (any ObjectStore)? { get }
+    /// What is sent to the archive. Here, too, jobs may run side by side.
+    var archivingLane: any Lane { get }
+    /// What is read from the archive: the same.
+    var retrievalLane: any Lane { get }
     /// A generator for the part named; another for each call.
     func random(for part: String) -> SeededRandom
     /// The node cannot go on safely (a failed sync, a broken journal): tells why and stops it. In the simulator the node crashes.
@@ -42,6 +50,10 @@ public protocol NodeEnvironment: Sendable {
 extension NodeEnvironment {
     /// Where nothing is compacted for long.
     public var cleaningLane: any Lane { backgroundLane }
+    public var loginLane: any Lane { readLane }
+    public var archive: (any ObjectStore)? { nil }
+    public var archivingLane: any Lane { backgroundLane }
+    public var retrievalLane: any Lane { readLane }
 }
 
 public enum LogLevel: Int, Sendable, Comparable, CaseIterable {

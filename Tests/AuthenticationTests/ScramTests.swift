@@ -31,6 +31,20 @@ struct ScramTests {
         #expect(!client.isProven(by: Array("v=AAAA".utf8)))
     }
 
+    /// Connections of one client share what its password was salted to, until the server asks for something else.
+    @Test func remembersWhatItsPasswordWasSaltedTo() {
+        let remembered = SaltedPassword()
+        for (salt, iterations, password) in [
+            ("AAAA", 4096, "a"), ("AAAA", 4096, "a"), ("BBBB", 4096, "a"), ("BBBB", 8192, "a"), ("BBBB", 8192, "b"),
+        ] {
+            let asked = Array("r=nonceX,s=\(salt),i=\(iterations)".utf8)
+            var sharing = ScramClient(.sha512, user: "u", password: password, remembered: remembered, nonce: "nonce")
+            var alone = ScramClient(.sha512, user: "u", password: password, nonce: "nonce")
+            let proof = sharing.prove(to: asked)
+            #expect(proof != nil && proof == alone.prove(to: asked))
+        }
+    }
+
     private struct Unexpected: Error {}
 
     private func login(

@@ -88,7 +88,7 @@ def test_who_lacks_a_right_is_told_so(node):
     assert isinstance(error, ClientError) and "Authorization" in str(error), error
     assert topic not in java.topics()
     assert "mallory" in acls(node, "refused") and topic in acls(node, "refused")
-    assert "User:mallory at 127.0.0.1 is refused" in node.log.read_text()
+    assert node.says("User:mallory at 127.0.0.1 is refused"), node.log_tail()
 
 
 def test_other_clients_administer_the_same_rules(node):

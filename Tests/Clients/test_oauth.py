@@ -133,7 +133,7 @@ def test_what_the_provider_does_not_vouch_for_is_refused(node, provider, tmp_pat
     for cause, token in wrong.items():
         said = node.martlet("topics", "list", "--mechanism", "OAUTHBEARER", bootstrap=address, status=1, MARTLET_PASSWORD=token)
         assert "insufficient_scope" in said if "needed" in cause else "invalid_token" in said, said
-        assert cause in node.log.read_text()
+        assert node.says(cause), node.log_tail()
         assert token not in node.log.read_text()
     asking = Java(address)
     asking.settings = java_settings(wrong["it has ended"], tmp_path)
@@ -176,7 +176,7 @@ def test_keys_change_and_the_provider_may_be_away(new_node):
 
     try:
         assert not logs_in(provider.token("alice"))
-        assert "answers with status 503" in node.log.read_text()
+        assert node.says("answers with status 503"), node.log_tail()
         provider.is_well = True
         wait_for_login(5)
         old = provider.token("alice")

@@ -21,6 +21,8 @@ public final class Connection {
     var quotas: ClientQuotas?
     /// How far its client is with its login; nil: the listener asks for none.
     var login: Login?
+    /// What its client shows of itself is being checked. Further requests wait for that.
+    var isBeingChecked = false { didSet { resumeIfRelieved() } }
     /// Set by ApiVersions v3 and later (KIP-511); nil for older clients.
     public var clientSoftware: ClientSoftware?
     /// The newest request that is no fetch: no fetch before it waits for records. See `GatewayCore.endLongPolls(before:)`.
@@ -66,6 +68,7 @@ public final class Connection {
     var isAwaitingFlush = false
     var isAwaitingResume = false
     var isAwaitingBudget = false
+    var isAwaitingHearing = false
     var index = 0
 
     init(id: ConnectionID, remote: String, listener: ListenerName, door: CoreDoor, output: any ConnectionOutput, at now: Instant) {
@@ -97,7 +100,8 @@ public final class Connection {
         door.traffic.bytesIn &+= UInt64(bytes.readableBytes)
         splitter.append(bytes)
         // Paused: they wait, and are cut when there is room.
-        if !isPaused { serveFrames(at: now) }
+        guard !isPaused else { return }
+        if isNewcomer { door.hearSoon(self) } else { serveFrames(at: now) }
     }
 
     /// The other side closed the connection, or (with a text) the network broke it.
@@ -127,19 +131,6 @@ public final class Connection {
             countAnswers()
         }
         settled()
-    }
-
-    /// Answers with a message; see ``Request/respond(_:)``.
-    public func respond(_ message: some ResponseMessage, to request: Request) {
-        guard isOpen else { return }
-        let version = request.version
-        do {
-            let frame = try message.frame(correlationId: request.correlationID, version: version, with: &door.writer)
-            door.meter.answered(request.apiKey, receivedAt: request.receivedAt, error: door.writer.firstError)
-            answer(request.slot, frame)
-        } catch {
-            close(.server("an answer of \(type(of: message)) v\(version) cannot be written: \(error)"))
-        }
     }
 
     /// Says that a request has no answer (Produce with acks=0); those behind it need not wait for one.
@@ -324,7 +315,7 @@ extension Connection {
     /// Whether another request may be started.
     private var hasRoom: Bool {
         let limits = door.limits
-        return restsUntil == nil && isWritable && answers.count < limits.requestsInFlightMax
+        return restsUntil == nil && !isBeingChecked && isWritable && answers.count < limits.requestsInFlightMax
             && answers.requestBytes < limits.requestBytesInFlightMax
             && answers.heldBytes < limits.answerBytesMax && (bytesBegun > 0 || door.budget.hasRoom)
     }
@@ -332,9 +323,17 @@ extension Connection {
     /// Whether a connection that paused may go on: below half of each limit, so that it does not stop and go with every request.
     private var isRelieved: Bool {
         let limits = door.limits
-        return restsUntil == nil && isWritable && answers.count <= limits.requestsInFlightMax / 2
+        return restsUntil == nil && !isBeingChecked && isWritable && answers.count <= limits.requestsInFlightMax / 2
             && answers.requestBytes <= limits.requestBytesInFlightMax / 2 && answers.heldBytes <= limits.answerBytesMax / 2
             && (bytesBegun > 0 || door.budget.isRelieved)
+    }
+
+    /// Whether its client has yet to log in.
+    private var isNewcomer: Bool { login.map { !$0.hasEnded } ?? false }
+
+    /// Serves what a newcomer has sent. Called by the core, see ``CoreDoor/hearSoon(_:)``.
+    func hear(at now: Instant) {
+        if isOpen, !isPaused, finishing == nil { serveFrames(at: now) }
     }
 
     private func pause() {

@@ -1,3 +1,4 @@
+import DequeModule
 public import Environment
 public import KafkaProtocol
 
@@ -25,6 +26,10 @@ public final class CoreDoor {
     private var awaitingFlush: [Connection] = []
     private var awaitingResume: [Connection] = []
     private var awaitingBudget: [Connection] = []
+    private var awaitingHearing: Deque<Connection> = []
+    /// Newcomers served since `nextHearing` was set.
+    private var heard = 0
+    private var nextHearing = Instant.origin
     private var phase = Phase.idle
     private var nextInspection = Instant.distantFuture
     private var drainReason: CloseReason?
@@ -103,13 +108,15 @@ public final class CoreDoor {
     public func endTurn(at now: Instant) -> Instant? {
         phase = .beforeResuming
         if !awaitingBudget.isEmpty { resumeRelieved() }
+        hearNewcomers(at: now)
         phase = .beforeFlushing
         resumeAll(at: now)
         flushAll()
         phase = .idle
         meter.turnEnds(at: now)
         if now >= nextInspection { inspectAll(at: now) }
-        return nextInspection == .distantFuture ? nil : nextInspection
+        let next = awaitingHearing.isEmpty ? nextInspection : min(nextInspection, nextHearing)
+        return next == .distantFuture ? nil : next
     }
 
     /// Stops gracefully: no further requests, and each connection closes once those in flight are answered.
@@ -139,6 +146,14 @@ extension CoreDoor {
         connection.isAwaitingResume = true
         awaitingResume.append(connection)
         if awaitingResume.count == 1, phase != .beforeResuming { environment.cores.wake(core: core) }
+    }
+
+    /// Has a newcomer wait for its turn: clients that log in are served a few at a time, so that a thousand of them delay nobody who is there already.
+    func hearSoon(_ connection: Connection) {
+        guard !connection.isAwaitingHearing else { return }
+        connection.isAwaitingHearing = true
+        awaitingHearing.append(connection)
+        if awaitingHearing.count == 1, phase != .beforeResuming { environment.cores.wake(core: core) }
     }
 
     func resumeAfterRelief(_ connection: Connection) {
@@ -189,6 +204,21 @@ extension CoreDoor {
         for connection in relieved {
             connection.isAwaitingBudget = false
             resumeSoon(connection)
+        }
+    }
+
+    /// How many are served in a while, which takes them some 300 us of the core...
+    private static var newcomersMax: Int { 4 }
+    /// ...and how long that while is. The rest of the core is for those who are there.
+    private static var hearingInterval: Duration { .milliseconds(1) }
+
+    private func hearNewcomers(at now: Instant) {
+        guard !awaitingHearing.isEmpty else { return }
+        if now >= nextHearing { (heard, nextHearing) = (0, now + Self.hearingInterval) }
+        while heard < Self.newcomersMax, let connection = awaitingHearing.popFirst() {
+            heard += 1
+            connection.isAwaitingHearing = false
+            connection.hear(at: now)
         }
     }
 

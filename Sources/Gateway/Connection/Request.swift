@@ -32,10 +32,22 @@ extension Request {
     public func respond(_ message: some ResponseMessage) {
         let message = context.additions.isEmpty ? message : context.additions.reduce(message) { $1.completed($0) }
         guard context.throttle > .zero, var throttled = message as? any ThrottledResponse else {
-            return connection.respond(message, to: self)
+            return send(message)
         }
         throttled.throttleTimeMs = Int32(clamping: (context.throttle + .nanoseconds(999_999)).milliseconds)
-        connection.respond(throttled, to: self)
+        send(throttled)
+    }
+
+    private func send(_ message: some ResponseMessage) {
+        guard connection.isOpen else { return }
+        let door = connection.door
+        do {
+            let frame = try message.frame(correlationId: correlationID, version: version, with: &door.writer)
+            door.meter.answered(apiKey, receivedAt: receivedAt, error: door.writer.firstError)
+            connection.answer(slot, frame)
+        } catch {
+            connection.close(.server("an answer of \(type(of: message)) v\(version) cannot be written: \(error)"))
+        }
     }
 
     /// Answers with a frame made elsewhere, length prefix and header included.

@@ -133,11 +133,13 @@ public final class GatewayCore {
         }
     }
 
-    /// Runs work that reads from the disk on the lane for reads; `done` gets its answer here.
-    func offCore<Value: Sendable>(_ work: @escaping @Sendable (any NodeEnvironment) -> Value, done: @escaping (Value) -> Void) {
+    /// Runs work that takes long on a lane, that for reads unless another is given; `done` gets its answer here.
+    public func offCore<Value: Sendable>(
+        on lane: (any Lane)? = nil, _ work: @escaping @Sendable (any NodeEnvironment) -> Value, done: @escaping (Value) -> Void
+    ) {
         let ticket = tickets.issue(done)
         let (home, environment) = (inbox, environment)
-        environment.readLane.run {
+        (lane ?? environment.readLane).run {
             let answer = work(environment)
             home.post { $0.redeem(ticket, answer) }
         }

@@ -1,4 +1,5 @@
 import Authentication
+import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
@@ -30,28 +31,33 @@ extension GatewayCore {
     /// Takes a token of a client that logs in. Who fails is told so late, and then cut off.
     /// - Parameter done: gets nil if no mechanism was chosen.
     func logIn(_ connection: Connection, _ token: ByteBuffer, done: @escaping (Result<[UInt8], LoginRefusal>?) -> Void) {
-        do throws(LoginRefusal) {
-            let step = try connection.login?.take(Array(token.readableBytesView), at: now, environment.clock.wallTime) {
-                [metadata] user, mechanism in
-                metadata.users[user]?[mechanism]
-            } delegation: { [unowned self] id in
-                self.token(id)
-            } unknown: { [metadata] user, mechanism in
-                .ofNobody(user, mechanism, secret: "\(metadata.clusterID)")
-            }
-            switch step {
-            case nil: done(nil)
-            case .answer(let answer): done(.success(answer))
-            case .loggedIn(let principal, let answer):
+        guard let login = connection.login else { return done(nil) }
+        connection.isBeingChecked = true
+        let (now, wallTime, metadata) = (now, environment.clock.wallTime, metadata)
+        offCore(on: environment.loginLane) { _ in
+            var login = login
+            let step = login.check(Array(token.readableBytesView), at: now, wallTime, by: metadata)
+            return (login, step)
+        } done: { [unowned self] (checked: (login: Login, step: Result<Login.Step?, LoginRefusal>)) in
+            guard connection.isOpen else { return }
+            connection.login = checked.login
+            switch checked.step {
+            case .success(nil): done(nil)
+            case .success(.answer(let answer)?): done(.success(answer))
+            case .success(.loggedIn(let principal, let answer)?):
                 connection.principal = principal
                 done(.success(answer))
+            case .failure(let refusal): refuse(connection, refusal) { done(.failure(refusal)) }
             }
-        } catch {
-            // Nothing more of it is heard meanwhile.
-            let user = connection.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
-            connection.finish(.server("\(error.cause)\(user)"))
-            _ = setTimer(at: now + (connection.login?.rules.refusalDelay ?? .zero)) { done(.failure(error)) }
+            connection.isBeingChecked = false
         }
+    }
+
+    private func refuse(_ connection: Connection, _ refusal: LoginRefusal, _ done: @escaping () -> Void) {
+        // Nothing more of it is heard meanwhile.
+        let user = connection.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
+        connection.finish(.server("\(refusal.cause)\(user)"))
+        _ = setTimer(at: now + (connection.login?.rules.refusalDelay ?? .zero), done)
     }
 
     public func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
@@ -64,6 +70,26 @@ extension GatewayCore {
             } catch {
                 violated("any bytes can be sent: \(error)")
             }
+        }
+    }
+}
+
+extension Login {
+    /// The same as ``take(_:at:_:credential:delegation:unknown:)``, with what the cluster knows of its users. Slow: for a lane.
+    fileprivate mutating func check(
+        _ token: [UInt8], at now: Instant, _ wallTime: WallTime, by metadata: MetadataImage
+    ) -> Result<Step?, LoginRefusal> {
+        do throws(LoginRefusal) {
+            return .success(
+                try take(token, at: now, wallTime) { user, mechanism in
+                    metadata.users[user]?[mechanism]
+                } delegation: { id in
+                    metadata.tokens[id].flatMap { $0.expires > wallTime ? $0 : nil }
+                } unknown: { user, mechanism in
+                    .ofNobody(user, mechanism, secret: "\(metadata.clusterID)")
+                })
+        } catch {
+            return .failure(error)
         }
     }
 }

@@ -5,8 +5,8 @@ import KafkaProtocol
 
 /// How far the client of a connection is with saying who it is. It chooses a mechanism, shows who it is in one step or two, and may do so anew where logins hold
 /// for a while only (KIP-368).
-struct Login {
-    enum Phase {
+struct Login: Sendable {
+    enum Phase: Sendable {
         case begun
         /// It knows what is served, and is to choose a mechanism.
         case asked
@@ -15,7 +15,7 @@ struct Login {
         case loggedIn(until: Instant?)
     }
 
-    enum Proof {
+    enum Proof: Sendable {
         case plain
         case scram(ScramServer)
         case bearer(BearerServer, ProviderTokens)
@@ -31,7 +31,7 @@ struct Login {
     }
 
     /// What came of a token.
-    enum Step {
+    enum Step: Sendable {
         case answer([UInt8])
         case loggedIn(Principal, [UInt8])
     }

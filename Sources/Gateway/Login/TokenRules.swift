@@ -39,11 +39,6 @@ extension GatewayCore {
         if isByToken || request.context.principal == .anonymous { return .failure(.delegationTokenRequestNotAllowed) }
         return shared.tokens.map { .success($0) } ?? .failure(.delegationTokenAuthDisabled)
     }
-
-    /// The token that a client logs in with.
-    func token(_ id: String) -> DelegationToken? {
-        metadata.tokens[id].flatMap { $0.expires > environment.clock.wallTime ? $0 : nil }
-    }
 }
 
 extension GatewayCore {

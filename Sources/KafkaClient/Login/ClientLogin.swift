@@ -9,6 +9,7 @@ public struct ClientLogin: Sendable {
     /// For OAUTHBEARER the token.
     public var password: String
     public var mechanism: LoginMechanism
+    private let salted = SaltedPassword()
 
     public init(user: String, password: String, mechanism: LoginMechanism = .scram(.sha512)) {
         self.user = user
@@ -58,7 +59,7 @@ extension ClientLogin {
             }
         case .plain: send([0] + Array(user.utf8) + [0] + Array(password.utf8), pipe) { done($0.map { _ in }) }
         case .scram(let mechanism):
-            var client = ScramClient(mechanism, user: user, password: password)
+            var client = ScramClient(mechanism, user: user, password: password, remembered: salted)
             send(client.first, pipe) { result in
                 do throws(KafkaClientError) {
                     guard let proof = client.prove(to: try result.get()) else { throw strange(pipe) }

@@ -12,6 +12,10 @@ public final class MachineEnvironment: NodeEnvironment {
     public let backgroundLane: any Lane
     public let cleaningLane: any Lane
     public let readLane: any Lane
+    public let loginLane: any Lane
+    public let archive: (any ObjectStore)?
+    public let archivingLane: any Lane
+    public let retrievalLane: any Lane
     private let logger: Logger
     private let seed: UInt64
     private let generators = Atomic<UInt64>(0)
@@ -21,7 +25,8 @@ public final class MachineEnvironment: NodeEnvironment {
     ///   - seed: of all random choices; the system's randomness if nil.
     ///   - stop: ends the process after a crash was logged; a test may do something else.
     public init(
-        disk: any Disk, cores: any CoreHost, logger: Logger, clock: any Environment.Clock = MachineClock(), seed: UInt64? = nil,
+        disk: any Disk, cores: any CoreHost, logger: Logger, clock: any Environment.Clock = MachineClock(),
+        archive: (any ObjectStore)? = nil, seed: UInt64? = nil,
         stop: @escaping @Sendable (String) -> Void = MachineEnvironment.exit
     ) {
         self.disk = disk
@@ -33,7 +38,12 @@ public final class MachineEnvironment: NodeEnvironment {
         journalLane = ThreadLane(name: "journal")
         backgroundLane = ThreadLane(name: "background")
         cleaningLane = ThreadLane(name: "cleaning")
-        readLane = ReadLane(threads: 4)
+        readLane = ParallelLane(name: "read", threads: 4)
+        loginLane = ThreadLane(name: "logins")
+        self.archive = archive
+        // Each waits for the store most of the time.
+        archivingLane = archive == nil ? backgroundLane : ParallelLane(name: "archive", threads: 4)
+        retrievalLane = archive == nil ? readLane : ParallelLane(name: "retrieve", threads: 4)
     }
 
     public func random(for part: String) -> SeededRandom {

@@ -1,6 +1,7 @@
 public import NIOCore
 
-/// Has a listener rest for a moment when the system gives it no more connections, for want of descriptors or of memory.
+/// Has a listener rest for a moment when the system gives it no more connections, for want of descriptors or of memory; and, if asked to, after each one that it
+/// accepts.
 ///
 /// Somebody still waits at the socket then, and its loop, which has other work, would do nothing but try. NIO's `AcceptBackoffHandler` does not help: it holds
 /// back the next read, and the one that failed is still pending (2.101).
@@ -10,24 +11,36 @@ public final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler {
     private static let rest: TimeAmount = .milliseconds(200)
     private static let silence: TimeAmount = .minutes(1)
 
+    private let between: TimeAmount?
     private let tell: (String) -> Void
     private var isResting = false
     private var told: NIODeadline?
 
-    /// - Parameter tell: is given a line for the log, now and then.
-    public init(_ tell: @escaping (String) -> Void) { self.tell = tell }
+    /// - Parameters:
+    ///   - between: how long it rests after what it has accepted in one go; nil: not at all.
+    ///   - tell: is given a line for the log, now and then.
+    public init(between: TimeAmount? = nil, _ tell: @escaping (String) -> Void) { (self.between, self.tell) = (between, tell) }
+
+    public func channelReadComplete(context: ChannelHandlerContext) {
+        if let between, !isResting { rest(for: between, context) }
+        context.fireChannelReadComplete()
+    }
 
     public func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard error is IOError else { return context.fireErrorCaught(error) }
         guard !isResting else { return }
-        isResting = true
         if told.map({ $0 + Self.silence < .now() }) ?? true {
             told = .now()
             tell("no connection can be accepted: \(NetworkErrorText.cause(error))")
         }
+        rest(for: Self.rest, context)
+    }
+
+    private func rest(for time: TimeAmount, _ context: ChannelHandlerContext) {
+        isResting = true
         accepts(false, context.channel)
         let channel = context.channel
-        context.eventLoop.assumeIsolated().scheduleTask(in: Self.rest) {
+        context.eventLoop.assumeIsolated().scheduleTask(in: time) {
             self.isResting = false
             self.accepts(true, channel)
         }

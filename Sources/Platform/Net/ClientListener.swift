@@ -13,7 +13,7 @@ public final class ClientListener: Sendable {
         /// 0 lets the system choose; see ``ClientListener/port``.
         public var port: Int
         /// Connections that the system holds until they are accepted.
-        public var backlog: Int32 = 1024
+        public var backlog: Int32 = 4096
         /// Nil: connections are in plaintext, and nobody says who they are.
         public var security: (any ConnectionSecurity)?
 
@@ -47,12 +47,16 @@ public final class ClientListener: Sendable {
         let security = configuration.security
         // With TLS little goes to the socket at a time: the rest waits unencrypted, see PacedOutput.
         let socketBytesMax = security == nil ? max(1, answerBytesMax) : 4 * PacedOutput.pieceBytes
+        // A new connection takes some 150 us of the cores: so they have as much time left for others.
+        let rest = TimeAmount.microseconds(500 / Int64(cores.coreCount))
         let bootstrap = ServerBootstrap(group: cores.loops)
             .serverChannelOption(.backlog, value: configuration.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            // One at a time, with what the loop does for others in between: a thousand clients that come at once delay nobody's heartbeat by their number.
+            .serverChannelOption(.maxMessagesPerRead, value: 1)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(AcceptPause { environment.log(.error, "clients: \($0)") })
+                    try channel.pipeline.syncOperations.addHandler(AcceptPause(between: rest) { environment.log(.error, "clients: \($0)") })
                 }
             }
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

@@ -219,6 +219,15 @@ class Node:
                 return int(line.split()[1]) * 1024
         raise RuntimeError("no RssAnon in the process's status")
 
+    def says(self, text: str, timeout: float = 10) -> bool:
+        """Whether its log has that, or gets it soon: clients may hear of a thing before it is written down."""
+        end = time.monotonic() + timeout
+        while text not in self.log.read_text():
+            if time.monotonic() > end:
+                return False
+            time.sleep(0.05)
+        return True
+
     def log_tail(self, limit: int = 8000) -> str:
         """The end of what the node printed."""
         if not self.log.exists():

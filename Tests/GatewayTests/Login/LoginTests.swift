@@ -26,7 +26,9 @@ struct LoginTests {
     }
 
     private func choose(_ mechanism: String, _ client: Client, _ gateway: GatewayFixture, version: Int16 = 1) throws -> ErrorCode? {
-        try gateway.ask(
+        // Newcomers are heard a few at a time.
+        gateway.advance(by: .milliseconds(1))
+        return try gateway.ask(
             SaslHandshakeRequest.with { $0.mechanism = mechanism }, version: version, on: client, as: SaslHandshakeResponse.self)?.errorCode
     }
 
@@ -58,6 +60,28 @@ struct LoginTests {
         #expect(try isServed(client, gateway) && client.connection.principal == Principal(name: "alice"))
         // Elsewhere nobody is asked.
         #expect(try isServed(gateway.connect(), gateway))
+    }
+
+    /// A thousand that come at once delay nobody who is there already by more than a few of them.
+    @Test func newcomersAreHeardAFewAtATime() throws {
+        let gateway = fixture()
+        let member = gateway.connect()
+        let newcomers = (0..<40).map { _ in gateway.connect(through: Self.listener) }
+        for newcomer in newcomers { try gateway.receive(ApiVersionsRequest(), version: 0, on: newcomer.connection) }
+        func answered() -> Int { newcomers.count { $0.output.sent.readableBytes > 0 } }
+        let core = gateway.cores[0]
+        for turn in 1...10 {
+            try gateway.receive(ApiVersionsRequest(), version: 0, on: member.connection)
+            core.beginTurn(at: gateway.environment.clock.now)
+            let next = core.endTurn(at: gateway.environment.clock.now)
+            #expect(try gateway.answers(member.output, version: 0, as: ApiVersionsResponse.self).count == 1)
+            #expect(answered() == 4 * turn)
+            guard turn < 10 else { break }
+            // The next few have their turn whether anything else happens or not.
+            let soon = try #require(next)
+            #expect(soon > gateway.environment.clock.now && soon <= gateway.environment.clock.now + .milliseconds(1))
+            gateway.environment.time.withLock { $0 = soon }
+        }
     }
 
     @Test func aWrongPasswordCostsTheClientTime() throws {
@@ -163,6 +187,7 @@ struct LoginTests {
         #expect(try prove(plain("alice", "alice-secret"), loggedIn, gateway) != nil)
         let large = gateway.connect(through: Self.listener)
         large.connection.received(ByteBuffer(integer: Int32(1001)), at: gateway.environment.clock.now)
+        gateway.settle()
         #expect(!large.connection.isOpen)
         for _ in 0..<3 { gateway.advance(by: .seconds(10)) }
         #expect(!silent.connection.isOpen && loggedIn.connection.isOpen)

@@ -1,0 +1,14 @@
+public import Environment
+import Synchronization
+
+/// A lane of several threads, each with every so manieth job: a disk reads for some while it seeks for others, and a store answers many at a time.
+public final class ParallelLane: Lane {
+    private let lanes: [ThreadLane]
+    private let next = Atomic<Int>(0)
+
+    public init(name: String, threads: Int) { lanes = (0..<threads).map { ThreadLane(name: "\(name)-\($0)") } }
+
+    public func run(_ job: @escaping @Sendable () -> Void) {
+        lanes[(next.wrappingAdd(1, ordering: .relaxed).oldValue & .max) % lanes.count].run(job)
+    }
+}
