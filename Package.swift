@@ -23,11 +23,14 @@ let package = Package(
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
+        .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
+        .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
+        .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     ],
     targets: [
         // C
@@ -87,7 +90,10 @@ let package = Package(
             swiftSettings: settings),
         .target(
             name: "GroupCoordinator",
-            dependencies: ["Environment", "KafkaProtocol", "KafkaMessages", "Coordination", bytes], swiftSettings: settings),
+            dependencies: [
+                "Environment", "KafkaProtocol", "KafkaMessages", "Coordination", bytes,
+                .product(name: "DequeModule", package: "swift-collections"),
+            ], swiftSettings: settings),
         .target(
             name: "TransactionCoordinator", dependencies: ["Environment", "KafkaProtocol", "Coordination", bytes], swiftSettings: settings),
         .target(
@@ -104,6 +110,7 @@ let package = Package(
             dependencies: [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas", "Raft",
                 "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", logging, bytes,
+                .product(name: "DequeModule", package: "swift-collections"),
             ],
             swiftSettings: settings),
         .target(
@@ -121,9 +128,26 @@ let package = Package(
             ],
             swiftSettings: settings),
         .target(
+            name: "ObjectStorage",
+            dependencies: [
+                "Environment", "Platform", "COpenSSL", bytes, .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOSSL", package: "swift-nio-ssl"),
+                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+            ],
+            swiftSettings: settings),
+        .target(
+            name: "SeaweedMQ",
+            dependencies: [
+                "Environment", "Platform", bytes, .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOHTTP2", package: "swift-nio-http2"),
+                .product(name: "NIOHPACK", package: "swift-nio-http2"), .product(name: "SwiftProtobuf", package: "swift-protobuf"),
+            ],
+            exclude: ["Messages/messages.proto"], swiftSettings: settings),
+        .target(
             name: "Node",
             dependencies: [
-                "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Raft", "Journal", "RecordLog", "Replication",
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal", "RecordLog",
+                "Replication",
                 "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "PeerProtocol", bytes,
             ],
@@ -165,7 +189,7 @@ let package = Package(
             dependencies: [
                 "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway", "Node", "Platform",
                 "Simulator", "KafkaClient",
-                "KafkaProtocol",
+                "KafkaProtocol", "ObjectStorage", "SeaweedMQ",
                 "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
                 "TransportSecurity", logging, bytes,
                 .product(name: "Yams", package: "Yams"),
@@ -203,7 +227,9 @@ let package = Package(
             swiftSettings: settingsUnoptimised),
         .testTarget(
             name: "KafkaRecordsTests", dependencies: ["KafkaRecords", "CChecksums", bytes], swiftSettings: settingsUnoptimised),
-        .testTarget(name: "StorageTests", dependencies: ["Storage", "Environment", bytes], swiftSettings: settingsUnoptimised),
+        .testTarget(
+            name: "StorageTests", dependencies: ["Storage", "Environment", "KafkaRecords", "RecordLog", bytes],
+            swiftSettings: settingsUnoptimised),
         .testTarget(
             name: "RaftTests", dependencies: ["Raft", "Environment", bytes], exclude: ["Transcripts"], swiftSettings: settingsUnoptimised),
         .testTarget(
@@ -269,6 +295,15 @@ let package = Package(
             swiftSettings: settingsUnoptimised),
         .testTarget(
             name: "SimulatorTests", dependencies: ["Simulator", "Environment", "ClusterMetadata", "Raft", bytes],
+            swiftSettings: settingsUnoptimised),
+        .testTarget(name: "ObjectStorageTests", dependencies: ["ObjectStorage", "Environment", bytes], swiftSettings: settingsUnoptimised),
+        .testTarget(
+            name: "SeaweedMQTests",
+            dependencies: [
+                "SeaweedMQ", "Environment", bytes, .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOHTTP2", package: "swift-nio-http2"),
+                .product(name: "NIOHPACK", package: "swift-nio-http2"), .product(name: "SwiftProtobuf", package: "swift-protobuf"),
+            ],
             swiftSettings: settingsUnoptimised),
         .testTarget(
             name: "PlatformTests",

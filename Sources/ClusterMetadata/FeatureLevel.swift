@@ -14,7 +14,8 @@ public enum FeatureLevel {
     /// - 5: rules of who may do what.
     /// - 6: quotas, delegation tokens.
     /// - 7: who took part in a transaction takes part in the next one of its producer, too.
-    public static let known: ClosedRange<Int16> = 1...7
+    /// - 8: partitions have a part in the archive.
+    public static let known: ClosedRange<Int16> = 1...8
     /// The one that transactions come with.
     public static let transactions: Int16 = 3
     /// The one that users come with.
@@ -25,6 +26,8 @@ public enum FeatureLevel {
     public static let quotas: Int16 = 6
     /// The one that delegation tokens come with.
     public static let tokens: Int16 = 6
+    /// The one that the archive comes with.
+    public static let archive: Int16 = 8
     /// That a new cluster begins with.
     public static let first: Int16 = 1
 }

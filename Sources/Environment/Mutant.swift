@@ -108,6 +108,10 @@ public enum Mutant: String, CaseIterable, Sendable {
     case rightsKept
     /// The same of its quotas.
     case quotasKept
+    /// Replicas drop records that are not in the archive yet.
+    case unarchivedDropped
+    /// What another system has in its memory counts as stored there.
+    case publishedTooEarly
     /// The files of deleted partitions stay.
     case deletedFilesKept
 }

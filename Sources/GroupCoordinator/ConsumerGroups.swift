@@ -17,6 +17,10 @@ public final class ConsumerGroups: CoordinatorLogic {
     /// Asks the controller which of these topics are gone; the answer comes by ``topicsDeleted(_:_:)``, or never.
     /// Set once by the host.
     public var findDeleted: ((Set<String>, WallTime) -> Void)?
+    /// Whether committed offsets are copied into the archive. Set once by the host.
+    public var copiesOffsets = false
+    /// Nil: this node does not lead, or nothing is copied.
+    var uncopied: UncopiedGroups?
     let limits: GroupLimits
     let mutant: Mutant?
     var random: SeededRandom
@@ -45,6 +49,7 @@ public final class ConsumerGroups: CoordinatorLogic {
     /// Replays on the pending image and logs: the only way a decision changes it.
     func log(_ change: GroupRecord.Change, of group: String, in decision: inout Decision<GroupRecord>) {
         let record = GroupRecord(group: group, change)
+        if uncopied != nil { noteUncopied(change, of: group) }
         image.replay(record)
         switch change {
         case .deleted: tallies[group] = nil
@@ -64,6 +69,7 @@ public final class ConsumerGroups: CoordinatorLogic {
         adoptMembers(at: now)
         if mutant == .offsetsNotRebuilt { self.image.forgetOffsets() }
         startUpkeep(at: now)
+        beginCopies()
     }
 
     public func resign(_ error: CoordinatorError) {
@@ -71,6 +77,7 @@ public final class ConsumerGroups: CoordinatorLogic {
         failEarlyOffsets(error)
         image = GroupsImage()
         upkeep = OffsetUpkeep()
+        uncopied = nil
         tallies = [:]
     }
 

@@ -55,6 +55,9 @@ public final class Node: Sendable {
         var configuration = configuration
         configuration.limits.adopt { configuration.settings[$0] }
         configuration.limits.fitMemory()
+        // Some objects at a time are in memory, on their way to the archive or from there.
+        let archived = configuration.limits.memory.bytesMax / 32
+        configuration.limits.archive.objectBytesMax = min(configuration.limits.archive.objectBytesMax, archived)
         self.configuration = configuration
         self.environment = environment
         self.peers = peers
@@ -65,6 +68,7 @@ public final class Node: Sendable {
             // A partition syncs its own directory and its name in this one; the name of this one is ours.
             try environment.disk.createDirectory(Self.partitionsDirectory)
             try environment.disk.createDirectory(CoordinatorEntry.directory)
+            if environment.archive != nil { try ColdSegments.prepare(environment.disk) }
             try environment.disk.syncDirectory("")
         } catch {
             throw .disk(error)

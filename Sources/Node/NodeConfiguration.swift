@@ -24,6 +24,8 @@ public struct NodeConfiguration: Sendable {
     public var firstVoters: [VoterID]?
     /// The identity of a new data directory; nil: drawn by chance.
     public var newDirectoryID: UInt64?
+    /// Takes the records of topics that are published to another system, too; nil: this node knows of none.
+    public var publisher: (any RecordPublisher)?
     /// A known fault, for tests.
     public var mutant: Mutant?
 

@@ -53,6 +53,7 @@ extension NodeCore {
         let logic = ConsumerGroups(
             settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
             mutant: node.configuration.mutant, meter: rebalances)
+        logic.copiesOffsets = node.environment.archive != nil
         logic.knowsTopic = { [weak gateway] name in gateway.map { $0.metadata.topics[name] != nil } ?? true }
         logic.hasSilentPeer = { [nodes = node.nodes, environment = node.environment] in
             let now = environment.clock.now

@@ -111,7 +111,8 @@ extension NodeCore {
         if postpones(group) { return }
         let directory = Self.directory(of: group)
         let journaled = node.takeRecovered(group)
-        let settings = partitionSettings(topic, image)
+        var settings = partitionSettings(topic, image)
+        settings.place.partition = Int32(topic.partitions.firstIndex { $0.group == group } ?? 0)
         let opened: PartitionLog.Opened
         do throws(RecordLogError) {
             opened = try PartitionLog.open(
@@ -139,12 +140,18 @@ extension NodeCore {
         let mark = SnapshotMark(
             index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
         engine.insert(partition)
+        if partition.hasArchive { archiving.isNeeded = true }
+        if partition.settings.published != nil { publishing.isNeeded = true }
         let comes = image.moves[group].map { !$0.contains(node.configuration.id) } ?? false
-        let replica = try add(group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes)
+        let origin = topic.configs["archive.origin"].flatMap { ArchiveOrigin($0) }
+        let replica = try add(
+            group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
+            firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
         partition.replica = replica
         if record.replicas.first == node.configuration.id { replica.campaign() }
     }
 
+    /// Those that all partitions of a topic have.
     func partitionSettings(_ topic: TopicRecord, _ image: MetadataImage) -> PartitionSettings {
         let settings = image.settings(of: topic, node: node.configuration.id, staticConfigs: node.configuration.settings)
         let deletes = settings.cleanup.deletes
@@ -156,15 +163,25 @@ extension NodeCore {
             compaction: settings.cleanup.compacts
                 ? CompactionSettings(
                     dirtyRatioMin: settings.dirtyRatioMin, lagMin: settings.compactionLagMin, lagMax: settings.compactionLagMax,
-                    tombstones: settings.tombstoneMilliseconds) : nil)
+                    tombstones: settings.tombstoneMilliseconds) : nil,
+            archive: settings.isArchived
+                ? ArchiveSettings(
+                    takesRecords: settings.archiveTakesRecords, localMilliseconds: settings.localRetentionMilliseconds,
+                    localBytes: settings.localRetentionBytes, isRestored: settings.archiveOrigin != nil,
+                    topic: ArchivedTopic(partitions: Int32(topic.partitions.count), configs: topic.configs)) : nil,
+            published: settings.published.map {
+                PublishedPartition(namespace: $0.namespace, topic: $0.name, partition: 0, partitionCount: Int32(topic.partitions.count))
+            },
+            place: ArchivePlace(topic: topic.name, topicID: settings.archiveOrigin?.topicID ?? "\(topic.id)", partition: 0))
     }
 
     /// - Parameters:
     ///   - directory: where the checkpoint lies.
     ///   - isNewcomer: the group lives on other nodes already. What is left of it here makes that void.
+    ///   - firstTerm: a new group begins behind it.
     func add(
         _ group: GroupID, _ machine: any StateMachine, _ mark: SnapshotMark, in directory: String, _ given: RecoveredGroup? = nil,
-        isNewcomer: Bool = false
+        isNewcomer: Bool = false, firstTerm: Term = .zero
     ) throws(StartError) -> Replica {
         let journaled = given ?? node.takeRecovered(group)
         // A checkpoint may have stayed when the group left; what was acknowledged after it, and whom this member voted for, is forgotten all the same.
@@ -184,6 +201,7 @@ extension NodeCore {
         let keeps = continues || node.configuration.mutant == .staleSuffixKept
         let entries = keeps ? journaled.entries.filter { $0.index > mark.index } : []
         var hardState = journaled.hardState ?? .initial
+        if journaled.isForgotten, mark.index == .zero, !isNewcomer { hardState.term = max(hardState.term, firstTerm) }
         // A snapshot of a newer term than any that this member has heard of; so it voted for nobody in it.
         if hardState.term < mark.term { hardState = HardState(term: mark.term, vote: nil) }
         // Nor does a newcomer follow who led before it last left.

@@ -47,9 +47,13 @@ extension NodeCore {
         let isPressed = due.isRound && !replication.hasSpaceForRecords
         let expiration = producerExpiration
         var withFiles: [GroupID] = []
+        archiving.isNeeded = false
+        publishing.isNeeded = false
         for partition in engine.all {
             if due.isRetention || isPressed { partition.retain(at: wall, isPressed: isPressed) }
             if due.isRound { partition.expireProducers(silentFor: expiration) }
+            if partition.hasArchive { archiving.isNeeded = true }
+            if partition.settings.published != nil { publishing.isNeeded = true }
             if partition.hasFilesToRemove { withFiles.append(partition.group) }
         }
         if !withFiles.isEmpty { replication.checkpoint(withFiles, always: true) }

@@ -18,6 +18,9 @@ public final class NodeCore: CoreBody {
     private var hasNotedFullDisk = false
     var upkeep: UpkeepSchedule
     var cleaning: CleaningSchedule
+    var archiving = ArchivingSchedule()
+    var offsetCopying = OffsetCopying()
+    var publishing = PublishingSchedule()
     private var nextMemoryNote = Instant.origin
     private var tailShare = 0
     let rebalances: RebalanceMeter
@@ -61,6 +64,7 @@ public final class NodeCore: CoreBody {
         try openShards(of: image)
         try openPartitions(of: image)
         shareTail()
+        engine.cold.bytesMax = node.configuration.limits.archive.copiesBytesMax / Int64(node.environment.cores.coreCount)
         if isHome { node.peers.agreed(featureLevel: image.featureLevel) }
     }
 
@@ -74,6 +78,7 @@ public final class NodeCore: CoreBody {
         let gatewayNext = gateway.endTurn(at: now)
         keepUp(at: now)
         cleanLogs(at: now)
+        let archivingNext = Instant.earliest(Instant.earliest(archiveLogs(at: now), copyOffsets(at: now)), publishLogs(at: now))
         noteMemory(at: now)
         if replication.waitsForSpace != hasNotedFullDisk {
             hasNotedFullDisk.toggle()
@@ -81,7 +86,10 @@ public final class NodeCore: CoreBody {
         }
         return Instant.earliest(
             Instant.earliest(coordinatorsNext, replicationNext),
-            Instant.earliest(peersNext, Instant.earliest(gatewayNext, cleaning.isBusy ? upkeep.next : min(upkeep.next, cleaning.next))))
+            Instant.earliest(
+                peersNext,
+                Instant.earliest(
+                    Instant.earliest(gatewayNext, archivingNext), cleaning.isBusy ? upkeep.next : min(upkeep.next, cleaning.next))))
     }
 
     /// Tells what this core keeps of records in memory, once a second while it has turns.
@@ -117,6 +125,7 @@ public final class NodeCore: CoreBody {
             if isHome { learnAddresses(image) }
         }
         for group in delta.removed where owns(group) {
+            discardArchive(of: group)
             engine.remove(group)
             guard replication.replica(group) != nil else {
                 // Made and deleted before it was ever opened here; the journal may have it from an earlier life.
@@ -137,8 +146,13 @@ public final class NodeCore: CoreBody {
         if delta.brokersConfigured { limitConnections(image) }
         guard delta.brokersConfigured || !delta.topicsConfigured.isEmpty else { return }
         for topic in image.topics.values where delta.brokersConfigured || delta.topicsConfigured.contains(topic.id) {
-            let settings = partitionSettings(topic, image)
-            for partition in topic.partitions { engine.partition(partition.group)?.configure(settings) }
+            var settings = partitionSettings(topic, image)
+            if settings.archive != nil { archiving.isNeeded = true }
+            if settings.published != nil { publishing.isNeeded = true }
+            for (index, partition) in topic.partitions.enumerated() {
+                settings.place.partition = Int32(index)
+                engine.partition(partition.group)?.configure(settings)
+            }
         }
     }
 

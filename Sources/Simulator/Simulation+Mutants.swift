@@ -213,6 +213,14 @@ extension Simulation {
             .offsetsCountEarly, .carriedForgotten, .outcomeOvertaken:
             profile.traffic.transactors = 3
         case .rightsKept, .quotasKept: profile.traffic.guests = 2
+        case .publishedTooEarly:
+            profile.traffic.isArchived = true
+            profile.retentionBytes = nil
+            profile.producePause = .milliseconds(20)
+        case .unarchivedDropped:
+            profile.traffic.isArchived = true
+            profile.retentionBytes = nil
+            profile.producePause = .milliseconds(5)
         case .deletedFilesKept:
             profile.misfortunes = [.pause, .checkpoint]
             profile.traffic.admins = 2

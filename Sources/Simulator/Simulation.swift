@@ -150,6 +150,8 @@ extension SimulatedWorld {
         try verifyGroups()
         for client in clients { try client.verify(self) }
         try verifyLeftovers()
+        try verifyOffsetFiles()
+        try verifyPublished()
     }
 
     /// The controller raises it when it looks at the cluster next, once all nodes have told what they know.
@@ -201,6 +203,7 @@ extension SimulatedWorld {
         var isVerified = 0
         for node in nodes {
             guard let partition = node.alive?.cores.lazy.compactMap({ $0.engine.partition(group) }).first else { continue }
+            if partition.logStart < partition.localStart { saw(.recordsInArchiveAlone) }
             var bytes = ByteBuffer()
             do throws(StorageError) {
                 var offset = partition.logStart

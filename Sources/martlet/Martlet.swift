@@ -16,7 +16,7 @@ struct Martlet: AsyncParsableCommand {
         version: version,
         subcommands: [
             Serve.self, Settings.self, Health.self, Doctor.self, Cluster.self, Topics.self, Groups.self, TransactionsCommand.self,
-            UsersCommand.self, AclsCommand.self, QuotasCommand.self,
+            UsersCommand.self, AclsCommand.self, QuotasCommand.self, ArchiveCommand.self,
             Produce.self, Consume.self,
             BenchCommand.self,
             Dump.self, Simulate.self,

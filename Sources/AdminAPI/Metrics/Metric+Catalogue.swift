@@ -135,10 +135,22 @@ extension Metric {
     static let compactionFailing = Metric(
         .gauge, "martlet_compaction_failing_partitions", "topic",
         help: "Partitions of the topic whose last compaction here failed: the log says why.")
+    static let archiveBytes = Metric(
+        .gauge, "martlet_archive_bytes", "topic", help: "Bytes of the topic's records in the archive, of partitions that this node leads.")
+    static let archiveWaiting = Metric(
+        .gauge, "martlet_archive_waiting_bytes", "topic",
+        help: "About how many bytes are still to go there: so much would be lost with all nodes' disks.")
+    static let archiveFailing = Metric(
+        .gauge, "martlet_archive_failing_partitions", "topic",
+        help: "Partitions that this node leads and could not send to the archive the last time: the log says why.")
+    static let unpublished = Metric(
+        .gauge, "martlet_seaweedmq_waiting_records", "topic",
+        help: "Records of partitions that this node leads that are not known to be stored in SeaweedMQ.")
     static let segments = Metric(.gauge, "martlet_segments", help: "Segment files of all partitions on this node.")
 
     static let topics = [
-        topicBytes, partitionEnd, partitionStart, compactionDirty, compactionSaved, compactionLast, compactionFailing, segments,
+        topicBytes, partitionEnd, partitionStart, compactionDirty, compactionSaved, compactionLast, compactionFailing, archiveBytes,
+        archiveWaiting, archiveFailing, unpublished, segments,
     ]
 
     // MARK: Replication

@@ -143,6 +143,8 @@ extension MetricsText {
         let count = writeOffsets(.partitionEnd, names, survey, seriesMax) { $0.logEnd }
         _ = writeOffsets(.partitionStart, names, survey, seriesMax) { $0.logStart }
         writeCompaction(survey, names, seriesMax)
+        writeArchive(survey, names, seriesMax)
+        writeUnpublished(survey, names, seriesMax)
         begin(.segments)
         add(survey.partitions.values.reduce(0) { $0 + $1.segments })
         // As many starts are left out as ends.
@@ -164,6 +166,30 @@ extension MetricsText {
         }
         begin(.compactionFailing)
         for topic in topics { add(topic.replicas.count { $0.isInTrouble }, topic.name) }
+    }
+
+    private mutating func writeArchive(_ survey: Survey, _ names: [String], _ seriesMax: Int) {
+        let topics = names.lazy.compactMap { name -> (name: String, led: [ArchiveReport])? in
+            let led = (survey.image.topics[name]?.partitions ?? []).compactMap { partition -> ArchiveReport? in
+                survey.partitions[partition.group].flatMap { $0.isLeading ? $0.archive : nil }
+            }
+            return led.isEmpty ? nil : (name, led)
+        }.prefix(seriesMax)
+        begin(.archiveBytes)
+        for topic in topics { add(topic.led.reduce(0) { $0 + $1.bytes }, topic.name) }
+        begin(.archiveWaiting)
+        for topic in topics { add(topic.led.reduce(0) { $0 + $1.waitingBytes }, topic.name) }
+        begin(.archiveFailing)
+        for topic in topics { add(topic.led.count { $0.isInTrouble }, topic.name) }
+    }
+
+    private mutating func writeUnpublished(_ survey: Survey, _ names: [String], _ seriesMax: Int) {
+        begin(.unpublished)
+        let topics = names.lazy.compactMap { name -> (name: String, waiting: Int64)? in
+            let waiting = (survey.image.topics[name]?.partitions ?? []).compactMap { survey.partitions[$0.group]?.unpublished }
+            return waiting.isEmpty ? nil : (name, waiting.reduce(0, +))
+        }
+        for topic in topics.prefix(seriesMax) { add(topic.waiting, topic.name) }
     }
 
     /// Of each partition that this node leads.

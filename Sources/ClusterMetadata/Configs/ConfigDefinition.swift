@@ -102,6 +102,9 @@ public struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible 
         answer = "Invalid value \(value) for configuration \(name): allowed is \(allowed)"
     }
 
+    /// What cannot be said of a single value.
+    init(_ text: String) { (message, answer) = (text, text) }
+
     /// There is no such setting.
     /// - Parameter kind: of what it would be one.
     public init(unknown name: String, of kind: String) {

@@ -16,6 +16,8 @@ public enum ConfigRule: Hashable, Sendable {
     case throttledReplicas
     /// Pairs `address:number` separated by commas; see ``addressCount(_:)``.
     case addressCounts
+    /// A ``NamespacedName``, or nothing.
+    case namespacedName
 
     /// What is allowed, in words; nil if everything is.
     var allowed: String? {
@@ -30,6 +32,7 @@ public enum ConfigRule: Hashable, Sendable {
         case .oneOf(let values): "one of \(values.joined(separator: ", "))"
         case .listOf(let values): "a comma-separated list of \(values.joined(separator: ", "))"
         case .throttledReplicas: "* or a comma-separated list of PARTITION:NODE"
+        case .namespacedName: "NAMESPACE/NAME, each of letters, digits, dots, hyphens and underscores"
         case .addressCounts: "a comma-separated list of ADDRESS:COUNT, for instance 10.0.0.1:200"
         }
     }
@@ -47,6 +50,7 @@ public enum ConfigRule: Hashable, Sendable {
         switch self {
         case .notEmpty: !text.isEmpty
         case .oneOf(let values): values.contains(text)
+        case .namespacedName: text.isEmpty || NamespacedName(text) != nil
         case .addressCounts: ConfigKind.list(text).allSatisfy { Self.addressCount($0) != nil }
         default: true
         }

@@ -34,14 +34,20 @@ extension MetadataImage {
     }
 
     /// What a new topic gets that does not say.
-    public func topicDefaults(node: NodeID, staticConfigs: [String: String]) -> TopicDefaults {
+    /// - Parameter hasArchive: whether the node that decides has one.
+    public func topicDefaults(node: NodeID, staticConfigs: [String: String], hasArchive: Bool = false) -> TopicDefaults {
         func number<T: FixedWidthInteger>(_ name: String) -> T {
             brokerValue(name, node: node, staticConfigs: staticConfigs).flatMap { T($0) } ?? 1
         }
         // Where nobody says, what is acknowledged survives the loss of a node if there are nodes enough.
         let isSet = setBrokerValue("default.replication.factor", node: node, staticConfigs: staticConfigs) != nil
-        return TopicDefaults(
+        var defaults = TopicDefaults(
             partitions: number("num.partitions"),
             replicationFactor: isSet ? number("default.replication.factor") : Int16(max(1, min(3, nodesForReplicas.count))))
+        defaults.hasArchive = hasArchive && featureLevel >= FeatureLevel.archive
+        for name in TopicConfigs.ofArchive {
+            defaults.configs[name] = TopicConfigs.definition(name).flatMap { topicDefault($0, node: node, staticConfigs: staticConfigs) }
+        }
+        return defaults
     }
 }

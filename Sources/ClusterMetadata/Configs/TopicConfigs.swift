@@ -10,7 +10,7 @@ public enum TopicConfigs {
     }
 
     /// In order of name.
-    public static let all: [Definition] = definitions.sorted { $0.config.name < $1.config.name }
+    public static let all: [Definition] = (definitions + [origin]).sorted { $0.config.name < $1.config.name }
 
     private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.config.name, $0) })
 
@@ -35,9 +35,6 @@ public enum TopicConfigs {
     /// What is wrong with a topic's settings taken together; nil if nothing is. Each alone is valid.
     public static func problem(together configs: [String: String]) -> ConfigProblem? {
         func number(_ name: String) -> Int64? { configs[name].flatMap { Int64($0) } }
-        if configs["remote.storage.enable"] == "true" {
-            return ConfigProblem("remote.storage.enable", "true", allowed: "false: this cluster has no tiered storage")
-        }
         if let low = number("min.compaction.lag.ms"), let high = number("max.compaction.lag.ms"), low > high {
             return ConfigProblem("min.compaction.lag.ms", String(low), allowed: "at most max.compaction.lag.ms, \(high)")
         }
@@ -55,6 +52,15 @@ public enum TopicConfigs {
 
     private static let hour: Int64 = 3_600_000
     private static let longest = "9223372036854775807"
+
+    /// Who replaces all of a topic's settings does not know it.
+    private static let origin: Definition = {
+        var origin = topic(
+            "archive.origin", .string, "", .any, .honoured, broker: nil, isToldOnlyWhenSet: true,
+            "The topic of an earlier cluster with whose archived records this one has begun: set by `martlet archive restore`.")
+        origin.config.update = .ofNode
+        return origin
+    }()
 
     private static let definitions: [Definition] = [
         topic(
@@ -95,11 +101,11 @@ public enum TopicConfigs {
             "leader.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
             "Replicas whose catching up is throttled, at the leader."),
         topic(
-            "local.retention.bytes", .long, "-2", .atLeast(-2), broker: "log.local.retention.bytes",
-            "Bytes of a partition kept on the node when there is tiered storage; -2: retention.bytes."),
+            "local.retention.bytes", .long, "-2", .atLeast(-2), .honoured, broker: "log.local.retention.bytes",
+            "Of a topic in the archive: bytes of a partition that stay on the nodes, too; -2: retention.bytes."),
         topic(
-            "local.retention.ms", .long, "-2", .atLeast(-2), broker: "log.local.retention.ms",
-            "Time that a segment is kept on the node when there is tiered storage; -2: retention.ms."),
+            "local.retention.ms", .long, "-2", .atLeast(-2), .honoured, broker: "log.local.retention.ms",
+            "Of a topic in the archive: how long records stay on the nodes, too; -2: retention.ms."),
         topic(
             "max.compaction.lag.ms", .long, longest, .atLeast(1), .honoured, broker: "log.cleaner.max.compaction.lag.ms",
             "The longest that a record may wait for compaction."),
@@ -131,12 +137,14 @@ public enum TopicConfigs {
             "Replicas in sync that Kafka needs for an acknowledgement. Here a majority has every record that is acknowledged, always."),
         topic("preallocate", .boolean, "false", broker: "log.preallocate", "Whether a new segment's file is given its size at once."),
         topic(
-            "remote.log.copy.disable", .boolean, "false", broker: nil, "Whether tiered storage takes no more segments of this topic."),
+            "remote.log.copy.disable", .boolean, "false", .any, .honoured, broker: nil,
+            "Whether no more of this topic goes to the archive; what is there is read."),
         topic(
-            "remote.log.delete.on.disable", .boolean, "false", broker: nil,
-            "Whether what tiered storage holds is deleted when it is switched off for this topic."),
+            "remote.log.delete.on.disable", .boolean, "false", .any, .honoured, broker: nil,
+            "Has to be set when remote.storage.enable is taken back: what the archive alone has of the topic is deleted then."),
         topic(
-            "remote.storage.enable", .boolean, "false", broker: nil, "Whether this topic uses tiered storage, which Martlet does not have."),
+            "remote.storage.enable", .boolean, "false", .any, .honoured, broker: nil,
+            "Whether the topic's records go to the archive, a store that speaks S3 (KIP-405)."),
         topic(
             "retention.bytes", .long, "-1", .atLeast(-1), .honoured, broker: "log.retention.bytes",
             "Bytes of a partition beyond which the oldest segments are removed; -1: no limit."),
@@ -144,6 +152,9 @@ public enum TopicConfigs {
             "retention.ms", .long, "604800000", .atLeast(-1), .honoured, broker: "log.retention.ms",
             coarser: [("log.retention.minutes", 60000), ("log.retention.hours", hour)],
             "Time after which a segment is removed, counted from its newest record; -1: never."),
+        topic(
+            "seaweedmq.topic", .string, "", .namespacedName, .honoured, broker: nil, isToldOnlyWhenSet: true,
+            "The topic of SeaweedMQ that records are published to, too, as NAMESPACE/NAME."),
         topic(
             "segment.bytes", .int, "1073741824", .atLeast(1 << 20), .honoured, broker: "log.segment.bytes",
             "Bytes of a segment file. Retention removes whole segments."),

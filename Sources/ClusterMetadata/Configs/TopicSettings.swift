@@ -45,6 +45,19 @@ public struct TopicSettings: Hashable, Sendable {
     /// `delete.retention.ms`.
     public var tombstoneMilliseconds: Int64 = 24 * 3600 * 1000
 
+    /// `remote.storage.enable`.
+    public var isArchived = false
+    /// Not `remote.log.copy.disable`.
+    public var archiveTakesRecords = true
+    /// `local.retention.ms`; nil keeps them on the nodes for as long as in the archive.
+    public var localRetentionMilliseconds: Int64?
+    /// `local.retention.bytes`.
+    public var localRetentionBytes: Int64?
+    /// `archive.origin`
+    public var archiveOrigin: ArchiveOrigin?
+    /// `seaweedmq.topic`; nil: it is not published.
+    public var published: NamespacedName?
+
     public init() {}
 
     /// Reads a resolved set of settings (see `ConfigDefinition`); what is missing or was not validated keeps its default.
@@ -77,5 +90,13 @@ public struct TopicSettings: Hashable, Sendable {
         if let value = number("min.compaction.lag.ms") { compactionLagMin = value }
         if let value = number("max.compaction.lag.ms") { compactionLagMax = value }
         if let value = number("delete.retention.ms") { tombstoneMilliseconds = value }
+        isArchived = resolved("remote.storage.enable") == "true"
+        archiveOrigin = resolved("archive.origin").flatMap { ArchiveOrigin($0) }
+        published = resolved("seaweedmq.topic").flatMap { NamespacedName($0) }
+        archiveTakesRecords = resolved("remote.log.copy.disable") != "true"
+        if let value = number("local.retention.ms") {
+            localRetentionMilliseconds = value == -2 ? retentionMilliseconds : value < 0 ? nil : value
+        }
+        if let value = number("local.retention.bytes") { localRetentionBytes = value == -2 ? retentionBytes : value < 0 ? nil : value }
     }
 }

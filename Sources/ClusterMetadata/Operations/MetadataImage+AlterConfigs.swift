@@ -5,20 +5,22 @@ extension MetadataImage {
     ///
     /// - Parameter node: the node that decides, with its static settings: defaults that a list is appended to, and bounds of groups' settings,
     ///   come from there.
+    /// - Parameter hasArchive: whether that node has one.
     /// - Returns: for each, in order, why it was refused; nil if it was not.
     public func alterConfigs(
-        _ wanted: [ConfigAlteration], node: NodeID, staticConfigs: [String: String], limits: MetadataLimits, validateOnly: Bool = false
+        _ wanted: [ConfigAlteration], node: NodeID, staticConfigs: [String: String], hasArchive: Bool = false, limits: MetadataLimits,
+        validateOnly: Bool = false
     ) -> MetadataDecision<[OperationError?]> {
         decide(wanted, validateOnly: validateOnly) { (image, alteration) throws(OperationError) in
-            try image.command(for: alteration, node, staticConfigs, limits)
+            try image.command(for: alteration, node, staticConfigs, hasArchive, limits)
         }
     }
 
     /// - Returns: nil if nothing changes.
     private func command(
-        for alteration: ConfigAlteration, _ node: NodeID, _ staticConfigs: [String: String], _ limits: MetadataLimits
+        for alteration: ConfigAlteration, _ node: NodeID, _ staticConfigs: [String: String], _ hasArchive: Bool, _ limits: MetadataLimits
     ) throws(OperationError) -> MetadataCommand? {
-        let table = try table(of: alteration.resource, node, staticConfigs, limits)
+        let table = try table(of: alteration.resource, node, staticConfigs, hasArchive, limits)
         // Tools that replace all know nothing of what is Martlet's own: a node that was drained must not come back by that.
         var configs = alteration.replacesAll ? table.current.filter { table.definition($0.key)?.update == .ofNode } : table.current
         var seen: Set<String> = []
@@ -37,17 +39,23 @@ extension MetadataImage {
     }
 
     private func table(
-        of resource: ConfigResource, _ node: NodeID, _ staticConfigs: [String: String], _ limits: MetadataLimits
+        of resource: ConfigResource, _ node: NodeID, _ staticConfigs: [String: String], _ hasArchive: Bool, _ limits: MetadataLimits
     ) throws(OperationError) -> ConfigTable {
         switch resource {
         case .topic(let name):
             guard !name.isEmpty else { throw OperationError(.invalidRequest, "Default topic resources are not allowed: name a topic") }
             guard let topic = topics[name] else { throw OperationError(.unknownTopic, "The topic '\(name)' does not exist") }
+            let fallback = { (name: String) in
+                TopicConfigs.definition(name).flatMap { topicDefault($0, node: node, staticConfigs: staticConfigs) }
+            }
             return ConfigTable(
-                kind: "topic", current: topic.configs, definition: { TopicConfigs.definition($0)?.config },
-                fallback: { name in
-                    TopicConfigs.definition(name).flatMap { topicDefault($0, node: node, staticConfigs: staticConfigs) }
-                }, problemTogether: TopicConfigs.problem(together:), command: { .setTopicConfigs(topic: topic.id, $0) })
+                kind: "topic", current: topic.configs, definition: { TopicConfigs.definition($0)?.config }, fallback: fallback,
+                problemTogether: { configs in
+                    TopicConfigs.problem(together: configs)
+                        ?? TopicConfigs.archiveProblem(
+                            configs, after: topic.configs, hasArchive: hasArchive && featureLevel >= FeatureLevel.archive,
+                            fallback: fallback)
+                }, command: { .setTopicConfigs(topic: topic.id, $0) })
         case .node(let target):
             guard nodes[target] != nil || brokerConfigs[target] != nil else {
                 throw OperationError(.invalidRequest, "there is no node \(target)")

@@ -45,7 +45,7 @@ extension MetadataImage {
             throw tooMany(replicas.count, limits)
         }
         partitionsLeft -= replicas.count
-        let configs = try configs(of: topic)
+        let configs = try configs(of: topic, defaults)
         let partitions = replicas.enumerated().map { PartitionRecord(group: group(after: $0.offset), replicas: $0.element) }
         return TopicRecord(name: topic.name, id: topic.id, partitions: partitions, configs: configs)
     }
@@ -138,7 +138,7 @@ extension MetadataImage {
 
     // MARK: - Settings
 
-    private func configs(of topic: NewTopic) throws(OperationError) -> [String: String] {
+    private func configs(of topic: NewTopic, _ defaults: TopicDefaults) throws(OperationError) -> [String: String] {
         var configs: [String: String] = [:]
         for change in topic.configs {
             guard let value = change.value else {
@@ -148,7 +148,10 @@ extension MetadataImage {
             guard configs[change.name] == nil else { throw OperationError(.invalidRequest, "\(change.name) is set twice") }
             configs[change.name] = try Self.valid { () throws(ConfigProblem) in try TopicConfigs.normalized(change.name, value) }
         }
-        if let problem = TopicConfigs.problem(together: configs) { throw OperationError(.invalidConfig, problem.answer) }
+        let problem =
+            TopicConfigs.problem(together: configs)
+            ?? TopicConfigs.archiveProblem(configs, hasArchive: defaults.hasArchive) { defaults.configs[$0] }
+        if let problem { throw OperationError(.invalidConfig, problem.answer) }
         return configs
     }
 

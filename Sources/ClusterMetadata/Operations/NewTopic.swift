@@ -44,6 +44,10 @@ public struct TopicDefaults: Hashable, Sendable {
     public var partitions: Int32
     /// `default.replication.factor`
     public var replicationFactor: Int16
+    /// Whether its records can be archived.
+    public var hasArchive = false
+    /// Settings that others are measured by.
+    var configs: [String: String] = [:]
 
     public init(partitions: Int32, replicationFactor: Int16) {
         self.partitions = partitions

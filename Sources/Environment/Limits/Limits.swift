@@ -12,6 +12,7 @@ public struct Limits: Sendable {
     public var fetchSessionsMax = 1000
     public var metadata = MetadataLimits()
     public var snapshots = SnapshotLimits()
+    public var archive = ArchiveLimits()
     public var peers = PeerLimits()
     public var groups = GroupLimits()
 

@@ -22,7 +22,8 @@ extension ErrorCode {
             // looks for the leader again instead.
             case .overloaded, .noMajority, .earlierBatchAwaited: api == .produce ? .notEnoughReplicas : .notLeaderOrFollower
             case .endUnknown, .notHereYet: .offsetNotAvailable
-            case .diskFull, .corrupt: .kafkaStorageError
+            // Consumers ask again.
+            case .diskFull, .corrupt, .archiveUnavailable: .kafkaStorageError
             case .fencedLeaderEpoch: .fencedLeaderEpoch
             case .unknownLeaderEpoch: .unknownLeaderEpoch
             }

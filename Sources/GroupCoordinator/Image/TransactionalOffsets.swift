@@ -31,6 +31,9 @@ public struct TransactionalOffsets: Equatable, Sendable {
     /// The transaction of a producer that has offsets here and no outcome.
     func open(of producer: Int64) -> UInt64? { producers[producer]?.open }
 
+    /// Those whose offsets a producer's open transaction has.
+    func groups(of producer: Int64) -> [String] { producers[producer]?.groups.sorted().map(\.text) ?? [] }
+
     func has(_ group: String) -> Bool { offsets[group] != nil }
 
     /// Whether an offset may change any moment.

@@ -29,7 +29,7 @@ public struct NodeAccount: Hashable, Sendable {
     }
 
     /// A partition whose log the node cannot compact.
-    public struct CompactionTrouble: Hashable, Sendable {
+    public struct PartitionTrouble: Hashable, Sendable {
         public var partition: TopicPartition
         public var cause: String
 
@@ -59,7 +59,9 @@ public struct NodeAccount: Hashable, Sendable {
     public var shardsLacking = 0
     /// What it keeps of records in memory, by kind; empty if it does not tell.
     public var memory: [MemoryShare] = []
-    public var compactionTroubles: [CompactionTrouble] = []
+    public var compactionTroubles: [PartitionTrouble] = []
+    /// Partitions that it leads, and that cannot be archived.
+    public var archiveTroubles: [PartitionTrouble] = []
     /// What clients may not do, and wanted to, lately.
     public var refusals: [AccessRefusal] = []
     /// How old its rules, quotas and settings may be; nil: it does not tell.
@@ -94,6 +96,7 @@ extension KafkaConnection {
         account.hears = response.heardNodes
         account.shardsLacking = Int(response.shardsLacking)
         account.memory = response.memory.map { .init(kind: $0.kind, bytes: $0.bytes, bytesMax: $0.bytesMax) }
+        account.archiveTroubles = response.archiveTroubles.map { .init(TopicPartition($0.topic, $0.partition), cause: $0.cause) }
         account.compactionTroubles = response.compactionTroubles.map { .init(TopicPartition($0.topic, $0.partition), cause: $0.cause) }
         account.refusals = response.refusals.compactMap(AccessRefusal.init)
         if response.metadataAgeMs >= 0 { account.metadataAge = .milliseconds(response.metadataAgeMs) }

@@ -47,6 +47,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var metadataAgeMs: Int64 = -1
     /// All versions, tag 10009.
     public var quotaRests: [QuotaRest] = []
+    /// All versions, tag 10010.
+    public var archiveTroubles: [ArchiveTrouble] = []
 
     public init() {}
 
@@ -102,6 +104,11 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 self.quotaRests = []
                 self.quotaRests.reserveCapacity(quotaRestsCount)
                 for _ in 0..<quotaRestsCount { self.quotaRests.append(try QuotaRest(from: &reader, version: version)) }
+            case 10010:
+                let archiveTroublesCount = try reader.arrayCount(true, wireBytes: 7, memoryBytes: MemoryLayout<ArchiveTrouble>.stride)
+                self.archiveTroubles = []
+                self.archiveTroubles.reserveCapacity(archiveTroublesCount)
+                for _ in 0..<archiveTroublesCount { self.archiveTroubles.append(try ArchiveTrouble(from: &reader, version: version)) }
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -140,6 +147,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasMetadataAgeMs { tags += 1 }
         let hasQuotaRests = !self.quotaRests.isEmpty
         if hasQuotaRests { tags += 1 }
+        let hasArchiveTroubles = !self.archiveTroubles.isEmpty
+        if hasArchiveTroubles { tags += 1 }
         writer.tagCount(tags)
         if hasNodeId {
             let mark = writer.beginTag(10000)
@@ -194,6 +203,12 @@ public struct DescribeClusterResponse: ThrottledResponse {
             let mark = writer.beginTag(10009)
             writer.arrayCount(self.quotaRests.count, true)
             for index in self.quotaRests.indices { self.quotaRests[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasArchiveTroubles {
+            let mark = writer.beginTag(10010)
+            writer.arrayCount(self.archiveTroubles.count, true)
+            for index in self.archiveTroubles.indices { self.archiveTroubles[index].write(to: &writer, version: version) }
             writer.endTag(mark)
         }
     }
@@ -386,6 +401,34 @@ extension DescribeClusterResponse {
             writer.string(self.quota, true)
             writer.string(self.who, true)
             writer.int64(self.timeMs)
+            writer.noTags()
+        }
+    }
+}
+
+extension DescribeClusterResponse {
+    /// Within ``DescribeClusterResponse``.
+    public struct ArchiveTrouble: WireStruct {
+        /// All versions.
+        public var topic: String = ""
+        /// All versions.
+        public var partition: Int32 = 0
+        /// All versions.
+        public var cause: String = ""
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.topic = try reader.string(true)
+            self.partition = try reader.int32()
+            self.cause = try reader.string(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.string(self.topic, true)
+            writer.int32(self.partition)
+            writer.string(self.cause, true)
             writer.noTags()
         }
     }

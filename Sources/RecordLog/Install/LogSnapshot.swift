@@ -7,14 +7,19 @@ public struct LogSnapshot: Hashable, Sendable {
     public var startOffset: Int64
     public var endOffset: Int64
     public var epochs: EpochTable
+    /// The first offset whose epoch is of interest: below ``startOffset`` if older records stand elsewhere.
+    public var epochStart: Int64
     /// See ``PartitionLog/Opened/ownerState``.
     public var ownerState: ByteBuffer
 
-    public init(applied: AppliedPosition, startOffset: Int64, endOffset: Int64, epochs: EpochTable, ownerState: ByteBuffer) {
+    public init(
+        applied: AppliedPosition, startOffset: Int64, endOffset: Int64, epochs: EpochTable, epochStart: Int64? = nil, ownerState: ByteBuffer
+    ) {
         self.applied = applied
         self.startOffset = startOffset
         self.endOffset = endOffset
         self.epochs = epochs
+        self.epochStart = min(epochStart ?? startOffset, startOffset)
         self.ownerState = ownerState
     }
 }

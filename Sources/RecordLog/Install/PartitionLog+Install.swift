@@ -24,7 +24,7 @@ extension PartitionLog {
         job.moves = stage.segments.map(\.id)
         job.obsolete = obsolete + segments.filter { $0.endOffset <= snapshot.startOffset }.map(\.id)
         var epochs = snapshot.epochs
-        epochs.removeBelow(snapshot.startOffset)
+        epochs.removeBelow(snapshot.epochStart)
         job.manifest =
             Manifest(
                 applied: snapshot.applied, startOffset: snapshot.startOffset, endOffset: snapshot.endOffset,
@@ -53,7 +53,7 @@ extension PartitionLog {
         startOffset = snapshot.startOffset
         endOffset = snapshot.endOffset
         epochs = snapshot.epochs
-        epochs.removeBelow(startOffset)
+        epochs.removeBelow(snapshot.epochStart)
         obsolete = (obsolete + gone).filter { !result.removed.contains($0) }
         tail = TailCache()
         cursors = ReadCursors()

@@ -14,6 +14,8 @@ public struct LogSearch: Sendable {
     let batchBytesMax: Int
     /// Where the batch that is sought begins, if a read ended there.
     var hint: Int64?
+    /// Whether the log can learn from it.
+    private(set) var isOfLog = true
     /// Where a read ended.
     private(set) var ended: (from: Int64, at: ReadCursors.Cursor)?
 
@@ -21,6 +23,14 @@ public struct LogSearch: Sendable {
         self.segments = segments.map { SegmentReader($0, of: log) }
         startOffset = log.startOffset
         batchBytesMax = log.configuration.limits.searchBytesMax
+    }
+
+    /// In a segment that is none of the log's.
+    init(_ reader: SegmentReader, startOffset: Int64, batchBytesMax: Int) {
+        segments = [reader]
+        self.startOffset = startOffset
+        self.batchBytesMax = batchBytesMax
+        isOfLog = false
     }
 
     /// See ``PartitionLog/read(from:upTo:maxBytes:minOneBatch:)``.

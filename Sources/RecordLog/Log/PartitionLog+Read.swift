@@ -58,6 +58,7 @@ extension PartitionLog {
 
     /// Takes over what a search has learned of where things lie, so that the next one finds them at once. On the log's core.
     public func adopt(_ search: LogSearch) {
+        guard search.isOfLog else { return }
         for reader in search.segments { adopt(reader) }
         guard let (from, cursor) = search.ended, cursor.offset > startOffset else { return }
         cursors.moved(from: from, to: cursor)

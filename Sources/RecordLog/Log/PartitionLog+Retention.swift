@@ -6,12 +6,13 @@ extension PartitionLog {
     ///
     /// Segments that lie wholly below leave the log at once, also the last one; their files go with the next checkpoint. Readers that hold a
     /// ``SegmentRegion`` of them keep it.
-    public func advanceLogStart(to offset: Int64) {
+    /// - Parameter epochStart: the first offset whose epoch is still of interest, if older records stand elsewhere.
+    public func advanceLogStart(to offset: Int64, epochStart: Int64? = nil) {
         let offset = min(offset, endOffset)
         guard offset > startOffset else { return }
         startOffset = offset
         drop { $0.endOffset <= offset }
-        epochs.removeBelow(offset)
+        epochs.removeBelow(min(offset, epochStart ?? offset))
         marks.removeBelow(offset)
         cursors.removeBelow(offset)
     }
@@ -31,9 +32,10 @@ extension PartitionLog {
     }
 
     /// Takes over the leader's epoch table when a snapshot is installed: the batches that follow bring nothing newer.
-    public func adoptEpochs(_ table: EpochTable) {
+    /// - Parameter epochStart: see ``advanceLogStart(to:epochStart:)``.
+    public func adoptEpochs(_ table: EpochTable, from epochStart: Int64? = nil) {
         epochs = table
-        epochs.removeBelow(startOffset)
+        epochs.removeBelow(min(startOffset, epochStart ?? startOffset))
     }
 
     /// Which segments retention takes, and when those were written that do not tell it themselves.
@@ -44,6 +46,8 @@ extension PartitionLog {
         public var bytes: Int64?
         /// A segment that reaches beyond this offset is not old, whatever its records say.
         public var oldBelow: Int64
+        /// One that reaches beyond this offset stays in any case.
+        public var endMax = Int64.max
         /// When the records below an offset had been written, for segments without any timestamp; nil if that is not known.
         public var arrival: (_ endOffset: Int64) -> Int64?
 
@@ -52,6 +56,14 @@ extension PartitionLog {
             self.bytes = bytes
             self.oldBelow = oldBelow
             self.arrival = arrival
+        }
+
+        /// Whether a segment is old.
+        /// - Parameter newest: its largest timestamp; -1 for none.
+        public func isExpired(newest: Int64, endOffset: Int64, at now: WallTime) -> Bool {
+            guard let time, endOffset <= oldBelow, let newest = newest >= 0 ? newest : arrival(endOffset) else { return false }
+            let (age, overflow) = now.milliseconds.subtractingReportingOverflow(newest)
+            return !overflow && age > time.milliseconds
         }
     }
 
@@ -64,19 +76,13 @@ extension PartitionLog {
         var excess = retention.bytes.map { byteCount - max(0, $0) } ?? 0
         for segment in segments {
             let isExcess = retention.bytes != nil && excess >= segment.size
-            guard isExcess || isExpired(segment, at: now, retention) else { break }
+            guard isExcess || retention.isExpired(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now),
+                segment.endOffset <= retention.endMax
+            else { break }
             excess -= segment.size
             start = segment.endOffset
         }
         return start > startOffset ? start : nil
-    }
-
-    private func isExpired(_ segment: Segment, at now: WallTime, _ retention: Retention) -> Bool {
-        guard let time = retention.time, segment.endOffset <= retention.oldBelow,
-            let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : retention.arrival(segment.endOffset)
-        else { return false }
-        let (age, overflow) = now.milliseconds.subtractingReportingOverflow(newest)
-        return !overflow && age > time.milliseconds
     }
 
     /// Where the last segment ends that has no timestamp at all; nil if every one has.

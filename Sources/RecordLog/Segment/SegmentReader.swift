@@ -34,6 +34,23 @@ struct SegmentReader: Sendable {
         mayHaveIndexFile = segment.mayHaveIndexFile
     }
 
+    /// Of a copy that has no name on the disk.
+    init(_ object: ArchiveObject, in file: any DiskFile, of disk: any Disk) {
+        self.disk = disk
+        directory = file.path
+        id = SegmentID(baseOffset: object.segment.baseOffset)
+        endOffset = object.segment.endOffset
+        size = object.segment.size
+        maxTimestamp = object.segment.maxTimestamp
+        // Where that stands is not known: if the log begins behind this, it is looked for anew.
+        maxTimestampOffset = object.segment.baseOffset
+        indexInterval = object.index.interval
+        self.file = file
+        index = object.index
+        indexFileCovers = 0
+        mayHaveIndexFile = false
+    }
+
     var baseOffset: Int64 { id.baseOffset }
 
     /// Searches the segment with the help of its index. An index that leads to a place where no batch lies is made anew, once: only if the

@@ -23,6 +23,12 @@ public enum Coverage: String, CaseIterable, Sendable {
     case topicDeleted
     case partitionsAdded
     case recordsDeleted
+    /// Records of a partition stood in the archive alone.
+    case recordsInArchiveAlone
+    /// Committed offsets stood in the archive.
+    case offsetsCopied
+    /// Records went to another system, too.
+    case recordsPublished
     /// Records were gone since their keys had newer ones.
     case recordsCompacted
     case transactionCommitted

@@ -17,13 +17,18 @@ final class SimulatedEnvironment: NodeEnvironment {
     let backgroundLane: any Lane
     let readLane: any Lane
     let cleaningLane: any Lane
+    let archive: (any ObjectStore)?
+    let archivingLane: any Lane
+    let retrievalLane: any Lane
+    /// On which another system answers.
+    let publishingLane: any Lane
     private let trace: Trace
     private let queue: EventQueue
     private let state: Mutex<State>
 
     init(
-        _ key: NodeKey, profile: Profile, queue: EventQueue, clock: SimulatedClock, disk: SimulatedDisk, trace: Trace,
-        random: SeededRandom
+        _ key: NodeKey, profile: Profile, queue: EventQueue, clock: SimulatedClock, disk: SimulatedDisk, archive: SimulatedStore?,
+        trace: Trace, random: SeededRandom
     ) {
         var random = random
         self.key = key
@@ -37,6 +42,12 @@ final class SimulatedEnvironment: NodeEnvironment {
         backgroundLane = SimulatedLane(.background, key: key, queue: queue, durationMax: profile.backgroundMax, random: random.fork())
         readLane = SimulatedLane(.read, key: key, queue: queue, durationMax: profile.syncMax, random: random.fork())
         cleaningLane = SimulatedLane(.cleaning, key: key, queue: queue, durationMax: profile.backgroundMax, random: random.fork())
+        self.archive = archive
+        // A chance of their own: the lives of nodes without an archive do not depend on it.
+        var chance = SeededRandom(seed: 0x4152_4348 ^ UInt64(key.node) << 32 ^ UInt64(key.life) << 16)
+        archivingLane = SimulatedLane(.archiving, key: key, queue: queue, durationMax: profile.backgroundMax, random: chance.fork())
+        retrievalLane = SimulatedLane(.retrieval, key: key, queue: queue, durationMax: profile.backgroundMax, random: chance.fork())
+        publishingLane = SimulatedLane(.publishing, key: key, queue: queue, durationMax: profile.backgroundMax, random: chance.fork())
         state = Mutex(State(random: random))
     }
 

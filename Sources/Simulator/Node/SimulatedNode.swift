@@ -88,7 +88,9 @@ final class SimulatedNode {
     func start(in world: SimulatedWorld) throws(StartError) {
         life += 1
         let environment = SimulatedEnvironment(
-            key, profile: world.profile, queue: world.queue, clock: clock, disk: disk, trace: world.trace, random: random.fork())
+            key, profile: world.profile, queue: world.queue, clock: clock, disk: disk, archive: world.archive, trace: world.trace,
+            random: random.fork())
+        configuration.publisher = world.published.map { SimulatedPublisher(history: $0, lane: environment.publishingLane) }
         let node = try Node(
             configuration, environment: environment, peers: SimulatedLinks(network: world.network, environment: environment))
         for other in world.nodes where other.index != index {

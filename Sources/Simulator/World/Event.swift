@@ -55,4 +55,7 @@ enum LaneKind: String, Sendable {
     case background
     case cleaning
     case read
+    case archiving
+    case retrieval
+    case publishing
 }

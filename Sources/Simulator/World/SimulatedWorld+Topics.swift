@@ -18,6 +18,11 @@ extension SimulatedWorld {
             // Clocks are set back here, and clients know nothing of it.
             var configs = ["segment.bytes": "\(profile.segmentBytes)", "message.timestamp.after.max.ms": "\(Int64.max)"]
             if let bytes = profile.retentionBytes { configs["retention.bytes"] = "\(bytes)" }
+            if profile.traffic.isArchived {
+                configs["remote.storage.enable"] = "true"
+                configs["local.retention.bytes"] = "\(min(2000, profile.retentionBytes ?? 2000))"
+                if number == 0 { configs["seaweedmq.topic"] = "kafka/simulated" }
+            }
             if let bytes = profile.messageBytesMax(ofTopic: number) { configs["max.message.bytes"] = "\(bytes)" }
             return TopicRecord(
                 name: number == 0 ? "simulated" : "simulated-\(number)", id: KafkaUUID.random(using: &identity), partitions: partitions,

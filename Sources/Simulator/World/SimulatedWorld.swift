@@ -29,7 +29,6 @@ final class SimulatedWorld {
     var answersDue: Int64?
     /// Nodes that start from then on are of a release that knows another feature level.
     private let upgradeAt: Int64
-    private static let upgraded = FeatureLevel.known
     /// A node has lost its disk.
     var hasLostDisk = false
     /// When a node's clock last jumped.
@@ -42,6 +41,8 @@ final class SimulatedWorld {
     /// What transactions are written to; nil: there are none.
     let transactional: TopicRecord?
     let transactionHistory = TransactionHistory()
+    /// The archive, and where the first topic is published; nil: there is none.
+    let (archive, published): (SimulatedStore?, PublishedHistory?)
     var producerIDs = ProducerIDs()
     /// Which partitions were read without a majority, and when.
     var caretaking = CaretakingHistory()
@@ -64,15 +65,23 @@ final class SimulatedWorld {
         // Only in some, so that the others' lives are what they were.
         if seed % 7 == 4 { profile.traffic.transactors = 2 }
         if seed.isMultiple(of: 7) { profile.traffic.guests = 1 }
+        if seed % 5 == 2 { profile.traffic.isArchived = true }
         adjust(&profile)
         profile.disk.copiesOnWrite = seed.isMultiple(of: 4)
-        self.profile = profile
         // A chance of its own, so that the rest of a seed's life does not depend on it.
         var chance = SeededRandom(seed: seed ^ 0x5550_4752_4144_4544)
         upgradeAt = Int64.random(in: 0...profile.duration.nanosecondsSaturating, using: &chance)
+        if profile.traffic.isArchived {
+            profile.limits.archive.objectBytesMax = [300, 3000, 100_000].randomElement(using: &chance) ?? 3000
+            profile.limits.archive.delayMax = .milliseconds([100, 2000].randomElement(using: &chance) ?? 2000)
+            profile.limits.archive.copiesBytesMax = [1, 10_000].randomElement(using: &chance) ?? 10_000
+        }
+        archive = profile.traffic.isArchived ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52)) : nil
+        published = profile.traffic.isArchived ? PublishedHistory(queue: queue, random: SeededRandom(seed: seed ^ 0x5055_4253)) : nil
+        self.profile = profile
         // What a release is that knows no compaction shows in half of the seeds.
         let former: ClosedRange<Int16> = chance.chance(0.5) ? 1...1 : 1...2
-        let features = profile.traffic.transactors + profile.traffic.guests > 0 ? FeatureLevel.known : former
+        let features = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived ? FeatureLevel.known : former
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
@@ -306,7 +315,7 @@ final class SimulatedWorld {
     func start(_ index: Int) {
         let node = nodes[index]
         guard node.alive == nil, failure == nil else { return }
-        if queue.now >= upgradeAt, transactional == nil { node.upgrade(to: Self.upgraded) }
+        if queue.now >= upgradeAt, transactional == nil { node.upgrade(to: FeatureLevel.known) }
         trace.note("\(queue.now) node \(index): starts")
         do throws(StartError) {
             try node.start(in: self)

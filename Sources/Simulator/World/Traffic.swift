@@ -34,6 +34,8 @@ struct Traffic: Sendable {
     var transactors = 0
     /// For each node, clients that may only do what a rule allows, and as many that quotas slow down.
     var guests = 0
+    /// Whether the first topics' records go to an archive.
+    var isArchived = false
     /// How long tombstones stay in the compacted topic, in milliseconds.
     var tombstones = 0
     /// How long a disk stays full, at most.

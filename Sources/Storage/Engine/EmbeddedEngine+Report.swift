@@ -12,6 +12,10 @@ public struct PartitionReport: Sendable {
     public var isLeading: Bool
     /// nil: the topic is not compacted.
     public var compaction: CompactionReport?
+    /// nil: nothing of it is archived, or to be.
+    public var archive: ArchiveReport?
+    /// Records that are not known to be stored in the topic that this one is published to; nil: it is published nowhere.
+    public var unpublished: Int64?
 }
 
 extension EmbeddedEngine {
@@ -26,6 +30,6 @@ extension Partition {
     fileprivate var report: PartitionReport {
         PartitionReport(
             group: group, logStart: logStart, logEnd: highWatermark, bytes: log.byteCount, segments: log.segmentCount, isLeading: isLeading,
-            compaction: compactionReport)
+            compaction: compactionReport, archive: archiveReport, unpublished: unpublishedCount)
     }
 }

@@ -27,6 +27,7 @@ extension EmbeddedEngine {
         var searches = 0
         return places.map { place in
             guard let partition = partitions[place.group] else { return .known(nil) }
+            if let time = partition.timeInArchive(at: place.offset) { return .known(time) }
             do throws(RecordLogError) {
                 let time = try partition.log.time(ofRecordAt: place.offset, readingFiles: false)
                 guard let time, !time.isExact, searches < searchesMax else { return .known(time) }
@@ -40,6 +41,12 @@ extension EmbeddedEngine {
 }
 
 extension Partition {
+    /// When about a record was written that stands in the archive alone; nil: it does not.
+    fileprivate func timeInArchive(at offset: Int64) -> RecordTime? {
+        guard offset < log.startOffset, let segment = image.archive.segment(holding: max(offset, logStart)) else { return nil }
+        return RecordTime(milliseconds: segment.maxTimestamp, isExact: false)
+    }
+
     /// - Parameter near: what is told if the file does not read: consumers hear of that by their own reads.
     fileprivate func search(forTimeAt offset: Int64, near: RecordTime) -> RecordTimeLookup {
         if let finished = finishedSearch.take() { log.adopt(finished) }

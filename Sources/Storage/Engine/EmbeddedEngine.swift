@@ -7,13 +7,19 @@ import Replication
 public final class EmbeddedEngine: StorageEngine {
     private(set) var partitions: [GroupID: Partition] = [:]
 
+    /// What of the archive is on this node's disk for readers.
+    public let cold = ColdSegments()
+
     public init() {}
 
     public var count: Int { partitions.count }
 
     public func partition(_ group: GroupID) -> Partition? { partitions[group] }
 
-    public func insert(_ partition: Partition) { partitions[partition.group] = partition }
+    public func insert(_ partition: Partition) {
+        partition.cold = cold
+        partitions[partition.group] = partition
+    }
 
     /// Forgets it here; the replication core removes its group and its files.
     public func remove(_ group: GroupID) { partitions[group] = nil }
@@ -25,6 +31,12 @@ public final class EmbeddedEngine: StorageEngine {
     public var compacted: [Partition] {
         partitions.values.filter { $0.settings.compaction != nil }.sorted { $0.group < $1.group }
     }
+
+    /// Partitions that have to do with the archive, in order of group.
+    public var archived: [Partition] { partitions.values.filter(\.hasArchive).sorted { $0.group < $1.group } }
+
+    /// Partitions that are published to other systems, in order of group.
+    public var published: [Partition] { partitions.values.filter { $0.settings.published != nil }.sorted { $0.group < $1.group } }
 
     /// Bytes of the newest records in memory, of all partitions.
     public var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.log.tailByteCount } }
@@ -83,7 +95,7 @@ public final class EmbeddedEngine: StorageEngine {
         guard let partition = partitions[group] else { return nil }
         return PartitionUsage(
             bytes: partition.log.byteCount, logStart: partition.logStart, highWatermark: partition.highWatermark,
-            segments: partition.log.segmentCount, compaction: partition.compactionReport)
+            segments: partition.log.segmentCount, compaction: partition.compactionReport, archive: partition.archiveReport)
     }
 }
 

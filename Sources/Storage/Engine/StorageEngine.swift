@@ -150,6 +150,12 @@ public struct OffsetQuery: Sendable {
         case maxTimestamp
         /// The first record with at least this timestamp.
         case atOrAfter(timestamp: Int64)
+        /// The first record that stands on the nodes' own disks (KIP-405).
+        case earliestLocal
+        /// The last record in the archive (KIP-1005).
+        case latestArchived
+        /// The first record that is still to go there (KIP-1023).
+        case earliestUnarchived
         /// Where the records of a leader epoch end (KIP-320).
         case endOfEpoch(Int32)
     }
@@ -204,12 +210,18 @@ public struct PartitionUsage: Sendable {
     public var segments: Int
     /// nil: the topic is not compacted.
     public var compaction: CompactionReport?
+    /// nil: nothing of it is archived, or to be.
+    public var archive: ArchiveReport?
 
-    public init(bytes: Int64, logStart: Int64, highWatermark: Int64, segments: Int, compaction: CompactionReport? = nil) {
+    public init(
+        bytes: Int64, logStart: Int64, highWatermark: Int64, segments: Int, compaction: CompactionReport? = nil,
+        archive: ArchiveReport? = nil
+    ) {
         self.bytes = bytes
         self.logStart = logStart
         self.highWatermark = highWatermark
         self.segments = segments
         self.compaction = compaction
+        self.archive = archive
     }
 }

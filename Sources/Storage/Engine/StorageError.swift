@@ -30,10 +30,20 @@ public enum StorageError: Error, Equatable, Sendable {
     case notHereYet
     /// The disk is full or failed under this partition.
     case diskFull
+    /// What was asked for stands in the archive alone, and that does not give it now. Retriable.
+    case archiveUnavailable(String)
     /// The client's epoch is older than the leader's.
     case fencedLeaderEpoch
     /// The client's epoch is newer than the leader's.
     case unknownLeaderEpoch
     /// The log on disk gave bytes that are not what was written: names file and place.
     case corrupt(String)
+
+    /// In words, for those that have some.
+    var cause: String {
+        switch self {
+        case .corrupt(let why), .archiveUnavailable(let why): why
+        default: "\(self)"
+        }
+    }
 }

@@ -17,9 +17,9 @@ extension Partition {
     func look(_ query: OffsetQuery, asCaretakerSince term: Term, _ done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
         do throws(StorageError) { try admit(query.currentLeaderEpoch, term) } catch { return done(.failure(error)) }
         switch query.kind {
-        case .earliest: look(query, done)
+        case .earliest, .earliestLocal: look(query, done)
         case .latest where mutant == .caretakerTellsEnd: look(query, done)
-        case .latest, .maxTimestamp: done(.failure(.endUnknown))
+        case .latest, .maxTimestamp, .latestArchived, .earliestUnarchived: done(.failure(.endUnknown))
         case .atOrAfter:
             // The first of those known is the first of all; where there is none, there may be one beyond.
             look(query) { outcome in done(outcome.flatMap { $0.offset < 0 ? .failure(.endUnknown) : .success($0) }) }

@@ -30,38 +30,46 @@ extension Partition {
 
     func look(_ query: OffsetQuery, _ done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
         switch query.kind {
-        case .earliest: done(.success(OffsetOutcome(offset: logStart, timestamp: -1, leaderEpoch: epoch(at: logStart))))
+        case .earliest: done(.success(place(of: logStart)))
         case .latest: done(.success(OffsetOutcome(offset: end(query.committedOnly), timestamp: -1, leaderEpoch: leadership?.epoch ?? -1)))
-        case .maxTimestamp: find(query, { search throws(RecordLogError) in try search.recordWithMaxTimestamp() }, done)
-        case .atOrAfter(let timestamp): find(query, { search throws(RecordLogError) in try search.firstRecord(atOrAfter: timestamp) }, done)
+        case .earliestLocal: done(.success(place(of: log.startOffset)))
+        case .latestArchived: done(.success(image.archive.endOffset.map { place(of: $0 - 1) } ?? .nothing))
+        case .earliestUnarchived:
+            let isArchived = settings.archive != nil || image.archive.endOffset != nil
+            done(.success(isArchived ? place(of: max(image.archive.endOffset ?? 0, logStart)) : .nothing))
+        case .maxTimestamp:
+            let localStart = log.startOffset
+            findNewestRecord { [self] in answer($0, from: localStart, to: query, done) }
+        case .atOrAfter(let timestamp):
+            let localStart = log.startOffset
+            findRecord(atOrAfter: timestamp) { [self] in answer($0, from: localStart, to: query, done) }
         case .endOfEpoch(let epoch):
             let end = log.epochs.end(of: epoch, logEnd: highWatermark)
             done(.success(end.map { OffsetOutcome(offset: $0.endOffset, timestamp: -1, leaderEpoch: $0.epoch) } ?? .nothing))
         }
     }
 
-    /// Looks for a record in the log's files, on the lane for reads.
-    ///
-    /// - Parameter mayRepeat: whether a failure may come of segments that went meanwhile.
-    private func find(
-        _ query: OffsetQuery, _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> FoundRecord?, mayRepeat: Bool = true,
+    /// Since it was sought the partition may have changed in any way.
+    /// - Parameter localStart: where the log began then. What has gone to the archive alone since was looked for in neither.
+    private func answer(
+        _ found: Result<FoundRecord?, StorageError>, from localStart: Int64, to query: OffsetQuery,
         _ done: @escaping (Result<OffsetOutcome, StorageError>) -> Void
     ) {
-        run(log.searchByTime(), look) { [self] found in
-            guard !isRemoved else { return done(.failure(.notLeader(leader: nil))) }
-            guard servesReaders else { return done(.failure(.notLeader(leader: replica.leader?.node))) }
-            switch found {
-            case .success(nil): done(.success(.nothing))
-            case .success(let record?) where record.offset >= end(query.committedOnly): done(.success(.nothing))
-            // Deleted meanwhile: there is another first.
-            case .success(let record?) where record.offset < logStart: find(query, look, done)
-            case .success(let record?):
-                done(.success(OffsetOutcome(offset: record.offset, timestamp: record.timestamp, leaderEpoch: record.leaderEpoch)))
-            case .failure where mayRepeat: find(query, look, mayRepeat: false, done)
-            case .failure(let error): done(.failure(StorageError(error)))
-            }
+        guard !isRemoved else { return done(.failure(.notLeader(leader: nil))) }
+        guard servesReaders else { return done(.failure(.notLeader(leader: replica.leader?.node))) }
+        switch found {
+        case .success where log.startOffset != localStart: look(query, done)
+        case .success(nil): done(.success(.nothing))
+        case .success(let record?) where record.offset >= end(query.committedOnly): done(.success(.nothing))
+        // Deleted meanwhile: there is another first.
+        case .success(let record?) where record.offset < logStart: look(query, done)
+        case .success(let record?):
+            done(.success(OffsetOutcome(offset: record.offset, timestamp: record.timestamp, leaderEpoch: record.leaderEpoch)))
+        case .failure(let error): done(.failure(error))
         }
     }
+
+    private func place(of offset: Int64) -> OffsetOutcome { OffsetOutcome(offset: offset, timestamp: -1, leaderEpoch: epoch(at: offset)) }
 
     private func epoch(at offset: Int64) -> Int32 { log.epochs.epoch(at: offset) ?? leadership?.epoch ?? -1 }
 }

@@ -19,7 +19,7 @@ extension Partition {
                 outcome.take(found, request, image.transactions, mutant)
                 return done(.success(outcome))
             }
-            readFiles(request, mayRepeat: true, done)
+            readFromDisk(request, mayRepeat: true, done)
         } catch {
             done(.failure(error))
         }
@@ -59,7 +59,7 @@ extension Partition {
 
     /// - Returns: nil if they are to come from a file.
     private func recordsInMemory(_ request: ReadRequest) throws(StorageError) -> FoundRecords? {
-        if request.sparesMemory { return nil }
+        if request.sparesMemory || request.offset < log.startOffset { return nil }
         do throws(RecordLogError) {
             let read = try log.readInMemory(
                 from: request.offset, upTo: end(request.committedOnly), maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch)
@@ -70,13 +70,34 @@ extension Partition {
     }
 
     /// - Parameter mayRepeat: whether a failure may come of segments that went meanwhile.
-    private func readFiles(
+    private func readFromDisk(
         _ request: ReadRequest, mayRepeat: Bool, _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void
+    ) {
+        guard request.offset < log.startOffset, let segment = image.archive.segment(holding: request.offset) else {
+            return read(request, by: log.search(from: request.offset), mayRepeat: mayRepeat, done)
+        }
+        cold.find(segment, of: self) { [self] copy in
+            switch copy {
+            case .failure(let error): done(.failure(error))
+            case .success(let copy):
+                read(request, by: search(in: copy), mayRepeat: false, done)
+                // Who is in the midst of it will want the next one.
+                if request.offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4, segment.endOffset < log.startOffset,
+                    let next = image.archive.segment(after: segment)
+                {
+                    cold.prepare(next, of: self)
+                }
+            }
+        }
+    }
+
+    private func read(
+        _ request: ReadRequest, by search: LogSearch, mayRepeat: Bool, _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void
     ) {
         let end = end(request.committedOnly)
         // As they are now: what is read may be of segments that are compacted meanwhile, and then the aborted ones are forgotten.
         let transactions = image.transactions
-        run(log.search(from: request.offset)) { search throws(RecordLogError) in
+        run(search) { search throws(RecordLogError) in
             try FoundRecords(
                 search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch))
         } done: { [self] found in
@@ -84,7 +105,7 @@ extension Partition {
                 var outcome = try admit(request)
                 switch found {
                 case .success(let found): if wantsRecords(request, outcome) { outcome.take(found, request, transactions, mutant) }
-                case .failure where mayRepeat: return readFiles(request, mayRepeat: false, done)
+                case .failure where mayRepeat: return readFromDisk(request, mayRepeat: false, done)
                 case .failure(let error): throw StorageError(error)
                 }
                 done(.success(outcome))

@@ -27,9 +27,12 @@ extension Partition: StateMachine {
             switch content {
             case .batch(let bytes): batches.append(bytes, entry)
             case .endTransaction(let serial, let marker): batches.append(marker, entry, outcome: serial)
-            case .advanceLogStart, .expireProducers, .noteArrival, .noteCleaned:
+            case .advanceLogStart, .expireProducers, .noteArrival, .noteCleaned, .noteArchived, .advanceLocalStart, .notePublished:
                 guard flush(&batches, upTo: position, &noted) else { return noted }
                 replay(content, entry)
+                noted = position + 1
+            case .restore(let partition):
+                guard flush(&batches, upTo: position, &noted), restore(partition, entry) else { return noted }
                 noted = position + 1
             }
         }
@@ -56,6 +59,40 @@ extension Partition: StateMachine {
                 violated("an entry that begins with a zero byte is a whole batch, checked when it was proposed: \(error)")
             }
         }
+    }
+
+    /// - Returns: false: the disk is full, and nothing has changed that would not be the same the next time.
+    private func restore(_ bytes: ByteBuffer, _ entry: LogEntry) -> Bool {
+        guard let restored = RestoredPartition(decoding: bytes) else {
+            environment.crash(
+                "partition group \(group): entry \(entry.index) restores it in a way that this Martlet does not know; upgrade this node")
+            return false
+        }
+        // Two leaders may have meant to.
+        if !image.archive.isRestored, log.endOffset <= restored.snapshot.endOffset {
+            log.restart(at: restored.snapshot.endOffset)
+            log.adoptEpochs(restored.snapshot.epochs, from: restored.snapshot.image.logStart(onNodes: restored.snapshot.startOffset))
+            var markers = restored.markers
+            var batches = Batches()
+            do throws(RecordsError) {
+                while markers.readableBytes > 0 {
+                    let marker = try RecordBatch(parsing: markers)
+                    batches.append(marker.bytes, entry)
+                    markers.moveReaderIndex(forwardBy: marker.header.sizeInBytes)
+                }
+            } catch {
+                violated("an entry holds the markers that its leader has made: \(error)")
+            }
+            do throws(RecordLogError) {
+                try log.append(batches.inLog)
+            } catch {
+                if !error.isDiskFull { environment.crash("partition group \(group): \(error)") }
+                return false
+            }
+            image = restored.snapshot.image
+        }
+        answerCommand(entry)
+        return true
     }
 
     /// Appends the batches collected so far. False: the disk is full, and `noted` entries are applied.
@@ -109,9 +146,12 @@ extension Partition: StateMachine {
 
     private func replay(_ command: PartitionEntry, _ entry: LogEntry) {
         switch command {
-        case .batch, .endTransaction: violated("batches are appended together")
+        case .batch, .endTransaction, .restore: violated("batches are appended together")
         case .advanceLogStart(let offset):
+            let offset = min(offset, highWatermark)
+            if image.archive.removeBelow(offset) { archiving.mustTidy = leadership != nil }
             log.advanceLogStart(to: offset)
+            log.forgetEpochs(below: logStart)
             image.arrivals.removeBelow(logStart)
             image.transactions.forgetAborted(below: logStart)
             waiters.wakeAll()
@@ -121,10 +161,23 @@ extension Partition: StateMachine {
             image.cleanedUpTo = max(image.cleanedUpTo, offset)
             image.transactions.forgetAborted(below: image.cleanedUpTo)
             image.featureLevel = max(image.featureLevel, PartitionImage.compactionLevel)
+        case .noteArchived(let segment):
+            image.archive.append(segment, logStart: logStart)
+            image.featureLevel = max(image.featureLevel, PartitionImage.archiveLevel)
+        case .advanceLocalStart(let offset):
+            let end = mutant == .unarchivedDropped ? offset : image.archive.endOffset ?? log.startOffset
+            log.advanceLogStart(to: min(offset, end), epochStart: logStart)
+        case .notePublished(let offset):
+            image.publishedTo = max(image.publishedTo, offset)
+            image.featureLevel = max(image.featureLevel, PartitionImage.archiveLevel)
         case .noteArrival(let time):
             image.arrivals.note(time, at: log.endOffset)
             log.closeUntimed(at: time, arrival: image.arrivals.time(below:))
         }
+        answerCommand(entry)
+    }
+
+    private func answerCommand(_ entry: LogEntry) {
         guard let first = leadership?.commands.first, first.index == entry.index else { return }
         leadership?.commands.removeFirst()
         first.done(.success(logStart))
@@ -133,13 +186,15 @@ extension Partition: StateMachine {
     public func roleChanged(_ role: GroupRole, at now: Instant) {
         dropLeadership(.outcomeUnknown)
         caretakerTerm = nil
+        archiving = Archiving()
         leaderlessSince = role == .follower(leader: nil) ? now : nil
         switch role {
         case .leader(let term):
             // Each leader begins with an entry of its own, before which it takes no records.
             let mayFollowAnother = replica.applied > LogIndex(1) && replica.configuration.voters.count > 1
             leadership = PartitionLeadership(
-                term: term, tookOver: mayFollowAnother ? now : nil, nextOffset: log.endOffset, logStart: log.startOffset, at: now)
+                term: term, tookOver: mayFollowAnother ? now : nil, nextOffset: log.endOffset, logStart: logStart, at: now)
+            archiving.mustTidy = hasArchive
         case .caretaker(let term): caretakerTerm = term
         case .follower: break
         }

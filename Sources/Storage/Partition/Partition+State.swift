@@ -1,4 +1,5 @@
 public import KafkaProtocol
+import KafkaRecords
 public import NIOCore
 import RecordLog
 
@@ -15,12 +16,26 @@ extension Partition {
         return buffer
     }
 
+    /// The first offset that stands on this node's own disk.
+    public var localStart: Int64 { log.startOffset }
+
     /// Whether this replica leads and serves.
     public var isLeading: Bool { leadership != nil }
 
     /// Whole committed batches from `offset`, whoever leads. For checkers.
     public func replicatedRecords(from offset: Int64, bytesMax: Int) throws(StorageError) -> RecordData {
         guard offset < highWatermark else { return .empty }
+        if offset < log.startOffset, let segment = image.archive.segment(holding: offset), let store = environment.archive {
+            var batches = try ColdSegments.object(settings.place.name(of: segment), in: store).batches
+            do throws(RecordsError) {
+                while case let header = try RecordBatchHeader(parsing: batches), header.nextOffset <= offset {
+                    batches.moveReaderIndex(forwardBy: header.sizeInBytes)
+                }
+            } catch {
+                throw .corrupt("\(error)")
+            }
+            return .bytes(batches)
+        }
         do throws(RecordLogError) {
             return try log.read(from: offset, upTo: highWatermark, maxBytes: bytesMax, minOneBatch: true).records()
         } catch {

@@ -28,12 +28,36 @@ extension Partition {
     /// - Parameter isPressed: the disk is nearly full: what may go need not wait until it could have been read.
     public func retain(at now: WallTime, isPressed: Bool) {
         guard let leadership, leadership.commands.isEmpty else { return }
-        let retention = PartitionLog.Retention(
+        var retention = PartitionLog.Retention(
             time: settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: settings.retentionBytes,
             oldBelow: isPressed ? .max : leadership.seenByRetention, arrival: image.arrivals.time(below:))
         if !isPressed { self.leadership?.seenByRetention = highWatermark }
-        if let start = log.retentionCandidate(at: now, retention) { proposeQuietly(.advanceLogStart(min(start, highWatermark))) }
+        if let start = start(by: retention, at: now) { proposeQuietly(.advanceLogStart(min(start, highWatermark))) }
+        if let archive = settings.archive, let end = image.archive.endOffset {
+            // Only what is in the archive may go here, and all of it if nothing else can be written.
+            (retention.endMax, retention.bytes) = (mutant == .unarchivedDropped ? .max : end, isPressed ? 0 : archive.localBytes)
+            retention.time = archive.localMilliseconds.map { .milliseconds($0) }
+            if let start = log.retentionCandidate(at: now, retention) { proposeQuietly(.advanceLocalStart(start)) }
+        }
+        // The topic has left the archive: what only that has goes (`remote.log.delete.on.disable`).
+        if settings.archive == nil, logStart < log.startOffset { proposeQuietly(.advanceLogStart(log.startOffset)) }
         if let end = log.untimedEnd, end > image.arrivals.endOffset { proposeQuietly(.noteArrival(time: now.milliseconds)) }
+    }
+
+    /// What retention leaves of the archive and the log, as if they were one; nil: all.
+    private func start(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
+        let archived = image.archive.segments.prefix { $0.endOffset <= log.startOffset }
+        var excess = retention.bytes.map { archived.reduce(log.byteCount) { $0 + $1.size } - max(0, $0) } ?? 0
+        var start = logStart
+        for segment in archived {
+            let isExcess = retention.bytes != nil && excess >= segment.size
+            guard isExcess || retention.isExpired(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now) else {
+                return start > logStart ? start : nil
+            }
+            excess -= segment.size
+            start = segment.endOffset
+        }
+        return log.retentionCandidate(at: now, retention) ?? (start > logStart ? start : nil)
     }
 
     private func propose(
@@ -49,11 +73,13 @@ extension Partition {
     }
 
     /// Housekeeping: if it is refused now, the next round tries again.
-    func proposeQuietly(_ command: PartitionEntry) {
+    /// - Parameter done: called when it is committed, or will not be.
+    func proposeQuietly(_ command: PartitionEntry, done: @escaping () -> Void = {}) {
         do throws(StorageError) {
-            try propose(command) { _ in }
+            try propose(command) { _ in done() }
         } catch {
             environment.log(.debug, "group \(group): \(command) put off: \(error)")
+            done()
         }
     }
 }

@@ -28,6 +28,9 @@ public final class Partition {
     /// The last search for another node.
     let finishedSearch = FinishedSearch()
     var refusedBeginnings = RefusedBeginnings()
+    var archiving = Archiving()
+    /// Shared by all partitions of the core.
+    var cold = ColdSegments()
     /// Set once, right after the replica was added to its core; unowned because the replica owns this.
     public unowned var replica: Replica!
     /// What compaction did here since the node began.
@@ -52,7 +55,7 @@ public final class Partition {
 
     /// The end of what is committed and applied here: consumers read below it.
     public var highWatermark: Int64 { log.endOffset }
-    public var logStart: Int64 { log.startOffset }
+    public var logStart: Int64 { image.logStart(onNodes: log.startOffset) }
 
     /// Who leads it, as far as is known here.
     public var leader: NodeID? { replica.leader?.node }
@@ -73,9 +76,13 @@ public final class Partition {
         if log.tailByteCount > bytes { log.trimTail(to: bytes) }
     }
 
+    /// It is to begin with what stands in the archive, and that is not looked through yet.
+    var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }
+
     /// The leader's state, or why there is none.
     func leading(currentLeaderEpoch: Int32?) throws(StorageError) -> LeaderStanding {
         if isRemoved { throw .notLeader(leader: nil) }
+        if isToBeRestored { throw .overloaded }
         guard let leadership else { throw caretakerTerm == nil ? .notLeader(leader: replica.leader?.node) : .noMajority }
         if let epoch = currentLeaderEpoch {
             if epoch < leadership.epoch { throw .fencedLeaderEpoch }
@@ -96,13 +103,21 @@ public struct PartitionSettings: Hashable, Sendable {
     public var indexIntervalBytes: Int
     /// nil: the topic is not compacted.
     public var compaction: CompactionSettings?
+    /// nil: nothing of it goes to the archive.
+    public var archive: ArchiveSettings?
+    /// The other system's topic that it is published to; its partition's number stands in `place`.
+    public var published: PublishedPartition?
+    /// Which partition it is, and where its records stand in the archive, if any do.
+    public var place: ArchivePlace
 
     /// How long a segment takes records. One that took them for longer than they may stay dirty would keep them so.
     public var segmentTime: Duration { .milliseconds(min(segmentMilliseconds, compaction?.lagMax ?? .max)) }
 
     public init(
         retentionMilliseconds: Int64?, retentionBytes: Int64?, segmentBytes: Int64, segmentMilliseconds: Int64,
-        indexIntervalBytes: Int = 4096, compaction: CompactionSettings? = nil
+        indexIntervalBytes: Int = 4096, compaction: CompactionSettings? = nil, archive: ArchiveSettings? = nil,
+        published: PublishedPartition? = nil,
+        place: ArchivePlace = ArchivePlace(topic: "", topicID: "", partition: 0)
     ) {
         self.retentionMilliseconds = retentionMilliseconds
         self.retentionBytes = retentionBytes
@@ -110,5 +125,8 @@ public struct PartitionSettings: Hashable, Sendable {
         self.segmentMilliseconds = segmentMilliseconds
         self.indexIntervalBytes = indexIntervalBytes
         self.compaction = compaction
+        self.archive = archive
+        self.published = published
+        self.place = place
     }
 }

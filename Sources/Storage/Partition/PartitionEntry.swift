@@ -1,4 +1,5 @@
 public import NIOCore
+public import RecordLog
 
 /// What an entry of a partition's group carries.
 ///
@@ -17,11 +18,31 @@ public enum PartitionEntry: Equatable, Sendable {
     case noteCleaned(upTo: Int64)
     /// A transaction has ended: its marker, which goes into the log, and the outcome's serial number. Since ``PartitionImage/transactionLevel``.
     case endTransaction(serial: UInt64, ByteBuffer)
+    /// A piece of the log stands in the archive. Since ``PartitionImage/archiveLevel``.
+    case noteArchived(ArchivedSegment)
+    /// Records below the offset stand in the archive alone. Since ``PartitionImage/archiveLevel``.
+    case advanceLocalStart(Int64)
+    /// The partition begins with what an earlier cluster has archived of it: a `RestoredPartition`. Since ``PartitionImage/archiveLevel``.
+    case restore(ByteBuffer)
+    /// Records below the offset are stored in the topic that this one is published to. Since ``PartitionImage/archiveLevel``.
+    case notePublished(to: Int64)
 
     private static let version: UInt8 = 1
     /// A time of arrival stands in the log as an expiry of producers so long ago that it concerns none: nodes of the first release read no other kind.
     private static let arrivalEpoch: Int64 = -1 << 62
-    private enum Kind: UInt8 { case advanceLogStart = 1, expireProducers = 2, noteCleaned = 3, endTransaction = 4 }
+    private enum Kind: UInt8 {
+        case advanceLogStart = 1
+        case expireProducers = 2
+        case noteCleaned = 3
+        case endTransaction = 4
+        case noteArchived = 5
+        case advanceLocalStart = 6
+        case restore = 7
+        case notePublished = 8
+
+        /// More follows than a number.
+        var isLong: Bool { self == .endTransaction || self == .noteArchived || self == .restore }
+    }
 
     /// What goes into the log; nil: nothing does.
     public var batch: ByteBuffer? {
@@ -39,6 +60,10 @@ public enum PartitionEntry: Equatable, Sendable {
         case .noteCleaned(let offset): Self.encode(.noteCleaned, offset)
         case .noteArrival(let time): Self.encode(.expireProducers, Self.arrivalEpoch + time)
         case .endTransaction(let serial, let marker): Self.encode(.endTransaction, Int64(bitPattern: serial), marker)
+        case .noteArchived(let segment): Self.encode(.noteArchived, 0, segment.encoded)
+        case .restore(let partition): Self.encode(.restore, 0, partition)
+        case .advanceLocalStart(let offset): Self.encode(.advanceLocalStart, offset)
+        case .notePublished(let offset): Self.encode(.notePublished, offset)
         }
     }
 
@@ -49,15 +74,19 @@ public enum PartitionEntry: Equatable, Sendable {
             self = .batch(bytes)
             return
         }
-        guard let kind = Kind(rawValue: first), bytes.readableBytes == Self.commandBytes || kind == .endTransaction,
+        guard let kind = Kind(rawValue: first), bytes.readableBytes == Self.commandBytes || kind.isLong,
             bytes.getInteger(at: bytes.readerIndex + 1, as: UInt8.self) == Self.version,
-            let value = bytes.getInteger(at: bytes.readerIndex + 2, as: Int64.self)
+            let value = bytes.getInteger(at: bytes.readerIndex + 2, as: Int64.self),
+            var rest = bytes.getSlice(at: bytes.readerIndex + Self.commandBytes, length: bytes.readableBytes - Self.commandBytes)
         else { return nil }
         switch kind {
-        case .endTransaction:
-            let marker = bytes.getSlice(at: bytes.readerIndex + Self.commandBytes, length: bytes.readableBytes - Self.commandBytes)
-            guard let marker else { return nil }
-            self = .endTransaction(serial: UInt64(bitPattern: value), marker)
+        case .endTransaction: self = .endTransaction(serial: UInt64(bitPattern: value), rest)
+        case .noteArchived:
+            guard let segment = ArchivedSegment(reading: &rest), rest.readableBytes == 0 else { return nil }
+            self = .noteArchived(segment)
+        case .restore: self = .restore(rest)
+        case .advanceLocalStart: self = .advanceLocalStart(value)
+        case .notePublished: self = .notePublished(to: value)
         case .advanceLogStart: self = .advanceLogStart(value)
         case .noteCleaned: self = .noteCleaned(upTo: value)
         case .expireProducers where value < Self.arrivalEpoch / 2: self = .noteArrival(time: value - Self.arrivalEpoch)

@@ -14,8 +14,15 @@ public struct PartitionImage: Hashable, Sendable {
     /// No member of the group has two records of one key below this offset: tombstones there delete nothing any more, on whichever member.
     public internal(set) var cleanedUpTo: Int64 = 0
     public internal(set) var transactions = PartitionTransactions()
+    public internal(set) var archive = PartitionArchive()
+    /// All before it is stored in the topic that this one is published to.
+    var publishedTo: Int64 = 0
 
     public init() {}
+
+    /// The first offset that can be read.
+    /// - Parameter localStart: of what stands on the nodes' own disks.
+    func logStart(onNodes localStart: Int64) -> Int64 { archive.segments.isEmpty ? localStart : archive.startOffset }
 
     mutating func note(_ batch: ProducerState.Batch, producer: Int64, epoch: Int16, isTransactional: Bool) {
         producers[producer, default: ProducerState(epoch: epoch)].note(batch, epoch: epoch)
@@ -49,7 +56,9 @@ extension PartitionImage {
     public static let compactionLevel: Int16 = 2
     /// The one from which on partitions take transactions.
     public static let transactionLevel: Int16 = 3
-    private static let versions = FormatVersions(since: 1, compactionLevel, transactionLevel)
+    /// The one from which on partitions have a part in the archive, and are published to other systems.
+    public static let archiveLevel: Int16 = 8
+    private static let versions = FormatVersions(since: 1, compactionLevel, transactionLevel, archiveLevel)
     /// Under this id stand ``arrivals``, each as a batch: nodes of the first release keep it as a producer that never comes back. Clients' ids begin at 0.
     private static let arrivalsID: Int64 = -2
 
@@ -78,6 +87,10 @@ extension PartitionImage {
             if version >= 3 { buffer.writeMultipleIntegers(state.transactionStart ?? -1, state.outcomes, state.markerOffset) }
         }
         if version >= 3 { transactions.encode(into: &buffer) }
+        if version >= 4 {
+            archive.encode(into: &buffer)
+            buffer.writeInteger(publishedTo)
+        }
         return buffer
     }
 
@@ -99,6 +112,10 @@ extension PartitionImage {
                 return nil
             }
             self.transactions = transactions
+        }
+        if version >= 4 {
+            guard let archive = PartitionArchive(reading: &bytes), let published = bytes.readInteger(as: Int64.self) else { return nil }
+            (self.archive, publishedTo) = (archive, published)
         }
         guard bytes.readableBytes == 0 else { return nil }
         if let state = producers.removeValue(forKey: Self.arrivalsID) {

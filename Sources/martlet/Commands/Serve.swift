@@ -46,6 +46,11 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.tlsKey), completion: .file()) var tlsKey: String?
     @Option(help: .about(.tlsCA), completion: .file()) var tlsCa: String?
     @Option(help: .about(.tlsPrincipal)) var tlsPrincipal: String?
+    @Option(help: .about(.archive)) var archive: String?
+    @Option(help: .about(.archiveEndpoint)) var archiveEndpoint: String?
+    @Option(help: .about(.archiveRegion)) var archiveRegion: String?
+    @Option(help: .about(.queueBroker)) var seaweedmqBroker: String?
+    @Option(help: .about(.queueFiler)) var seaweedmqFiler: String?
     @Option(help: .about(.cores)) var cores: String?
     @Option(help: .about(.logLevel)) var logLevel: String?
     @Option(help: .about(.logFormat)) var logFormat: String?
@@ -65,7 +70,9 @@ struct Serve: AsyncParsableCommand {
             (.dataDir, dataDir), (.listen, listen), (.adminListen, adminListen), (.adminToken, adminToken),
             (.adminTokenFile, adminTokenFile), (.adminSecurity, adminSecurity), (.advertised, advertised), (.peers, peers),
             (.peerListen, peerListen), (.peerAdvertised, peerAdvertised), (.peerSecurity, peerSecurity), (.tlsCertificate, tlsCertificate),
-            (.tlsKey, tlsKey), (.tlsCA, tlsCa), (.tlsPrincipal, tlsPrincipal), (.cores, cores), (.logLevel, logLevel),
+            (.tlsKey, tlsKey), (.tlsCA, tlsCa), (.tlsPrincipal, tlsPrincipal), (.archive, archive), (.archiveEndpoint, archiveEndpoint),
+            (.archiveRegion, archiveRegion), (.queueBroker, seaweedmqBroker), (.queueFiler, seaweedmqFiler), (.cores, cores),
+            (.logLevel, logLevel),
             (.logFormat, logFormat),
         ]
         return own.compactMap { key, value in

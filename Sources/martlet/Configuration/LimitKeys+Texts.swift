@@ -3,6 +3,19 @@
 extension LimitKeys {
     /// What each limit means, and what happens at it.
     static let texts: [String: String] = [
+        "limits.archive.copies-bytes-max": """
+        Bytes of archived records that a node keeps on its disk for those who read them. At the limit those go that were read \
+        the longest ago.
+        """,
+        "limits.archive.delay-max-ms": """
+        The longest that records wait before they are sent, however few they are: so much is lost at most if all machines are.
+        """,
+        "limits.archive.object-bytes-max": """
+        Bytes of records in one object. A larger record batch has one of its own.
+        """,
+        "limits.archive.uploads-max": """
+        Objects that one core sends at a time.
+        """,
         "limits.connections.answer-bytes-max": """
         Bytes of answers written and not yet taken by the socket, per connection. At the limit no further request is started.
         """,

@@ -72,6 +72,22 @@ extension OwnKey {
             About(
                 "name", "subject", allowed: TLSOptions.ClientName.allCases.map(\.rawValue).joined(separator: ", "),
                 "Which name of a client's certificate says who the client is.")
+        case .archive:
+            About(
+                "s3://...", nil, allowed: "s3://BUCKET or s3://BUCKET/PREFIX, the same on every node",
+                "A store that speaks S3, where topics with remote.storage.enable=true have their records. Credentials are those of S3's tools: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials."
+            )
+        case .archiveEndpoint:
+            About(
+                "url", "AWS_ENDPOINT_URL, or else Amazon's own", allowed: "https://HOST:PORT, for instance http://127.0.0.1:8333",
+                "Where the archive is asked: the S3 port of SeaweedFS, MinIO or another.")
+        case .archiveRegion: About("name", "AWS_REGION, or else us-east-1", allowed: "a name like eu-central-1", "The archive's region.")
+        case .queueBroker:
+            About(
+                "host:port", nil, allowed: "HOST:PORT, for instance 127.0.0.1:17777",
+                "A broker of SeaweedMQ, where topics with seaweedmq.topic are published, too.")
+        case .queueFiler:
+            About("host:port", nil, allowed: "HOST:PORT, for instance 127.0.0.1:8888", "The HTTP port of the filer behind that broker.")
         case .cores:
             About(
                 "number", "one for each processor that this process may use, at most 8", allowed: "1 to 256", "Event loops, each a thread.")

@@ -16,6 +16,11 @@ enum OwnKey: String, CaseIterable {
     case tlsKey = "tls.key"
     case tlsCA = "tls.ca"
     case tlsPrincipal = "tls.principal"
+    case archive
+    case archiveEndpoint = "archive.endpoint"
+    case archiveRegion = "archive.region"
+    case queueBroker = "seaweedmq.broker"
+    case queueFiler = "seaweedmq.filer"
     case cores
     case logLevel = "log-level"
     case logFormat = "log-format"

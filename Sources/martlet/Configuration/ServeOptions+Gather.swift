@@ -20,6 +20,9 @@ extension ServeOptions {
         var options = try ServeOptions(places: [flags, variables, file ?? []])
         options.warnings += unknown.map(EnvironmentSettings.warning)
         options.warnings += exposedFiles(options.given)
+        options.queue = try QueueOptions.read(options.given)
+        options.archive = try ArchiveOptions.read(options.given, environment: environment)
+        options.warnings += options.archive?.warnings ?? []
         return options
     }
 }

@@ -19,6 +19,9 @@ struct ServeOptions {
     var peerAdvertised: HostPort?
     /// How nodes speak TLS with each other; nil: they do not.
     var peerTLS: TLSOptions?
+    /// nil: there is none.
+    var archive: ArchiveOptions?
+    var queue: QueueOptions?
     /// Event loops; nil: by the machine.
     var cores: Int?
     var logLevel = LogLevel.info
@@ -95,6 +98,8 @@ struct ServeOptions {
         case .peers: peers = try PeerList(setting)
         case .peerListen: peerListen = try ListenAddress.read(setting, portNeeded: true)
         case .peerAdvertised: peerAdvertised = try ListenAddress.read(setting, portNeeded: true)
+        case .archive, .archiveEndpoint, .archiveRegion: break  // ArchiveOptions.
+        case .queueBroker, .queueFiler: break  // QueueOptions.
         case .cores:
             guard let count = Int(value), (1...256).contains(count) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             cores = count

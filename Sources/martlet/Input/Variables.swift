@@ -7,7 +7,7 @@ enum Variables {
 
     static func meant(_ variables: [String: String]) -> [String: String] {
         var meant = variables
-        for (name, value) in variables where name.hasPrefix("MARTLET_") {
+        for (name, value) in variables where name.hasPrefix("MARTLET_") || name.hasPrefix("AWS_") {
             var text = value.trimmingCharacters(in: .whitespacesAndNewlines)
             if text.count > 1, let mark = text.first, "\"'".contains(mark), text.last == mark { text = String(text.dropFirst().dropLast()) }
             meant[name] = text

@@ -6,8 +6,10 @@ import Gateway
 import Logging
 import Metrics
 import Node
+import ObjectStorage
 import Platform
 import Replication
+import SeaweedMQ
 
 /// A node on this machine, from start to a graceful stop.
 struct Server {
@@ -42,7 +44,11 @@ struct Server {
         let filesMax = OpenFiles.raiseLimit()
         let disk = try PosixDisk(directory: options.dataDirectory)
         let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
-        let environment = MachineEnvironment(disk: disk, cores: cores, logger: logger)
+        let store = options.archive.map {
+            S3Store($0.address, $0.credentials, authorities: $0.authorities, clock: MachineClock())
+        }
+        let environment = MachineEnvironment(disk: disk, cores: cores, logger: logger, archive: store)
+        if let store { Self.visit(store, environment) }
         let adminTLS = try options.admin.tls.map {
             try AdminTLS($0, patience: options.node.limits.connections.handshakeMax, environment: environment)
         }
@@ -56,6 +62,7 @@ struct Server {
         for warning in options.warnings { logger.warning("\(warning)") }
         var configuration = options.node
         configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / 2)
+        configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         let doors = try ClientDoors(options, cores: cores, environment: environment)
         configuration.endpoints = doors.addresses.map(\.endpoint) + (try options.peerEndpoints())
         if configuration.settings["log.dirs"] == nil {
@@ -72,8 +79,9 @@ struct Server {
         entry.open(node)
         let tokenKeys = options.listeners.compactMap(\.tokenKeys).map { TokenKeyUpdates(options: $0, environment: environment) }
         var updates: [Task<Void, Never>] = []
-        for keys in tokenKeys {
-            let areRead = try await keys.begin()
+        // All at once: a provider that does not answer is waited for.
+        for (keys, begun) in tokenKeys.map({ keys in (keys, Task { try await keys.begin() }) }) {
+            let areRead = try await begun.value
             updates.append(Task { await keys.run(areRead: areRead) })
         }
         try await waitUntilReady(node)
@@ -97,7 +105,20 @@ struct Server {
         try await entry.mesh?.stop()
         try await admin.close()
         try await cores.shutdown()
+        try await store?.close()
         logger.info("stopped")
+    }
+
+    /// Says at the start what would else show with the first object.
+    private static func visit(_ store: S3Store, _ environment: MachineEnvironment) {
+        environment.archivingLane.run {
+            do throws(ObjectStoreError) {
+                _ = try store.list("topics/", after: nil)
+                environment.log(.info, "records are archived in \(store.address)")
+            } catch {
+                environment.log(.error, "the archive \(store.address) cannot be used: \(error); records stay on this node until it can")
+            }
+        }
     }
 
     /// For records: what a node has at least on a small machine.

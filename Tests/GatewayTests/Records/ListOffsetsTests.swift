@@ -52,14 +52,11 @@ struct ListOffsetsTests {
         #expect(fixture.engines.flatMap(\.queries).map(\.currentLeaderEpoch) == [nil, -2, 0, 5])
     }
 
-    @Test func nothingIsTieredAndOnlyTheLeaderSaysSo() throws {
+    @Test func whatStandsInTheArchiveIsToldByTheLeader() throws {
         let fixture = GatewayFixture(partitions: 1)
-        for timestamp: Int64 in [-5, -6] {
-            let answers = try ask(fixture, [(0, timestamp, -1)])
-            #expect(answers.map(\.errorCode) == [.none])
-            #expect(answers.map(\.offset) == [-1])
-            #expect(answers.map(\.leaderEpoch) == [-1])
-        }
+        for timestamp: Int64 in [-4, -5, -6] { _ = try ask(fixture, [(0, timestamp, -1)]) }
+        let kinds = fixture.engines.flatMap(\.queries).map { "\($0.kind)" }
+        #expect(kinds == ["earliestLocal", "latestArchived", "earliestUnarchived"])
         for engine in fixture.engines { engine.offsetOutcome = .failure(.notLeader(leader: nil)) }
         #expect(try ask(fixture, [(0, -5, -1)]).map(\.errorCode) == [.notLeaderOrFollower])
     }

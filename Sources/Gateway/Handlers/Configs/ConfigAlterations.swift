@@ -50,8 +50,10 @@ extension GatewayCore {
         guard !wanted.isEmpty else { return done(outcomes) }
         let alterations = wanted.map(\.alteration)
         let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
+        let hasArchive = environment.archive != nil
         onController({ image in
-            image.alterConfigs(alterations, node: node, staticConfigs: statics, limits: limits, validateOnly: validateOnly)
+            image.alterConfigs(
+                alterations, node: node, staticConfigs: statics, hasArchive: hasArchive, limits: limits, validateOnly: validateOnly)
         }) { result in
             for (position, wanted) in wanted.enumerated() {
                 switch result {

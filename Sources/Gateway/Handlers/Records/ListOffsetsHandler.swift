@@ -84,19 +84,17 @@ enum ListOffsetsHandler: RequestHandler {
         let kind: OffsetQuery.Kind =
             switch item.timestamp {
             case -1: .latest
-            // Nothing is tiered: the local log is the whole log.
-            case -2, -4, -5, -6: .earliest
+            case -2: .earliest
             case -3: .maxTimestamp
+            case -4: .earliestLocal
+            case -5: .latestArchived
+            case -6: .earliestUnarchived
             case let timestamp: .atOrAfter(timestamp: timestamp)
             }
         // Unlike Fetch, only -1 means that the client knows no epoch; any other is compared.
         var query = OffsetQuery(kind, currentLeaderEpoch: item.epoch == -1 ? nil : item.epoch)
         query.committedOnly = committedOnly
-        engine.offset(query, in: group) { outcome in
-            // The last offset that is tiered, and the first that waits to be: only the leader may say that there are none.
-            let isTiered = item.timestamp == -5 || item.timestamp == -6
-            done(isTiered ? outcome.map { _ in OffsetOutcome(offset: -1, timestamp: -1, leaderEpoch: -1) } : outcome)
-        }
+        engine.offset(query, in: group, done: done)
     }
 
     private static func answer(

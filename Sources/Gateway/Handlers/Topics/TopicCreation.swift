@@ -9,9 +9,10 @@ extension GatewayCore {
         done: @escaping (Result<[Result<TopicRecord, OperationError>], MetadataError>) -> Void
     ) {
         let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
+        let hasArchive = environment.archive != nil
         onController(
             { image in
-                let defaults = image.topicDefaults(node: node, staticConfigs: statics)
+                let defaults = image.topicDefaults(node: node, staticConfigs: statics, hasArchive: hasArchive)
                 return image.createTopics(wanted, defaults: defaults, limits: limits, validateOnly: validateOnly)
             }, done: done)
     }

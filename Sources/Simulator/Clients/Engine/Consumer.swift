@@ -148,7 +148,7 @@ final class Consumer: SimulatedClient {
         // Others may know by now.
         case .endUnknown: leader.node = nil
         // Neither reading nor deleting needs space.
-        case .overloaded, .earlierBatchAwaited, .offsetOutOfRange: break
+        case .overloaded, .earlierBatchAwaited, .offsetOutOfRange, .archiveUnavailable: break
         default: throw SimulationFailure(.safety, "group \(group): consumer \(index) is told \(error)")
         }
     }

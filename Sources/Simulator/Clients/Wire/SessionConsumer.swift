@@ -168,6 +168,8 @@ final class SessionConsumer: SimulatedClient {
         case .notLeaderOrFollower, .fencedLeaderEpoch, .unknownLeaderEpoch, .unknownTopicOrPartition, .unknownTopicId:
             positions[asked.number].vainAnswers = 0
             return cluster.forgetLeader(of: place.topic, place.partition)
+        // The archive is away.
+        case .kafkaStorageError where world.profile.traffic.isArchived: return
         default: throw failure("reading group \(place.group) from \(asked.offset) is answered \(answer.errorCode)")
         }
         let lacksMajority = world.caretaking.mayAnswer(place.group, askedAt: asked.askedAt)

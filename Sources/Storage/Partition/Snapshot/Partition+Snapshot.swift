@@ -47,7 +47,7 @@ extension Partition {
             environment.log(.error, "group \(group): a snapshot of a form that this Martlet does not know; upgrade this node")
             return nil
         }
-        guard snapshot.startOffset >= logStart, snapshot.endOffset >= highWatermark else {
+        guard snapshot.startOffset >= log.startOffset, snapshot.endOffset >= highWatermark else {
             environment.log(.error, "group \(group): a snapshot at \(mark.position) ends before what was committed here")
             return nil
         }

@@ -29,7 +29,7 @@ final class PartitionIntake: SnapshotIntake {
     convenience init?(resuming opened: PartitionLog.Opened, of partition: Partition) {
         var bytes = opened.ownerState
         guard let configuration = Configuration(reading: &bytes), let snapshot = PartitionSnapshot(decoding: bytes),
-            snapshot.startOffset >= partition.logStart, snapshot.endOffset >= partition.highWatermark
+            snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark
         else { return nil }
         let mark = SnapshotMark(index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
         self.init(mark, snapshot, of: partition, stage: opened.log)
@@ -160,7 +160,7 @@ final class PartitionIntake: SnapshotIntake {
     // MARK: - Putting in place
 
     func beginInstall() throws(SnapshotHeldUp) -> Checkpoint {
-        guard snapshot.startOffset >= partition.logStart, snapshot.endOffset >= partition.highWatermark else {
+        guard snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark else {
             throw SnapshotHeldUp("what it has at \(mark.position) contradicts what was committed here")
         }
         do throws(RecordLogError) {
@@ -185,6 +185,7 @@ final class PartitionIntake: SnapshotIntake {
     private var logSnapshot: LogSnapshot {
         LogSnapshot(
             applied: AppliedPosition(mark.position), startOffset: snapshot.startOffset, endOffset: snapshot.endOffset,
-            epochs: snapshot.epochs, ownerState: partition.ownerState(mark.configuration, snapshot.image))
+            epochs: snapshot.epochs, epochStart: snapshot.image.logStart(onNodes: snapshot.startOffset),
+            ownerState: partition.ownerState(mark.configuration, snapshot.image))
     }
 }

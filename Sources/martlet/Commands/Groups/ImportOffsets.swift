@@ -36,15 +36,9 @@ struct ImportOffsets: AsyncParsableCommand {
                 try GroupMessages.requireNoMembers(description, to: "to commit for it")
             }
             for (name, lines) in groups {
-                let plan = try await plan(lines, name, client)
-                if execute {
-                    let metadata = Dictionary(lines.map { ($0.place, $0.metadata ?? "") }) { _, last in last }
-                    let offsets = plan.map { planned in
-                        let place = TopicPartition(planned.topic, planned.partition)
-                        return (place, GroupOffset(offset: planned.new, metadata: metadata[place] ?? ""))
-                    }
-                    try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: name)
-                }
+                let committed = try await client.committedOffsets(of: name)
+                let plan = try await Self.plan(lines, name, committed, skipMissing: skipMissing, client)
+                if execute { try await Self.commit(plan, lines, name, client) }
                 switch output {
                 case .json: try Console.json(ResetOffsets.Line(group: name, executed: execute, partitions: plan))
                 case .table:
@@ -74,7 +68,19 @@ struct ImportOffsets: AsyncParsableCommand {
         return Dictionary(grouping: lines) { $0.group ?? "" }.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
-    private func plan(_ lines: [OffsetLine], _ name: String, _ client: KafkaClient) async throws -> [PlannedOffset] {
+    static func commit(_ plan: [PlannedOffset], _ lines: [OffsetLine], _ name: String, _ client: KafkaClient) async throws {
+        let metadata = Dictionary(lines.map { ($0.place, $0.metadata ?? "") }) { _, last in last }
+        let offsets = plan.map { planned in
+            let place = TopicPartition(planned.topic, planned.partition)
+            return (place, GroupOffset(offset: planned.new, metadata: metadata[place] ?? ""))
+        }
+        try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: name)
+    }
+
+    /// What lies outside of a partition goes to its nearer end.
+    static func plan(
+        _ lines: [OffsetLine], _ name: String, _ committed: [TopicPartition: GroupOffset], skipMissing: Bool, _ client: KafkaClient
+    ) async throws -> [PlannedOffset] {
         let wanted = Dictionary(lines.map { ($0.place, $0.offset) }) { _, last in last }
         var places = wanted.keys.sorted()
         let starts = try await client.offsets(of: .earliest, in: places)
@@ -87,7 +93,6 @@ struct ImportOffsets: AsyncParsableCommand {
             Console.note("\(name): \(missing.count) partitions are not there and left out")
             places.removeAll { ends[$0] == nil }
         }
-        let committed = try await client.committedOffsets(of: name)
         return try PlannedOffset.plan(places, to: .each(wanted), committed: committed, starts: starts, ends: ends)
     }
 }

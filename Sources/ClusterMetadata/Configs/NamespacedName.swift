@@ -1,0 +1,28 @@
+/// A topic of SeaweedMQ: `NAMESPACE/NAME`.
+public struct NamespacedName: Hashable, Sendable {
+    public var namespace: String
+    public var name: String
+
+    /// Each part is a directory's name there.
+    private static let bytesMax = 249
+
+    /// - Returns: nil for anything else.
+    public init?(_ text: String) {
+        let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+        guard parts.count == 2,
+            parts.allSatisfy({ part in
+                (1...Self.bytesMax).contains(part.utf8.count) && part != "." && part != ".." && part.utf8.allSatisfy(Self.isAllowed)
+            })
+        else { return nil }
+        (namespace, name) = (String(parts[0]), String(parts[1]))
+    }
+
+    private static func isAllowed(_ byte: UInt8) -> Bool {
+        switch byte {
+        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"),
+            UInt8(ascii: "."), UInt8(ascii: "-"), UInt8(ascii: "_"):
+            true
+        default: false
+        }
+    }
+}

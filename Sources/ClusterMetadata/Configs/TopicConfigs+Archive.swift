@@ -1,0 +1,59 @@
+extension TopicConfigs {
+    /// What is wrong with a topic's settings that concern the archive (KIP-405); nil if nothing is.
+    ///
+    /// - Parameters:
+    ///   - former: those that the topic had; nil for a new one.
+    ///   - hasArchive: whether the cluster has one.
+    ///   - fallback: what a setting is when it is not set.
+    static func archiveProblem(
+        _ configs: [String: String], after former: [String: String]? = nil, hasArchive: Bool, fallback: (String) -> String?
+    ) -> ConfigProblem? {
+        func value(_ name: String) -> String? { configs[name] ?? fallback(name) }
+        let origin = configs["archive.origin"] ?? ""
+        if let former, former["archive.origin"] ?? "" != origin {
+            return ConfigProblem("archive.origin is set when a topic is made, and stays as it is")
+        }
+        guard origin.isEmpty || former != nil || ArchiveOrigin(origin) != nil && configs["remote.storage.enable"] == "true" else {
+            return ConfigProblem(
+                "archive.origin", origin, allowed: "TOPIC-ID:EPOCH, with remote.storage.enable=true: see martlet archive restore")
+        }
+        guard configs["remote.storage.enable"] == "true" else {
+            guard former?["remote.storage.enable"] == "true", value("remote.log.delete.on.disable") != "true" else { return nil }
+            return ConfigProblem(
+                "It is invalid to disable remote storage without deleting remote data. To keep them and add nothing, set "
+                    + "remote.storage.enable=true,remote.log.copy.disable=true; to delete them, "
+                    + "remote.storage.enable=false,remote.log.delete.on.disable=true.")
+        }
+        guard hasArchive else {
+            return ConfigProblem(
+                "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage: set `archive` "
+                    + "on every node first, with the same release on all.")
+        }
+        guard ["delete", ""].contains(value("cleanup.policy") ?? "") else {
+            return ConfigProblem(
+                "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.")
+        }
+        for unit in ["bytes", "ms"] {
+            let (local, total) = ("local.retention.\(unit)", "retention.\(unit)")
+            guard let kept = value(local).flatMap({ Int64($0) }), let most = value(total).flatMap({ Int64($0) }), kept != -2, most != -1
+            else {
+                continue
+            }
+            if kept == -1 || kept > most {
+                return ConfigProblem(local, "\(kept)", allowed: "-2, or what is not more than \(total) property value: \(most)")
+            }
+            if value("remote.log.copy.disable") == "true", kept != most {
+                return ConfigProblem(
+                    "When `remote.log.copy.disable` is set to true, the `\(local)` and `\(total)` must be set to the identical value because "
+                        + "there will be no more logs copied to the remote storage.")
+            }
+        }
+        return nil
+    }
+
+    /// The settings that ``archiveProblem(_:after:hasArchive:fallback:)`` looks at.
+    static let ofArchive = [
+        "cleanup.policy", "local.retention.bytes", "local.retention.ms", "remote.log.copy.disable", "remote.log.delete.on.disable",
+        "retention.bytes", "retention.ms",
+    ]
+}

@@ -1,0 +1,72 @@
+public import NIOCore
+
+/// The committed offsets of a group as a file of the archive, for people and programs to read: the lines of `martlet groups export`.
+public struct OffsetFile: Sendable {
+    public var group: String
+    public var offsets: OffsetTable
+
+    public init(group: String, offsets: OffsetTable) {
+        self.group = group
+        self.offsets = offsets
+    }
+
+    /// With what the names of all these files begin.
+    public static let prefix = "groups/"
+
+    /// Bytes of a group's name in that of its file. File systems allow 255 for a name.
+    private static let nameBytesMax = 200
+
+    /// `groups/orders-app.json`. What is no letter of ASCII, digit, dot, hyphen or underscore stands in it as `~` and two hexadecimal digits for each byte. A long name
+    /// is cut, and has its hash behind it.
+    public var name: String {
+        var bytes: [UInt8] = []
+        for byte in group.utf8 {
+            switch byte {
+            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"),
+                UInt8(ascii: "."), UInt8(ascii: "-"), UInt8(ascii: "_"):
+                bytes.append(byte)
+            default: bytes += [UInt8(ascii: "~"), Self.digit(byte >> 4), Self.digit(byte & 15)]
+            }
+        }
+        if bytes.count > Self.nameBytesMax {
+            // FNV-1a.
+            let hash = group.utf8.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+            bytes = Array(bytes.prefix(Self.nameBytesMax)) + "~~\(String(hash, radix: 16))".utf8
+        }
+        return "\(Self.prefix)\(String(decoding: bytes, as: UTF8.self)).json"
+    }
+
+    private static func digit(_ value: UInt8) -> UInt8 { value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "A") + value - 10 }
+
+    public var content: ByteBuffer {
+        var content = ByteBuffer()
+        let group = Self.quoted(group)
+        for topic in offsets.topics {
+            let name = Self.quoted(topic.name)
+            for entry in topic.partitions {
+                let offset = entry.offset
+                let epoch = offset.leaderEpoch < 0 ? "" : "\"leaderEpoch\":\(offset.leaderEpoch),"
+                let metadata = offset.metadata.isEmpty ? "" : "\"metadata\":\(Self.quoted(offset.metadata)),"
+                content.writeString(
+                    "{\"group\":\(group),\(epoch)\(metadata)\"offset\":\(offset.offset),\"partition\":\(entry.partition),\"topic\":\(name)}\n"
+                )
+            }
+        }
+        return content
+    }
+
+    /// As JSON has it (RFC 8259, section 7).
+    private static func quoted(_ text: String) -> String {
+        var quoted = "\""
+        for scalar in text.unicodeScalars {
+            switch scalar {
+            case "\"", "\\": quoted += "\\\(scalar)"
+            case "\u{0}"..<" ", "\u{7F}"..."\u{9F}", "\u{2028}", "\u{2029}":
+                let digits = String(scalar.value, radix: 16)
+                quoted += "\\u" + String(repeating: "0", count: 4 - digits.utf8.count) + digits
+            default: quoted.unicodeScalars.append(scalar)
+            }
+        }
+        return quoted + "\""
+    }
+}

@@ -1,0 +1,60 @@
+/// Where a store that speaks S3 is, and what of it is ours.
+public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
+    /// Why a setting is none of these.
+    public struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
+        public let description: String
+    }
+
+    public let bucket: String
+    /// With what all names begin: empty, or with a slash at its end.
+    public let prefix: String
+    public let region: String
+    let isSecure: Bool
+    /// With the port if it is not the usual one.
+    let host: String
+    /// Before each name: the bucket stands there unless it is part of the host.
+    let path: String
+
+    /// - Parameters:
+    ///   - place: `s3://BUCKET/PREFIX`.
+    ///   - endpoint: `http://HOST:PORT`; nil: Amazon's own.
+    public init(_ place: String, endpoint: String?, region: String?) throws(Problem) {
+        guard place.hasPrefix("s3://") else { throw Problem(description: "it does not begin with s3://") }
+        let parts = place.dropFirst(5).split(separator: "/", omittingEmptySubsequences: true)
+        guard let bucket = parts.first.map(String.init), parts.allSatisfy({ $0.utf8.allSatisfy(Self.isPlain) }), !parts.contains("..")
+        else {
+            throw Problem(description: "a bucket and a prefix have letters, digits, and . _ - alone")
+        }
+        self.bucket = bucket
+        prefix = parts.dropFirst().map { "\($0)/" }.joined()
+        self.region = region ?? "us-east-1"
+        guard let endpoint, !endpoint.isEmpty else {
+            isSecure = true
+            // A certificate for all buckets has none with a dot.
+            let isHost = !bucket.contains(".")
+            host = (isHost ? "\(bucket)." : "") + "s3.\(self.region).amazonaws.com"
+            path = isHost ? "/" : "/\(bucket)/"
+            return
+        }
+        let scheme = endpoint.lowercased().hasPrefix("https://") ? "https://" : "http://"
+        guard endpoint.lowercased().hasPrefix(scheme) else {
+            throw Problem(description: "the endpoint \(endpoint) does not begin with http:// or https://")
+        }
+        isSecure = scheme == "https://"
+        let rest = endpoint.dropFirst(scheme.count).split(separator: "/", omittingEmptySubsequences: true)
+        guard let host = rest.first, rest.count == 1, !host.contains("@") else {
+            throw Problem(description: "the endpoint \(endpoint) is not of the form https://HOST:PORT")
+        }
+        self.host = String(host)
+        path = "/\(bucket)/"
+    }
+
+    private static func isPlain(_ byte: UInt8) -> Bool {
+        switch byte {
+        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"): true
+        default: [UInt8(ascii: "."), UInt8(ascii: "_"), UInt8(ascii: "-")].contains(byte)
+        }
+    }
+
+    public var description: String { "s3://\(bucket)/\(prefix) at \(isSecure ? "https" : "http")://\(host)" }
+}

@@ -1,0 +1,46 @@
+/// By what a store knows who asks.
+public struct StoreCredentials: Hashable, Sendable, CustomStringConvertible, CustomReflectable {
+    public var keyID: String
+    public var secret: String
+    /// For those that hold for a while only.
+    public var sessionToken: String?
+
+    public init(keyID: String, secret: String, sessionToken: String? = nil) {
+        (self.keyID, self.secret, self.sessionToken) = (keyID, secret, sessionToken)
+    }
+
+    /// Nothing of the secret: it must not stand in a log.
+    public var description: String { "the key \(keyID)" }
+    public var customMirror: Mirror { Mirror(self, children: ["keyID": keyID]) }
+}
+
+/// What the tools of S3 read for themselves: `~/.aws/credentials` and `~/.aws/config`.
+public struct StoreProfile: Sendable {
+    private let values: [String: String]
+
+    /// - Parameters:
+    ///   - text: of such a file.
+    ///   - name: of the profile; the others are not looked at.
+    public init(_ text: String, profile name: String) {
+        var values: [String: String] = [:]
+        var isOurs = false
+        for line in text.split(whereSeparator: \.isNewline) {
+            let line = Self.trimmed(line)
+            if line.hasPrefix("[") {
+                let section = Self.trimmed(line.dropFirst().prefix { $0 != "]" })
+                isOurs = section == name || section == "profile \(name)"
+            } else if isOurs, !line.hasPrefix("#"), !line.hasPrefix(";"), let sign = line.firstIndex(of: "=") {
+                values[Self.trimmed(line[..<sign]).lowercased()] = Self.trimmed(line[line.index(after: sign)...])
+            }
+        }
+        self.values = values
+    }
+
+    public subscript(_ key: String) -> String? { values[key].flatMap { $0.isEmpty ? nil : $0 } }
+
+    private static func trimmed(_ text: some StringProtocol) -> String {
+        let space: Set<Character> = [" ", "\t", "\u{FEFF}"]
+        let front = text.drop { space.contains($0) }
+        return String(String(front.reversed().drop { space.contains($0) }.reversed()))
+    }
+}

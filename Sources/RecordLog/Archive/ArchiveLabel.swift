@@ -1,0 +1,117 @@
+public import Environment
+public import NIOCore
+
+/// What an object of the archive says of itself, behind its batches. So the archive alone is enough to make a topic anew.
+///
+///     magic "MARC" 4 | version 2 | partition 4 | baseOffset 8 | endOffset 8 | size 8 | maxTimestamp 8 | epoch 4
+///     leader epochs of the first and the last batch 4, 4 | has transactions 1
+///     topic | topic id | its partitions 4 | its settings: count 2, each name and value
+///     CRC-32C of all from the magic on 4 | bytes from the magic on, with these 4
+///
+/// Numbers are big-endian; a text has its bytes' count 4 before it.
+public struct ArchiveLabel: Hashable, Sendable {
+    public var place: ArchivePlace
+    public var segment: ArchivedSegment
+    /// In which the first batch was written, and the last.
+    public var firstEpoch: Int32
+    public var lastEpoch: Int32
+    /// Whether any batch is part of a transaction, or the end of one.
+    public var hasTransactions: Bool
+    /// As it was when the object was made.
+    public var topic: ArchivedTopic
+
+    private static let magic: UInt32 = 0x4D41_5243
+    private static let version: UInt16 = 1
+
+    init(place: ArchivePlace, segment: ArchivedSegment, firstEpoch: Int32, lastEpoch: Int32, hasTransactions: Bool, topic: ArchivedTopic) {
+        (self.place, self.segment, self.firstEpoch, self.lastEpoch) = (place, segment, firstEpoch, lastEpoch)
+        (self.hasTransactions, self.topic) = (hasTransactions, topic)
+    }
+
+    var encoded: [UInt8] {
+        var writer = ByteWriter()
+        writer.write(Self.magic)
+        writer.write(Self.version)
+        writer.write(place.partition)
+        writer.write(segment.baseOffset)
+        writer.write(segment.endOffset)
+        writer.write(segment.size)
+        writer.write(segment.maxTimestamp)
+        writer.write(segment.epoch)
+        writer.write(firstEpoch)
+        writer.write(lastEpoch)
+        writer.write(UInt8(hasTransactions ? 1 : 0))
+        func write(_ text: String) {
+            writer.write(UInt32(text.utf8.count))
+            writer.write(Array(text.utf8))
+        }
+        write(place.topic)
+        write(place.topicID)
+        writer.write(topic.partitions)
+        writer.write(UInt16(topic.configs.count))
+        for (name, value) in topic.configs.sorted(by: { $0.key < $1.key }) {
+            write(name)
+            write(value)
+        }
+        return writer.finishedWithChecksum()
+    }
+
+    /// How many bytes at the end of an object are enough to read its label, as a rule.
+    private static let bytesUsual = 4096
+
+    /// Reads the end of an object, which blocks.
+    /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
+    public static func read(_ name: String, in store: any ObjectStore) throws -> ArchiveLabel {
+        var end = try store.readEnd(name, bytes: bytesUsual)
+        if let count = byteCount(endOf: end), count > end.readableBytes { end = try store.readEnd(name, bytes: count) }
+        return try ArchiveLabel(endOf: end)
+    }
+
+    /// How many are, by the last ones; nil: no label ends there.
+    private static func byteCount(endOf object: ByteBuffer) -> Int? {
+        object.getInteger(at: object.writerIndex - 4, as: UInt32.self).map { Int($0) }.flatMap { $0 >= 8 && $0 < 1 << 24 ? $0 : nil }
+    }
+
+    /// Reads the label of an object.
+    /// - Parameter object: its bytes, or as many of the last ones as the label has.
+    public init(endOf object: ByteBuffer) throws(ArchiveObjectError) {
+        guard let length = Self.byteCount(endOf: object), length <= object.readableBytes,
+            let bytes = object.getBytes(at: object.writerIndex - length, length: length - 4), var reader = ByteReader(checksummed: bytes),
+            reader.read(UInt32.self) == Self.magic, let version = reader.read(UInt16.self)
+        else { throw ArchiveObjectError("it does not end as an archived segment does") }
+        guard version == Self.version else {
+            throw ArchiveObjectError("it has version \(version), and this Martlet knows \(Self.version)")
+        }
+        guard let label = ArchiveLabel(&reader), reader.left == 0 else { throw ArchiveObjectError("what it says of itself does not read") }
+        self = label
+    }
+
+    private init?(_ reader: inout ByteReader) {
+        func text() -> String? {
+            reader.read(UInt32.self).flatMap { reader.readBytes(Int($0)) }.map { String(decoding: $0, as: UTF8.self) }
+        }
+        guard let partition = reader.read(Int32.self), let base = reader.read(Int64.self), let end = reader.read(Int64.self),
+            let size = reader.read(Int64.self), let newest = reader.read(Int64.self), let epoch = reader.read(Int32.self),
+            let first = reader.read(Int32.self), let last = reader.read(Int32.self), let flag = reader.read(UInt8.self),
+            let topic = text(), let id = text(), let partitions = reader.read(Int32.self), let count = reader.read(UInt16.self)
+        else { return nil }
+        var configs: [String: String] = [:]
+        for _ in 0..<count {
+            guard let name = text(), let value = text() else { return nil }
+            configs[name] = value
+        }
+        self.init(
+            place: ArchivePlace(topic: topic, topicID: id, partition: partition),
+            segment: ArchivedSegment(baseOffset: base, endOffset: end, size: size, maxTimestamp: newest, epoch: epoch), firstEpoch: first,
+            lastEpoch: last, hasTransactions: flag != 0, topic: ArchivedTopic(partitions: partitions, configs: configs))
+    }
+}
+
+/// What is needed to make a topic anew, besides its records.
+public struct ArchivedTopic: Hashable, Sendable {
+    public var partitions: Int32
+    /// Those that were set for it.
+    public var configs: [String: String]
+
+    public init(partitions: Int32 = 1, configs: [String: String] = [:]) { (self.partitions, self.configs) = (partitions, configs) }
+}

@@ -1,0 +1,105 @@
+import KafkaRecords
+public import NIOCore
+
+/// An object of the archive: record batches as they stand in a segment, and behind them what they are (``ArchiveLabel``).
+public struct ArchiveObject: Sendable {
+    public let label: ArchiveLabel
+    /// As the archive has it.
+    public let content: ByteBuffer
+    /// Where the batches lie.
+    let index: SegmentIndex
+
+    private static let indexInterval = 4096
+
+    public var segment: ArchivedSegment { label.segment }
+
+    /// The batches alone.
+    public var batches: ByteBuffer { content.getSlice(at: content.readerIndex, length: Int(segment.size)) ?? ByteBuffer() }
+
+    /// Puts batches together as one.
+    /// - Parameter epoch: of the leader that sends it.
+    /// - Throws: if they are none, or damaged: that must not reach the archive.
+    public init(_ batches: ByteBuffer, of place: ArchivePlace, _ topic: ArchivedTopic, epoch: Int32) throws(ArchiveObjectError) {
+        let contents = try Contents(batches, epoch)
+        index = contents.index
+        label = contents.label(place, topic)
+        var content = batches
+        let bytes = label.encoded
+        content.writeBytes(bytes)
+        content.writeInteger(UInt32(bytes.count + 4))
+        self.content = content
+    }
+
+    /// Reads what the archive gave, down to the checksum of each batch.
+    public init(_ content: ByteBuffer) throws(ArchiveObjectError) {
+        label = try ArchiveLabel(endOf: content)
+        guard label.segment.size > 0, let batches = content.getSlice(at: content.readerIndex, length: Int(clamping: label.segment.size))
+        else {
+            throw ArchiveObjectError("it is shorter than it says")
+        }
+        let contents = try Contents(batches, label.segment.epoch)
+        guard contents.label(label.place, label.topic) == label else { throw ArchiveObjectError("it holds something else than it says") }
+        index = contents.index
+        self.content = content
+    }
+
+    /// What batches say.
+    private struct Contents {
+        var segment: ArchivedSegment
+        var index = SegmentIndex(interval: ArchiveObject.indexInterval)
+        var firstEpoch: Int32
+        var lastEpoch: Int32
+        var hasTransactions = false
+
+        func label(_ place: ArchivePlace, _ topic: ArchivedTopic) -> ArchiveLabel {
+            ArchiveLabel(
+                place: place, segment: segment, firstEpoch: firstEpoch, lastEpoch: lastEpoch, hasTransactions: hasTransactions, topic: topic
+            )
+        }
+
+        init(_ batches: ByteBuffer, _ epoch: Int32) throws(ArchiveObjectError) {
+            var rest = batches
+            var batch = try Self.next(rest)
+            let (base, first) = (batch.header.baseOffset, batch.header.partitionLeaderEpoch)
+            segment = ArchivedSegment(baseOffset: base, endOffset: base, size: 0, maxTimestamp: -1, epoch: epoch)
+            (firstEpoch, lastEpoch) = (first, first)
+            while true {
+                try take(batch.header)
+                rest.moveReaderIndex(forwardBy: batch.header.sizeInBytes)
+                if rest.readableBytes == 0 { return }
+                batch = try Self.next(rest)
+            }
+        }
+
+        private static func next(_ bytes: ByteBuffer) throws(ArchiveObjectError) -> RecordBatch {
+            let batch: RecordBatch
+            do throws(RecordsError) { batch = try RecordBatch(parsing: bytes) } catch {
+                throw ArchiveObjectError("a batch does not read: \(error)")
+            }
+            guard batch.hasValidChecksum else {
+                throw ArchiveObjectError("the checksum of the batch at offset \(batch.header.baseOffset) is wrong")
+            }
+            return batch
+        }
+
+        private mutating func take(_ header: RecordBatchHeader) throws(ArchiveObjectError) {
+            guard header.baseOffset >= segment.endOffset, header.nextOffset > header.baseOffset else {
+                throw ArchiveObjectError("the batch at offset \(header.baseOffset) comes after \(segment.endOffset)")
+            }
+            index.note(
+                relativeOffset: header.baseOffset - segment.baseOffset, size: header.sizeInBytes, maxTimestamp: header.maxTimestamp)
+            segment.endOffset = header.nextOffset
+            segment.size += Int64(header.sizeInBytes)
+            segment.maxTimestamp = max(segment.maxTimestamp, header.maxTimestamp)
+            lastEpoch = header.partitionLeaderEpoch
+            hasTransactions = hasTransactions || header.isTransactional
+        }
+    }
+}
+
+/// Why some bytes are no object of the archive.
+public struct ArchiveObjectError: Error, Hashable, Sendable, CustomStringConvertible {
+    public let description: String
+
+    init(_ description: String) { self.description = description }
+}

@@ -1,0 +1,127 @@
+import NIOCore
+import NIOHTTP2
+import NIOPosix
+import Platform
+import SwiftProtobuf
+
+/// The one connection to a broker, for all calls. Lives on one event loop.
+final class BrokerConnection {
+    let address: ServerAddress
+    private let loop: any EventLoop
+    private let patience: Patience
+    private let multiplexer: EventLoopFuture<NIOHTTP2Handler.StreamMultiplexer>
+    /// Succeeds when it can be asked for topics.
+    let settled: EventLoopFuture<Void>
+    private var callCount = 0
+
+    /// So much may be on its way to us before we have read it: acknowledgements, 30 bytes each.
+    private static let windowSize = 4 << 20
+
+    /// - Parameters:
+    ///   - wasLost: an earlier connection was, or could not be made: the broker has probably just begun.
+    ///   - retired: no new call may be made here, since the broker is lost or the connection is not needed.
+    init(
+        _ address: ServerAddress, on loop: any EventLoop, _ patience: Patience, wasLost: Bool, retired: @escaping (_ isLost: Bool) -> Void
+    ) {
+        (self.address, self.loop, self.patience) = (address, loop, patience)
+        let made = loop.makePromise(of: NIOHTTP2Handler.StreamMultiplexer.self)
+        multiplexer = made.futureResult
+        settled = made.futureResult.flatMap { _ in loop.scheduleTask(in: wasLost ? patience.settling : .zero) {}.futureResult }
+        let own = NIOLoopBound(self, eventLoop: loop)
+        let retired = NIOLoopBound(retired, eventLoop: loop)
+        loop.scheduleTask(in: wasLost ? patience.again : .zero) {
+            ClientBootstrap(group: loop).connectTimeout(patience.connecting)
+                .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+                .channelInitializer { channel in
+                    channel.eventLoop.makeCompletedFuture {
+                        _ = try channel.pipeline.syncOperations.configureHTTP2Pipeline(
+                            mode: .client, connectionConfiguration: Self.connection, streamConfiguration: Self.stream
+                        ) { $0.close() }
+                        let watch = ConnectionWatch(isNeeded: { own.value.callCount > 0 }, retire: { retired.value($0) })
+                        try channel.pipeline.syncOperations.addHandler(watch)
+                    }
+                }
+                .connect(host: address.host, port: address.port)
+                .flatMapThrowing { try $0.pipeline.syncOperations.handler(type: NIOHTTP2Handler.self).syncMultiplexer() }
+                .flatMapErrorThrowing { throw CallFailure("no connection to it: \(NetworkErrorText.cause($0))") }
+                .assumeIsolated().whenComplete { result in
+                    if case .failure = result { retired.value(true) }
+                    made.completeWith(result)
+                }
+        }
+    }
+
+    private static var connection: NIOHTTP2Handler.ConnectionConfiguration {
+        var configuration = NIOHTTP2Handler.ConnectionConfiguration()
+        configuration.initialSettings = [
+            HTTP2Setting(parameter: .enablePush, value: 0), HTTP2Setting(parameter: .initialWindowSize, value: windowSize),
+            HTTP2Setting(parameter: .maxHeaderListSize, value: 16 << 10),
+        ]
+        configuration.targetWindowSize = windowSize
+        // Go's gRPC measures the line with a ping for each round of data.
+        configuration.controlFrameRateLimit.maximumCount = 100_000
+        return configuration
+    }
+
+    private static var stream: NIOHTTP2Handler.StreamConfiguration {
+        var configuration = NIOHTTP2Handler.StreamConfiguration()
+        configuration.targetWindowSize = windowSize
+        return configuration
+    }
+
+    /// Begins a call. What happens is told on the connection's event loop.
+    func call(_ method: String, tell: @escaping (Call.Event) -> Void) -> Call {
+        callCount += 1
+        let call = Call(method, authority: address.description, tell: tell) { [self] in callCount -= 1 }
+        let bound = NIOLoopBound(call, eventLoop: loop)
+        multiplexer.flatMap { multiplexer in
+            multiplexer.createStreamChannel { channel in
+                channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(bound.value) }
+            }
+        }.assumeIsolated().whenFailure { call.fail(($0 as? CallFailure) ?? CallFailure("it takes no call: \($0)")) }
+        return call
+    }
+
+    /// Says who has failed.
+    func failure(_ error: any Error) -> CallFailure { CallFailure("the broker at \(address): \(error)") }
+
+    /// A question with one answer.
+    func ask<Answer: Message>(_ method: String, _ question: any Message) -> EventLoopFuture<Answer> {
+        let promise = loop.makePromise(of: Answer.self)
+        var answer: ByteBuffer?
+        let call = call(method) { event in
+            switch event {
+            case .message(let message): answer = message
+            case .pause: break
+            case .ended(let failure?): promise.fail(failure)
+            case .ended(nil):
+                do { promise.succeed(try Answer(answer: answer ?? ByteBuffer())) } catch { promise.fail(error) }
+            }
+        }
+        do {
+            call.send(try question.framed())
+            call.finish()
+        } catch { call.fail(CallFailure("\(error)")) }
+        let timer = loop.assumeIsolated().scheduleTask(in: patience.answer) { [patience] in
+            call.fail(CallFailure("no answer within \(patience.answer.text)"))
+        }
+        promise.futureResult.whenComplete { _ in timer.cancel() }
+        return promise.futureResult
+    }
+}
+
+extension Message {
+    init(answer: ByteBuffer) throws(CallFailure) {
+        do { try self.init(serializedBytes: Array(buffer: answer)) } catch { throw CallFailure("its answer cannot be read") }
+    }
+
+    /// With the head that it needs in a call.
+    func framed() throws -> ByteBuffer {
+        let bytes: [UInt8] = try serializedBytes()
+        var buffer = ByteBuffer()
+        buffer.reserveCapacity(5 + bytes.count)
+        buffer.writeMessageHead(length: bytes.count)
+        buffer.writeBytes(bytes)
+        return buffer
+    }
+}

@@ -1,0 +1,120 @@
+import Environment
+import NIOCore
+import NIOHPACK
+import NIOHTTP2
+
+/// One call of a broker's service: a stream of the connection, with messages both ways. Lives on the connection's event loop.
+final class Call: ChannelInboundHandler {
+    typealias InboundIn = HTTP2Frame.FramePayload
+    typealias OutboundOut = HTTP2Frame.FramePayload
+
+    enum Event {
+        case message(ByteBuffer)
+        /// All that has arrived was told.
+        case pause
+        /// Nothing follows. Nil: it ended well.
+        case ended(CallFailure?)
+    }
+
+    private enum State {
+        /// What is to be sent once the stream is there, and whether that is all.
+        case opening(ByteBuffer, isAll: Bool)
+        case open(ChannelHandlerContext)
+        case ended
+    }
+
+    private let path: String
+    private let authority: String
+    private var state = State.opening(ByteBuffer(), isAll: false)
+    private var reader = MessageReader()
+    private var tell: ((Event) -> Void)?
+    private var release: (() -> Void)?
+
+    /// - Parameters:
+    ///   - method: of the service `SeaweedMessaging`.
+    ///   - release: called once when it has ended.
+    init(_ method: String, authority: String, tell: @escaping (Event) -> Void, release: @escaping () -> Void) {
+        path = "/messaging_pb.SeaweedMessaging/\(method)"
+        self.authority = authority
+        (self.tell, self.release) = (tell, release)
+    }
+
+    /// - Parameter messages: each with its head.
+    func send(_ messages: ByteBuffer) {
+        switch state {
+        case .opening(var waiting, let isAll):
+            state = .ended  // so that the bytes have one owner while they grow
+            waiting.writeImmutableBuffer(messages)
+            state = .opening(waiting, isAll: isAll)
+        case .open(let context): context.writeAndFlush(wrapOutboundOut(.data(.init(data: .byteBuffer(messages)))), promise: nil)
+        case .ended: break
+        }
+    }
+
+    /// Nothing more will be sent.
+    func finish() {
+        switch state {
+        case .opening(let waiting, _): state = .opening(waiting, isAll: true)
+        case .open(let context): writeEnd(context)
+        case .ended: break
+        }
+    }
+
+    /// Ends it at once, for a reason of ours.
+    func fail(_ failure: CallFailure) { end(failure) }
+
+    private func end(_ failure: CallFailure?) {
+        // First of all: to close the stream causes an error that nobody has to hear of.
+        let (former, tell, release) = (state, self.tell, self.release)
+        (state, self.tell, self.release) = (.ended, nil, nil)
+        if case .open(let context) = former { context.close(promise: nil) }
+        release?()
+        tell?(.ended(failure))
+    }
+
+    private func writeEnd(_ context: ChannelHandlerContext) {
+        context.writeAndFlush(wrapOutboundOut(.data(.init(data: .byteBuffer(ByteBuffer()), endStream: true))), promise: nil)
+    }
+
+    // MARK: - ChannelInboundHandler
+
+    func channelActive(context: ChannelHandlerContext) {
+        guard case .opening(let waiting, let isAll) = state else {
+            context.close(promise: nil)
+            return
+        }
+        state = .open(context)
+        let headers: HPACKHeaders = [
+            ":method": "POST", ":scheme": "http", ":path": path, ":authority": authority, "content-type": "application/grpc",
+            "te": "trailers",
+        ]
+        context.write(wrapOutboundOut(.headers(.init(headers: headers))), promise: nil)
+        if waiting.readableBytes > 0 { context.write(wrapOutboundOut(.data(.init(data: .byteBuffer(waiting)))), promise: nil) }
+        if isAll { writeEnd(context) } else { context.flush() }
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        switch unwrapInboundIn(data) {
+        case .headers(let part):
+            // The first headers, unless the answer has nothing else.
+            if !part.endStream, part.headers.first(name: ":status") == "200" { return }
+            end(CallFailure(ending: part.headers) ?? (reader.isInside ? CallFailure("it ended in the middle of a message") : nil))
+        case .data(let part):
+            guard case .byteBuffer(let bytes) = part.data else { return }
+            reader.append(bytes)
+            do throws(CallFailure) {
+                while let message = try reader.next() { tell?(.message(message)) }
+            } catch { end(error) }
+            if part.endStream { end(CallFailure("it ended the call without saying why")) }
+        default: break
+        }
+    }
+
+    func channelReadComplete(context: ChannelHandlerContext) { tell?(.pause) }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        end(CallFailure((error as? NIOHTTP2Errors.StreamClosed).map { "it broke the call off (\($0.errorCode))" } ?? "\(error)"))
+    }
+
+    func channelInactive(context: ChannelHandlerContext) { end(CallFailure("the connection was lost")) }
+}

@@ -1,0 +1,51 @@
+import NIOCore
+import NIOHPACK
+
+/// Why a call has failed, in words for an operator.
+struct CallFailure: Error, Hashable, CustomStringConvertible {
+    let description: String
+
+    init(_ description: String) { self.description = description }
+
+    /// Of an answer's last headers; nil: they say that all went well.
+    init?(ending headers: HPACKHeaders) {
+        if let status = headers.first(name: ":status"), status != "200" {
+            self.init("it answers with HTTP status \(Self.plain(status)): is a broker of SeaweedMQ there?")
+            return
+        }
+        guard let status = headers.first(name: "grpc-status") else {
+            self.init("it ended the call without saying why")
+            return
+        }
+        if status == "0" { return nil }
+        let told = Self.plain(headers.first(name: "grpc-message") ?? "")
+        let name = Int(status).flatMap { Self.names.indices.contains($0) ? Self.names[$0] : nil } ?? "status \(Self.plain(status))"
+        self.init(told.isEmpty ? name : "\(name): \(told)")
+    }
+
+    /// Of gRPC's status codes.
+    private static let names = [
+        "ok", "cancelled", "error", "invalid argument", "deadline exceeded", "not found", "already exists", "permission denied",
+        "resource exhausted", "failed precondition", "aborted", "out of range", "unimplemented", "internal error", "unavailable",
+        "data loss",
+        "not authenticated",
+    ]
+
+    /// What somebody else has written, so that it fits into a line of a log. gRPC writes some characters as `%20`.
+    static func plain(_ text: String) -> String {
+        var bytes: [UInt8] = []
+        var rest = Array(text.utf8.prefix(900))[...]
+        while let byte = rest.popFirst() {
+            if byte == UInt8(ascii: "%"), rest.count >= 2, let value = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) {
+                bytes.append(value)
+                rest.removeFirst(2)
+            } else {
+                bytes.append(byte)
+            }
+        }
+        let scalars = String(decoding: bytes, as: UTF8.self).unicodeScalars.prefix(300).map { scalar in
+            scalar.properties.generalCategory == .control || scalar.properties.generalCategory == .format ? " " : scalar
+        }
+        return String(String.UnicodeScalarView(scalars))
+    }
+}

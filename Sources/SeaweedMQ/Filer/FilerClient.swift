@@ -1,0 +1,143 @@
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import Platform
+import SwiftProtobuf
+
+/// Reads directories and files of SeaweedFS. Each request has a connection of its own: there are few. Lives on one event loop.
+final class FilerClient {
+    let address: ServerAddress
+    private let loop: any EventLoop
+    private let patience: Patience
+
+    private static let answerMax = 16 << 20
+    /// Of a buffer, at a time.
+    private static let pieceSize: Int64 = 1 << 20
+    /// Of a directory, at a time.
+    private static let entriesMax = 1000
+
+    init(_ address: ServerAddress, on loop: any EventLoop, _ patience: Patience) {
+        (self.address, self.loop, self.patience) = (address, loop, patience)
+    }
+
+    /// The files of a directory behind a name, in order; none if there is no such directory.
+    func list(_ directory: String, after name: String) -> EventLoopFuture<[MQListing.Entry]> {
+        let own = NIOLoopBound(self, eventLoop: loop)
+        let query = "limit=\(Self.entriesMax)&lastFileName=\(Self.escaped(name))"
+        return get("\(Self.escaped(directory))/?\(query)", ["accept": "application/json"]).flatMapThrowing { content throws -> MQListing in
+            guard let content else { return MQListing() }
+            var options = JSONDecodingOptions()
+            options.ignoreUnknownFields = true
+            do { return try MQListing(jsonUTF8Bytes: Array(buffer: content), options: options) } catch {
+                throw CallFailure("its list of \(directory) cannot be read")
+            }
+        }.flatMap { listing in
+            // A list that does not go on would be asked for without end.
+            guard listing.hasMore_p, let last = listing.entries.last?.name, last > name else {
+                return own.value.loop.makeSucceededFuture(listing.entries)
+            }
+            return own.value.list(directory, after: last).map { listing.entries + $0 }
+        }
+    }
+
+    /// The last entry of a buffer in a log file; nil if the buffer is not there or does not end with a whole one.
+    ///
+    /// It is asked for by its id. Log files have attributes with bytes that must not be in HTTP's headers, and the filer puts them there.
+    func lastEntry(of buffer: MQListing.Chunk) -> EventLoopFuture<MQLogEntry?> { read(buffer, from: 0, LogEntryReader()) }
+
+    private func read(_ buffer: MQListing.Chunk, from begin: Int64, _ former: LogEntryReader) -> EventLoopFuture<MQLogEntry?> {
+        let own = NIOLoopBound(self, eventLoop: loop)
+        let end = min(buffer.size, begin + Self.pieceSize)
+        guard begin < end else { return loop.makeSucceededFuture(nil) }
+        return get("/?proxyChunkId=\(buffer.id)", range: begin..<end).flatMap { content in
+            let client = own.value
+            guard let content, content.readableBytes == Int(end - begin) else { return client.loop.makeSucceededFuture(nil) }
+            var reader = former
+            do throws(CallFailure) {
+                try reader.append(content)
+                if end == buffer.size { return client.loop.makeSucceededFuture(try reader.last()) }
+            } catch { return client.loop.makeFailedFuture(error) }
+            return client.read(buffer, from: end, reader)
+        }
+    }
+
+    /// Whether there is a file.
+    func has(_ path: String) -> EventLoopFuture<Bool> { get(Self.escaped(path), range: 0..<1).map { $0 != nil } }
+
+    private func get(_ target: String, range: Range<Int64>) -> EventLoopFuture<ByteBuffer?> {
+        get(target, ["range": "bytes=\(range.lowerBound)-\(range.upperBound - 1)"])
+    }
+
+    /// - Returns: nil if nothing has this name.
+    private func get(_ target: String, _ headers: HTTPHeaders) -> EventLoopFuture<ByteBuffer?> {
+        let promise = loop.makePromise(of: ByteBuffer?.self)
+        var head = HTTPRequestHead(version: .http1_1, method: .GET, uri: target, headers: headers)
+        head.headers.add(name: "host", value: address.description)
+        head.headers.add(name: "connection", value: "close")
+        let request = head
+        let made = ClientBootstrap(group: loop).connectTimeout(patience.connecting).channelInitializer { channel in
+            channel.eventLoop.makeCompletedFuture {
+                try channel.pipeline.syncOperations.addHTTPClientHandlers()
+                try channel.pipeline.syncOperations.addHandler(NIOHTTPClientResponseAggregator(maxContentLength: Self.answerMax))
+                try channel.pipeline.syncOperations.addHandler(FilerAnswer(to: request, promise))
+            }
+        }.connect(host: address.host, port: address.port)
+        made.whenFailure { promise.fail(CallFailure("no connection to it: \(NetworkErrorText.cause($0))")) }
+        let timer = loop.scheduleTask(in: patience.answer) { [patience] in
+            promise.fail(CallFailure("no answer within \(patience.answer.text)"))
+        }
+        promise.futureResult.whenComplete { _ in
+            timer.cancel()
+            made.whenSuccess { $0.close(promise: nil) }
+        }
+        let address = address
+        return promise.futureResult.flatMapErrorThrowing { error in throw CallFailure("the filer at \(address): \(error)") }
+    }
+
+    private static func escaped(_ path: String) -> String {
+        let digits = Array("0123456789ABCDEF".utf8)
+        return String(
+            decoding: path.utf8.flatMap { byte -> [UInt8] in
+                switch byte {
+                case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "-")...UInt8(ascii: "9"),
+                    UInt8(ascii: "_"):
+                    [byte]
+                default: [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
+                }
+            }, as: UTF8.self)
+    }
+}
+
+/// Sends one request, and takes its answer.
+private final class FilerAnswer: ChannelInboundHandler {
+    typealias InboundIn = NIOHTTPClientResponseFull
+    typealias OutboundOut = HTTPClientRequestPart
+
+    private let request: HTTPRequestHead
+    private let promise: EventLoopPromise<ByteBuffer?>
+
+    init(to request: HTTPRequestHead, _ promise: EventLoopPromise<ByteBuffer?>) { (self.request, self.promise) = (request, promise) }
+
+    func channelActive(context: ChannelHandlerContext) {
+        context.write(wrapOutboundOut(.head(request)), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        let answer = unwrapInboundIn(data)
+        switch answer.head.status.code {
+        case 200, 206: promise.succeed(answer.body ?? ByteBuffer())
+        case 404: promise.succeed(nil)
+        case 403, 405:
+            promise.fail(CallFailure("it lists no directories: start it without -filer.disableDirListing, with -filer.exposeDirectoryData"))
+        default: promise.fail(CallFailure("it answers with HTTP status \(answer.head.status.code)"))
+        }
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { promise.fail(error) }
+    func channelInactive(context: ChannelHandlerContext) { promise.fail(CallFailure("the connection was lost")) }
+}
+
+extension MQListing.Entry {
+    var name: String { String(path.suffix(from: path.lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex)) }
+}

@@ -1,0 +1,229 @@
+import Environment
+import NIOCore
+
+/// Publishes one partition: finds its broker, sends, and tells what has become of the records. Lives on the publisher's event loop.
+final class PartitionStream {
+    private enum State {
+        case opening(waiting: [PublishedRecord])
+        case open(Publication)
+        case ended
+    }
+
+    /// What there is while records can be sent.
+    private struct Publication {
+        let call: Call
+        let place: PartitionPlace
+        var times: RecordTimes
+        var mark: StoredMark
+    }
+
+    private let partition: PublishedPartition
+    private let hub: PublisherHub
+    private let events: @Sendable (PublishingEvent) -> Void
+    private var state = State.opening(waiting: [])
+    private var call: Call?
+    private var greeted: EventLoopPromise<Void>?
+    private var records = SentRecords()
+    private var told: (taken: Int64?, stored: Int64?)
+    private var timer: Scheduled<Void>?
+    /// Why the filer could not be asked the last time.
+    private var filerFailure: String?
+    /// When something was last taken or stored, or began to wait for it.
+    private var progress: (taken: Instant, stored: Instant)
+
+    init(_ partition: PublishedPartition, _ hub: PublisherHub, events: @escaping @Sendable (PublishingEvent) -> Void) {
+        (self.partition, self.hub, self.events) = (partition, hub, events)
+        progress = (hub.clock.now, hub.clock.now)
+    }
+
+    // MARK: - Opening
+
+    private var isOpening: Bool { if case .opening = state { true } else { false } }
+
+    func start() {
+        let own = NIOLoopBound(self, eventLoop: hub.loop)
+        hub.whenFree(partition).flatMap {
+            let stream = own.value
+            return TopicSearch(
+                partition: stream.partition, connection: { stream.hub.connection() }, filer: stream.hub.filer, loop: stream.hub.loop,
+                patience: stream.hub.patience, isWanted: { stream.isOpening }
+            ).run()
+        }.flatMap { place in
+            own.value.greet(place).flatMap { () -> EventLoopFuture<[MQListing.Entry]> in
+                let hub = own.value.hub
+                // What is there now is not ours, whatever its numbers are.
+                return hub.filer.list(place.directory, after: StoredMark.oldest(hub.clock.wallTime.milliseconds * 1_000_000))
+            }.map { (place, $0) }
+        }.assumeIsolated().whenComplete { result in
+            switch result {
+            case .success(let (place, files)): self.begin(place, files)
+            case .failure(let error): self.fail("\(error)")
+            }
+        }
+    }
+
+    /// Opens the stream to the partition's leader. It has the partition in memory when it greets.
+    private func greet(_ place: PartitionPlace) -> EventLoopFuture<Void> {
+        guard isOpening else { return hub.loop.makeFailedFuture(CallFailure("the stream was closed")) }
+        let greeted = hub.loop.makePromise(of: Void.self)
+        self.greeted = greeted
+        let connection = hub.connection(to: place.leader)
+        let ended = hub.loop.makePromise(of: Void.self)
+        hub.note(ended.futureResult, of: partition)
+        let call = connection.call("PublishMessage") { [self] event in
+            switch event {
+            case .message(let message): note(message, from: connection)
+            case .pause: tellProgress()
+            case .ended(let failure):
+                ended.succeed()
+                fail("\(connection.failure(failure ?? CallFailure("it ended the stream")))")
+            }
+        }
+        self.call = call
+        var request = MQPublishRequest()
+        request.opening.topic = place.topic
+        request.opening.partition = place.partition
+        request.opening.publisherName = "martlet"
+        do { call.send(try request.framed()) } catch { fail("\(error)") }
+        let timer = hub.loop.assumeIsolated().scheduleTask(in: hub.patience.answer) {
+            greeted.fail(connection.failure(CallFailure("it does not open partition \(self.partition.partition)")))
+        }
+        greeted.futureResult.whenComplete { _ in timer.cancel() }
+        return greeted.futureResult
+    }
+
+    private func begin(_ place: PartitionPlace, _ files: [MQListing.Entry]) {
+        guard case .opening(let waiting) = state, let call else { return }
+        let times = RecordTimes(now: hub.clock.wallTime, newest: files.map(\.name).filter(StoredMark.isLog).max())
+        state = .open(Publication(call: call, place: place, times: times, mark: StoredMark(first: times.first, files: files)))
+        send(waiting)
+    }
+
+    // MARK: - Sending
+
+    func send(_ new: [PublishedRecord]) {
+        guard !new.isEmpty else { return }
+        switch state {
+        case .opening(var waiting):
+            state = .ended  // so that the records have one owner while they grow
+            waiting += new
+            state = .opening(waiting: waiting)
+        case .open(var publication):
+            if records.isAllTaken { progress.taken = hub.clock.now }
+            if records.isAllStored { progress.stored = hub.clock.now }
+            let now = hub.clock.wallTime
+            var messages = ByteBuffer()
+            messages.reserveCapacity(new.reduce(0) { $0 + 64 + ($1.key?.readableBytes ?? 0) + ($1.value?.readableBytes ?? 0) })
+            for record in new {
+                messages.write(record, time: publication.times.next(for: record.timestamp, now: now))
+                records.note(sent: record.offset)
+            }
+            state = .open(publication)
+            publication.call.send(messages)
+            schedule()
+        case .ended: break
+        }
+    }
+
+    private func note(_ message: ByteBuffer, from connection: BrokerConnection) {
+        if case .ended = state { return }
+        do {
+            let answer = try MQPublishResponse(answer: message)
+            guard answer.error.isEmpty, answer.errorCode == 0, !answer.shouldClose else {
+                throw CallFailure(answer.error.isEmpty ? "it wants the stream to end" : CallFailure.plain(answer.error))
+            }
+            if let greeted {
+                self.greeted = nil
+                greeted.succeed()
+            } else {
+                try records.note(taken: answer.assignedOffset)
+            }
+        } catch { fail("\(connection.failure(error))") }
+    }
+
+    // MARK: - What has become of the records
+
+    private func tellProgress() {
+        guard case .open = state else { return }
+        if let taken = records.takenBefore, taken != told.taken {
+            told.taken = taken
+            progress.taken = hub.clock.now
+            events(.taken(before: taken))
+        }
+        if let stored = records.storedBefore, stored != told.stored {
+            told.stored = stored
+            progress.stored = hub.clock.now
+            events(.stored(before: stored))
+        }
+    }
+
+    private func schedule() {
+        guard timer == nil, case .open = state, !records.isAllStored else { return }
+        timer = hub.loop.assumeIsolated().scheduleTask(in: hub.patience.looking) { self.look() }
+    }
+
+    /// Asks the filer what is on disk now.
+    private func look() {
+        guard case .open(let publication) = state else { return }
+        let now = hub.clock.now
+        if !records.isAllTaken, now - progress.taken > hub.patience.taking.duration {
+            return fail("the broker at \(publication.place.leader) has taken no record for \(hub.patience.taking.text)")
+        }
+        if now - progress.stored > hub.patience.storing.duration {
+            let why = filerFailure ?? "the broker at \(publication.place.leader) has written no record to the filer"
+            return fail("\(why), for \(hub.patience.storing.text)")
+        }
+        let own = NIOLoopBound(self, eventLoop: hub.loop)
+        let directory = publication.place.directory
+        hub.filer.list(directory, after: publication.mark.listAfter).flatMap { files in own.value.read(files) }
+            .assumeIsolated().whenComplete { result in
+                // A filer that does not answer may do so the next time. If it never does, patience ends.
+                if case .failure(let error) = result { self.filerFailure = "\(error)" } else { self.filerFailure = nil }
+                self.timer = nil
+                self.tellProgress()
+                self.schedule()
+            }
+    }
+
+    private func read(_ files: [MQListing.Entry]) -> EventLoopFuture<Void> {
+        guard case .open(var publication) = state else { return hub.loop.makeSucceededVoidFuture() }
+        let unread = publication.mark.note(files)
+        state = .open(publication)
+        records.note(storedUpTo: publication.mark.number)
+        guard !records.isAllStored else { return hub.loop.makeSucceededVoidFuture() }
+        let own = NIOLoopBound(self, eventLoop: hub.loop)
+        return EventLoopFuture.andAllSucceed(
+            unread.map { buffer in
+                hub.filer.lastEntry(of: buffer).map { entry in
+                    guard let entry, case .open(var publication) = own.value.state else { return }
+                    publication.mark.note(buffer, last: entry)
+                    own.value.state = .open(publication)
+                    own.value.records.note(storedUpTo: publication.mark.number)
+                }
+            }, on: hub.loop)
+    }
+
+    // MARK: - Ending
+
+    private func fail(_ reason: String) {
+        if case .ended = state { return }
+        end()
+        events(.broken(reason))
+    }
+
+    func close() { end() }
+
+    private func end() {
+        if case .ended = state { return }
+        state = .ended
+        timer?.cancel()
+        timer = nil
+        greeted?.fail(CallFailure("the stream was closed"))
+        greeted = nil
+        guard let call else { return }
+        self.call = nil
+        // The broker then writes what it has, and ends the call.
+        call.finish()
+        hub.loop.assumeIsolated().scheduleTask(in: hub.patience.answer) { call.fail(CallFailure("it did not end")) }
+    }
+}

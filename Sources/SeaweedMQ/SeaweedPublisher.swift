@@ -1,0 +1,103 @@
+public import Environment
+public import NIOCore
+public import NIOPosix
+
+/// Publishes records to SeaweedFS's message queue, one message for each.
+///
+/// A broker acknowledges what it has in memory, and writes it to the filer some seconds later. So the filer is asked what is there before a
+/// record is told to be stored.
+public final class SeaweedPublisher: RecordPublisher {
+    private let loop: any EventLoop
+    private let hub: NIOLoopBoundBox<PublisherHub>
+
+    /// - Parameters:
+    ///   - broker: any broker of the cluster (`weed mq.broker`), by gRPC without TLS. It names the others.
+    ///   - filer: its HTTP address, without TLS.
+    ///   - group: one of its event loops does all the work.
+    public convenience init(
+        broker: ServerAddress, filer: ServerAddress, clock: any Environment.Clock,
+        group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+    ) {
+        self.init(broker: broker, filer: filer, clock: clock, on: group.next(), Patience())
+    }
+
+    init(broker: ServerAddress, filer: ServerAddress, clock: any Environment.Clock, on loop: any EventLoop, _ patience: Patience) {
+        self.loop = loop
+        let filer = FilerClient(filer, on: loop, patience)
+        hub = NIOLoopBoundBox.makeBoxSendingValue(
+            PublisherHub(broker: broker, filer: filer, clock: clock, loop: loop, patience), eventLoop: loop)
+    }
+
+    public func open(
+        _ partition: PublishedPartition, events: @escaping @Sendable (PublishingEvent) -> Void
+    ) -> any PublishingStream {
+        let stream = NIOLoopBoundBox<PartitionStream?>.makeEmptyBox(valueType: PartitionStream.self, eventLoop: loop)
+        loop.execute { [hub] in
+            stream.value = PartitionStream(partition, hub.value, events: events)
+            stream.value?.start()
+        }
+        return StreamHandle(stream, on: loop)
+    }
+}
+
+/// Passes calls of any thread on to the event loop.
+private final class StreamHandle: PublishingStream {
+    private let loop: any EventLoop
+    private let stream: NIOLoopBoundBox<PartitionStream?>
+
+    init(_ stream: NIOLoopBoundBox<PartitionStream?>, on loop: any EventLoop) { (self.stream, self.loop) = (stream, loop) }
+
+    func send(_ records: [PublishedRecord]) {
+        loop.execute { [stream] in stream.value?.send(records) }
+    }
+
+    func close() {
+        loop.execute { [stream] in
+            stream.value?.close()
+            stream.value = nil
+        }
+    }
+}
+
+/// What all streams of a publisher share. Lives on its event loop.
+final class PublisherHub {
+    let filer: FilerClient
+    let clock: any Environment.Clock
+    let loop: any EventLoop
+    let patience: Patience
+    private let broker: ServerAddress
+    private var connections: [ServerAddress: BrokerConnection] = [:]
+    /// Brokers that were lost or did not answer: when one is dialled again, it has probably just begun.
+    private var lost: Set<ServerAddress> = []
+    /// Former streams of partitions that the broker has not ended yet.
+    private var endings: [PublishedPartition: EventLoopFuture<Void>] = [:]
+
+    init(broker: ServerAddress, filer: FilerClient, clock: any Environment.Clock, loop: any EventLoop, _ patience: Patience) {
+        (self.broker, self.filer, self.clock, self.loop, self.patience) = (broker, filer, clock, loop, patience)
+    }
+
+    func connection(to address: ServerAddress? = nil) -> BrokerConnection {
+        let address = address ?? broker
+        if let known = connections[address] { return known }
+        var made: BrokerConnection?
+        let connection = BrokerConnection(address, on: loop, patience, wasLost: lost.remove(address) != nil) { [self] isLost in
+            guard let gone = made, connections[address] === gone else { return }
+            connections[address] = nil
+            if isLost { lost.insert(address) }
+            made = nil
+        }
+        made = connection
+        connections[address] = connection
+        return connection
+    }
+
+    /// Succeeds when the broker has ended the partition's former stream: it would lose what a second one sends meanwhile.
+    func whenFree(_ partition: PublishedPartition) -> EventLoopFuture<Void> { endings[partition] ?? loop.makeSucceededVoidFuture() }
+
+    func note(_ ending: EventLoopFuture<Void>, of partition: PublishedPartition) {
+        let own = NIOLoopBound(self, eventLoop: loop)
+        let both = whenFree(partition).flatMap { ending }
+        endings[partition] = both
+        both.whenComplete { _ in if own.value.endings[partition] === both { own.value.endings[partition] = nil } }
+    }
+}

@@ -1,0 +1,22 @@
+/// Where a broker or a filer of SeaweedFS listens.
+public struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
+    public let host: String
+    public let port: Int
+
+    /// Reads `HOST:PORT` or `[IPv6]:PORT`. Nil for anything else.
+    public init?(_ text: some StringProtocol) {
+        guard let colon = text.lastIndex(of: ":") else { return nil }
+        // SeaweedFS itself writes HOST:PORT.GRPCPORT where the second is not the first one plus 10000. Brokers have only one.
+        guard
+            let port = text[text.index(after: colon)...].split(separator: ".", omittingEmptySubsequences: false).last.flatMap({ UInt16($0) }
+            ),
+            port > 0
+        else { return nil }
+        var host = text[..<colon]
+        if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
+        guard !host.isEmpty, host.utf8.allSatisfy({ $0 > 32 && $0 < 127 && $0 != UInt8(ascii: "/") }) else { return nil }
+        (self.host, self.port) = (String(host), Int(port))
+    }
+
+    public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+}

@@ -1,0 +1,49 @@
+import Environment
+import GroupCoordinator
+import NIOCore
+
+extension SimulatedWorld {
+    /// A few seconds later the archive has what groups have committed. Members go on committing: their files are only to be there.
+    func verifyOffsetFiles() throws(SimulationFailure) {
+        guard let archive else { return }
+        // Whoever could not write tries again within a minute.
+        let end = queue.now + 90_000_000_000
+        while true {
+            let before = offsetFiles
+            try run(until: queue.now + 5_000_000_000)
+            guard let problem = wrongOffsetFile(archive, before) else { return }
+            guard queue.now < end else { throw SimulationFailure(.liveness, problem) }
+        }
+    }
+
+    /// As they should be, by name.
+    private var offsetFiles: [String: ByteBuffer] {
+        var files: [String: ByteBuffer] = [:]
+        for node in nodes {
+            for shard in (node.alive?.cores ?? []).flatMap({ $0.gateway.coordinators.all }) where shard.isLeading {
+                for (name, group) in shard.image.groups.inOrder where !group.offsets.isEmpty {
+                    let file = OffsetFile(group: name, offsets: group.offsets)
+                    files[file.name] = file.content
+                }
+            }
+        }
+        return files
+    }
+
+    private func wrongOffsetFile(_ archive: SimulatedStore, _ before: [String: ByteBuffer]) -> String? {
+        let wanted = offsetFiles
+        if !wanted.isEmpty { saw(.offsetsCopied) }
+        do throws(ObjectStoreError) {
+            let names = try archive.names(OffsetFile.prefix)
+            for (name, content) in wanted.sorted(by: { $0.key < $1.key }) {
+                guard names.contains(name) || before[name] == nil else { return "the archive has no \(name)" }
+                if before[name] == content, try archive.read(name) != content {
+                    return "\(name) in the archive has other offsets than its group"
+                }
+            }
+            return nil
+        } catch {
+            return "the archive of a calm world fails: \(error)"
+        }
+    }
+}

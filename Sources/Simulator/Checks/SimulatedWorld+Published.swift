@@ -1,0 +1,37 @@
+import Environment
+
+extension SimulatedWorld {
+    /// Every record is in the other system's topic, and each came there first behind those before it. Some may have come again.
+    func verifyPublished() throws(SimulationFailure) {
+        guard let published else { return }
+        // Whoever was cut off tries again within a minute.
+        let end = queue.now + 90_000_000_000
+        while let group = unpublishedGroup {
+            guard queue.now < end else { throw SimulationFailure(.liveness, "group \(group) is not published to its end") }
+            try run(until: queue.now + 1_000_000_000)
+        }
+        for node in nodes {
+            for partition in (node.alive?.cores ?? []).flatMap(\.engine.published) where partition.isPublishing {
+                guard var place = partition.settings.published else { continue }
+                place.partition = partition.settings.place.partition
+                var next = partition.logStart
+                for offset in published.stored(of: place) where offset >= next {
+                    guard offset == next else { break }
+                    next += 1
+                }
+                guard next == partition.highWatermark else {
+                    throw SimulationFailure(.safety, "group \(partition.group): record \(next) was never published, or behind later ones")
+                }
+                if next > partition.logStart { saw(.recordsPublished) }
+            }
+        }
+    }
+
+    private var unpublishedGroup: GroupID? {
+        for group in topics[0].partitions.map(\.group) {
+            let leader = nodes.lazy.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.engine.partition(group) }.first(where: \.isPublishing)
+            guard let leader, leader.publishedTo == leader.highWatermark else { return group }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,94 @@
+import Environment
+import Synchronization
+
+/// The other system that a simulated cluster publishes to. As SeaweedMQ does, it has records in memory at first, and now and then loses those.
+final class PublishedHistory: Sendable {
+    private struct Topic {
+        var stored: [Int64] = []
+        var inMemory: [Int64] = []
+        /// How often it has lost its memory. Who published before that is cut off.
+        var losses = 0
+    }
+
+    private struct State {
+        var topics: [PublishedPartition: Topic] = [:]
+        var random: SeededRandom
+    }
+
+    private let queue: EventQueue
+    private let state: Mutex<State>
+
+    init(queue: EventQueue, random: SeededRandom) {
+        self.queue = queue
+        state = Mutex(State(random: random))
+    }
+
+    /// The offsets of all records that it has for good, in their order there.
+    func stored(of partition: PublishedPartition) -> [Int64] { state.withLock { $0.topics[partition]?.stored ?? [] } }
+
+    func losses(of partition: PublishedPartition) -> Int { state.withLock { $0.topics[partition]?.losses ?? 0 } }
+
+    /// - Parameter losses: when the publisher began.
+    /// - Returns: false: it is cut off.
+    func take(_ offsets: [Int64], of partition: PublishedPartition, since losses: Int) -> Bool {
+        state.withLock { state in
+            guard state.topics[partition]?.losses ?? 0 == losses else { return false }
+            state.topics[partition, default: Topic()].inMemory += offsets
+            // Its answer is on the way when it dies.
+            if !queue.isCalm, state.random.chance(0.05) {
+                state.topics[partition]?.losses += 1
+                state.topics[partition]?.inMemory = []
+            }
+            return true
+        }
+    }
+
+    /// What is in memory goes to the disk.
+    func flush(_ partition: PublishedPartition, since losses: Int) -> Bool {
+        state.withLock { state in
+            guard let topic = state.topics[partition], topic.losses == losses else { return false }
+            state.topics[partition]?.stored += topic.inMemory
+            state.topics[partition]?.inMemory = []
+            return true
+        }
+    }
+}
+
+/// A node's way there.
+struct SimulatedPublisher: RecordPublisher {
+    let history: PublishedHistory
+    let lane: any Lane
+
+    func open(_ partition: PublishedPartition, events: @escaping @Sendable (PublishingEvent) -> Void) -> any PublishingStream {
+        Stream(partition, history, lane, events)
+    }
+
+    private final class Stream: PublishingStream {
+        private let partition: PublishedPartition
+        private let history: PublishedHistory
+        private let lane: any Lane
+        private let events: @Sendable (PublishingEvent) -> Void
+        private let losses: Int
+
+        init(
+            _ partition: PublishedPartition, _ history: PublishedHistory, _ lane: any Lane,
+            _ events: @escaping @Sendable (PublishingEvent) -> Void
+        ) {
+            (self.partition, self.history, self.lane, self.events) = (partition, history, lane, events)
+            losses = history.losses(of: partition)
+        }
+
+        func send(_ records: [PublishedRecord]) {
+            let offsets = records.map(\.offset)
+            let end = (offsets.last ?? -1) + 1
+            lane.run { [partition, history, events, losses] in
+                events(history.take(offsets, of: partition, since: losses) ? .taken(before: end) : .broken("it has lost its memory"))
+            }
+            lane.run { [partition, history, events, losses] in
+                events(history.flush(partition, since: losses) ? .stored(before: end) : .broken("it has lost its memory"))
+            }
+        }
+
+        func close() {}
+    }
+}

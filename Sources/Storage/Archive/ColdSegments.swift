@@ -1,0 +1,112 @@
+public import Environment
+import KafkaProtocol
+import NIOCore
+import RecordLog
+
+/// What readers of this core's partitions use of the archive: copies of whole segments on the node's disk, one for all who read the same place.
+public final class ColdSegments {
+    private struct Key: Hashable {
+        var group: GroupID
+        var segment: ArchivedSegment
+    }
+
+    private struct Copy {
+        var segment: ColdSegment
+        /// Counts on with each use.
+        var usedAt: UInt64
+    }
+
+    /// See ``ArchiveLimits/copiesBytesMax``: this core's part of it. The one that was used last stays in any case.
+    public var bytesMax: Int64 = 0
+    private var copies: [Key: Copy] = [:]
+    private(set) var byteCount: Int64 = 0
+    private var uses: UInt64 = 0
+    /// Who waits for those that are on their way.
+    private var awaited: [Key: [(Result<ColdSegment, StorageError>) -> Void]] = [:]
+    /// Why the last one did not come.
+    private var trouble: String?
+
+    /// Below the data directory; a file has its name there for a moment only.
+    public static let directory = "cold"
+
+    init() {}
+
+    /// Makes the directory, and removes what a crash may have left there.
+    public static func prepare(_ disk: any Disk) throws(DiskError) {
+        try disk.createDirectory(directory)
+        for name in try disk.list(directory) { try disk.remove("\(directory)/\(name)") }
+    }
+
+    /// - Parameter done: called on this core.
+    func find(_ segment: ArchivedSegment, of partition: Partition, done: @escaping (Result<ColdSegment, StorageError>) -> Void) {
+        let key = Key(group: partition.group, segment: segment)
+        if let copy = copies[key] {
+            uses += 1
+            copies[key]?.usedAt = uses
+            return done(.success(copy.segment))
+        }
+        guard awaited[key] == nil else {
+            awaited[key]?.append(done)
+            return
+        }
+        guard let store = partition.environment.archive else {
+            return done(.failure(.archiveUnavailable("this node has no archive: set it as on the others")))
+        }
+        awaited[key] = [done]
+        let (disk, free) = (partition.environment.disk, 2 * partition.limits.journal.freeBytesReserve)
+        let name = partition.settings.place.name(of: segment)
+        let path = "\(Self.directory)/\(partition.group)-\(segment.baseOffset)"
+        partition.replica.offCore(on: partition.environment.retrievalLane) { () -> Result<ColdSegment, StorageError> in
+            do throws(StorageError) {
+                return .success(try Self.fetch(segment, name, from: store, to: disk, as: path, freeBytesMin: free))
+            } catch {
+                return .failure(error)
+            }
+        } done: { [self] found in
+            switch found {
+            case .success(let segment): keep(segment, as: key)
+            case .failure(let error):
+                if trouble != error.cause { partition.environment.log(.warning, "\(name) cannot be read: \(error.cause)") }
+            }
+            if case .failure(let error) = found { trouble = error.cause } else { trouble = nil }
+            for done in awaited.removeValue(forKey: key) ?? [] { done(found) }
+        }
+    }
+
+    /// Fetches one that will probably be read next.
+    func prepare(_ segment: ArchivedSegment, of partition: Partition) {
+        guard byteCount + segment.size <= bytesMax || copies.count > 1 else { return }
+        find(segment, of: partition) { _ in }
+    }
+
+    private func keep(_ segment: ColdSegment, as key: Key) {
+        while byteCount + segment.segment.size > bytesMax, let oldest = copies.min(by: { $0.value.usedAt < $1.value.usedAt }) {
+            copies[oldest.key] = nil
+            byteCount -= oldest.value.segment.segment.size
+        }
+        uses += 1
+        copies[key] = Copy(segment: segment, usedAt: uses)
+        byteCount += segment.segment.size
+    }
+
+    /// Blocks.
+    private static func fetch(
+        _ segment: ArchivedSegment, _ name: String, from store: any ObjectStore, to disk: any Disk, as path: String, freeBytesMin: Int64
+    ) throws(StorageError) -> ColdSegment {
+        let object = try Self.object(name, in: store)
+        guard object.segment == segment else { throw .corrupt("\(name) is another segment than the one that was archived") }
+        do throws(RecordLogError) {
+            return try ColdSegment(object, on: disk, as: path, freeBytesMin: freeBytesMin)
+        } catch {
+            // Who reads needs no space elsewhere.
+            throw error.isDiskFull ? .archiveUnavailable("\(error)") : StorageError(error)
+        }
+    }
+
+    /// Blocks.
+    static func object(_ name: String, in store: any ObjectStore) throws(StorageError) -> ArchiveObject {
+        let content: ByteBuffer
+        do throws(ObjectStoreError) { content = try store.read(name) } catch { throw .archiveUnavailable("\(error)") }
+        do throws(ArchiveObjectError) { return try ArchiveObject(content) } catch { throw .corrupt("\(name): \(error)") }
+    }
+}

@@ -1,0 +1,233 @@
+public import Environment
+import NIOCore
+import Raft
+public import RecordLog
+import Replication
+
+// The partition's leader sends what is committed to the archive, piece by piece, and logs what it has sent. Only below that may replicas drop their own copies.
+
+/// What a topic asks of the archive.
+public struct ArchiveSettings: Hashable, Sendable {
+    /// Whether new records go there; what is there is read in any case (`remote.log.copy.disable`).
+    public var takesRecords = true
+    /// How long records stay on the nodes, too (`local.retention.ms`); nil: as long as there.
+    public var localMilliseconds: Int64?
+    /// How many bytes of them do (`local.retention.bytes`); nil: all.
+    public var localBytes: Int64?
+    /// It begins with what an earlier cluster has archived (`archive.origin`).
+    public var isRestored = false
+    /// For those who make it anew.
+    public var topic: ArchivedTopic
+
+    public init(
+        takesRecords: Bool = true, localMilliseconds: Int64? = nil, localBytes: Int64? = nil, isRestored: Bool = false,
+        topic: ArchivedTopic = ArchivedTopic()
+    ) {
+        (self.takesRecords, self.localMilliseconds, self.localBytes) = (takesRecords, localMilliseconds, localBytes)
+        (self.isRestored, self.topic) = (isRestored, topic)
+    }
+}
+
+/// How the archive of a partition stands.
+public struct ArchiveReport: Hashable, Sendable {
+    /// Bytes in the archive.
+    public var bytes: Int64
+    /// Objects there.
+    public var objects: Int
+    /// About how many bytes are still to be sent.
+    public var waitingBytes: Int64
+    public var isInTrouble: Bool
+}
+
+/// What the leader of a partition is doing for its archive.
+struct Archiving {
+    /// Something is on its way.
+    var isBusy = false
+    /// Since when records wait; nil: none do.
+    var waitsSince: Instant?
+    /// After a failure.
+    var pausedUntil = Instant.origin
+    private var pause = Self.pauseMin
+    /// Why it did not succeed the last time.
+    private(set) var trouble: String?
+    /// The archive may hold what nobody needs.
+    var mustTidy = false
+
+    private static let pauseMin: Duration = .seconds(1)
+    private static let pauseMax: Duration = .seconds(60)
+
+    mutating func failed(_ why: String, at now: Instant) {
+        trouble = why
+        pausedUntil = now + pause
+        pause = min(pause * 2, Self.pauseMax)
+    }
+
+    mutating func succeeded() { (trouble, pause) = (nil, Self.pauseMin) }
+}
+
+extension Partition {
+    /// Where the next records for the archive begin.
+    private var archiveEnd: Int64 { image.archive.endOffset ?? logStart }
+
+    /// Whether it has something in the archive, or will have.
+    public var hasArchive: Bool { settings.archive != nil || !image.archive.segments.isEmpty }
+
+    var archiveReport: ArchiveReport? {
+        guard hasArchive else { return nil }
+        return ArchiveReport(
+            bytes: image.archive.byteCount, objects: image.archive.segments.count,
+            waitingBytes: settings.archive?.takesRecords ?? false ? log.byteCount(from: archiveEnd) : 0,
+            isInTrouble: archiving.trouble != nil)
+    }
+
+    /// Why the archive could not be used the last time; nil: it could.
+    public var archiveTrouble: String? { archiving.trouble }
+
+    /// How urgent it is to send something; nil if there is nothing to do now.
+    public func archivingUrgency(at now: Instant) -> Int64? {
+        guard leadership != nil, !isRemoved, !archiving.isBusy, now >= archiving.pausedUntil,
+            replica.featureLevel >= PartitionImage.archiveLevel
+        else { return nil }
+        if isToBeRestored { return .max }
+        if archiving.mustTidy { return 0 }
+        guard settings.archive?.takesRecords ?? false, log.endOffset > archiveEnd else {
+            archiving.waitsSince = nil
+            return nil
+        }
+        let since = archiving.waitsSince ?? now
+        archiving.waitsSince = since
+        let bytes = log.byteCount(from: archiveEnd)
+        return bytes >= Int64(limits.archive.objectBytesMax) || now - since >= limits.archive.delayMax ? bytes : nil
+    }
+
+    /// Sends the next piece, or removes what is of no use there.
+    /// - Parameter done: called on this core when that has ended, however it did.
+    public func archive(in store: any ObjectStore, done: @escaping () -> Void) {
+        guard let epoch = leadership?.epoch else { return done() }
+        archiving.isBusy = true
+        if isToBeRestored { return restore(from: store, epoch, done) }
+        if archiving.mustTidy { return tidy(store, epoch, done) }
+        let (place, topic) = (settings.place, settings.archive?.topic ?? ArchivedTopic())
+        let copy = log.copy(from: archiveEnd, bytesMax: limits.archive.objectBytesMax)
+        replica.offCore(on: environment.archivingLane) { () -> Result<ArchivedSegment, StorageError> in
+            do throws(StorageError) { return .success(try Self.send(copy, as: place, topic, epoch, to: store)) } catch {
+                return .failure(error)
+            }
+        } done: { [self] sent in
+            // Whoever leads now has sent the same, or will.
+            guard leadership?.epoch == epoch, !isRemoved else { return done() }
+            archiving.isBusy = false
+            switch sent {
+            case .success(let segment):
+                archiving.succeeded()
+                archiving.waitsSince = nil
+                archiving.isBusy = true
+                proposeQuietly(.noteArchived(segment)) { [self] in
+                    archiving.isBusy = false
+                    done()
+                }
+            case .failure(let error):
+                noteArchiving(error)
+                done()
+            }
+        }
+    }
+
+    /// Has the partition begin with what the archive has of it.
+    private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
+        let (place, now) = (settings.place, environment.clock.wallTime.milliseconds)
+        replica.offCore(on: environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
+            do throws(StorageError) {
+                return .success(try RestoredPartition(place, in: store, epoch: epoch, at: now).encoded)
+            } catch {
+                return .failure(error)
+            }
+        } done: { [self] restored in
+            guard leadership?.epoch == epoch, !isRemoved else { return done() }
+            switch restored {
+            case .success(let partition):
+                archiving.succeeded()
+                proposeQuietly(.restore(partition)) { [self] in
+                    // Nothing was taken before, so nothing is on its way.
+                    leadership?.nextOffset = log.endOffset
+                    leadership?.logStart = logStart
+                    leadership?.seenByRetention = log.endOffset
+                    archiving.isBusy = false
+                    done()
+                }
+            case .failure(let error):
+                archiving.isBusy = false
+                noteArchiving(error)
+                done()
+            }
+        }
+    }
+
+    private func noteArchiving(_ error: StorageError) {
+        let why = error.cause
+        if archiving.trouble != why { environment.log(.warning, "group \(group) is not archived: \(why)") }
+        archiving.failed(why, at: environment.clock.now)
+    }
+
+    /// Blocks.
+    private static func send(
+        _ copy: LogCopy, as place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, to store: any ObjectStore
+    ) throws(StorageError) -> ArchivedSegment {
+        var copy = copy
+        let object: ArchiveObject
+        do {
+            object = try ArchiveObject(copy.read(), of: place, topic, epoch: epoch)
+        } catch let error as RecordLogError {
+            throw StorageError(error)
+        } catch {
+            throw .corrupt("\(error)")
+        }
+        do throws(ObjectStoreError) {
+            try store.create(place.name(of: object.segment), object.content)
+        } catch {
+            // This leader has sent it before, and the answer was lost.
+            guard case .exists = error else { throw .archiveUnavailable("\(error)") }
+        }
+        return object.segment
+    }
+
+    // MARK: - What is of no use any more
+
+    /// Removes objects from the beginning of the partition's part of the archive: what was deleted, and what leaders sent that were deposed before they could log it.
+    private func tidy(_ store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
+        let (place, archive, logStart) = (settings.place, image.archive, logStart)
+        archiving.mustTidy = false
+        replica.offCore(on: environment.archivingLane) { () -> ObjectStoreError? in
+            Self.remove(place, from: store) { object in archive.isVoid(object, logStart: logStart, seenBy: epoch) }
+        } done: { [self] failure in
+            guard leadership?.epoch == epoch, !isRemoved else { return done() }
+            archiving.isBusy = false
+            if let failure {
+                archiving.mustTidy = true
+                noteArchiving(.archiveUnavailable("\(failure)"))
+            } else {
+                archiving.succeeded()
+            }
+            done()
+        }
+    }
+
+    /// Removes objects of a partition as long as a whole page of them can go. Blocks.
+    /// - Returns: why not all were removed.
+    public static func remove(
+        _ place: ArchivePlace, from store: any ObjectStore, where isVoid: (ArchivedName) -> Bool
+    ) -> ObjectStoreError? {
+        do throws(ObjectStoreError) {
+            var last: String?
+            while true {
+                let names = try store.list(place.prefix, after: last)
+                let void = names.filter { place.parts(of: $0).map(isVoid) ?? false }
+                for name in void { try store.remove(name) }
+                guard let end = names.last, void.count == names.count else { return nil }
+                last = end
+            }
+        } catch {
+            return error
+        }
+    }
+}

@@ -1,0 +1,113 @@
+import KafkaProtocol
+import NIOCore
+public import RecordLog
+
+/// What of a partition stands in the archive: part of its replicated state, so that every replica finds it.
+public struct PartitionArchive: Hashable, Sendable {
+    /// In the order of their offsets, without gaps.
+    public private(set) var segments: [ArchivedSegment] = []
+    /// The first offset that can be read: records can be deleted up to the midst of a segment.
+    public private(set) var startOffset: Int64 = 0
+    /// The partition has taken over what an earlier cluster had archived of it.
+    var isRestored = false
+
+    public init() {}
+
+    /// Behind the last record in it; nil: it has none.
+    public var endOffset: Int64? { segments.last?.endOffset }
+
+    /// Bytes of all batches in it.
+    public var byteCount: Int64 { segments.reduce(0) { $0 + $1.size } }
+
+    /// Takes note of a segment that was sent. One that does not go on from the last, or begin the archive, is none of it: two leaders can have sent the same
+    /// records, or what it holds was deleted meanwhile.
+    /// - Parameter logStart: the partition's first offset, for the first one.
+    mutating func append(_ segment: ArchivedSegment, logStart: Int64) {
+        let next = endOffset ?? logStart
+        guard segment.baseOffset <= next, segment.endOffset > next, segments.isEmpty || segment.baseOffset == next else { return }
+        if segments.isEmpty { startOffset = logStart }
+        segments.append(segment)
+    }
+
+    /// Segments that lie wholly below an offset are no part of it any more.
+    /// - Returns: whether there were any.
+    @discardableResult
+    mutating func removeBelow(_ offset: Int64) -> Bool {
+        guard !segments.isEmpty, offset > startOffset else { return false }
+        let gone = number(of: offset) ?? segments.count
+        segments.removeFirst(gone)
+        // Of an empty one no form that is written says where it began.
+        startOffset = segments.isEmpty ? 0 : offset
+        return gone > 0
+    }
+
+    /// The one with the record at an offset, or else with the next one.
+    func segment(holding offset: Int64) -> ArchivedSegment? { number(of: offset).map { segments[$0] } }
+
+    /// The one behind another.
+    func segment(after segment: ArchivedSegment) -> ArchivedSegment? { self.segment(holding: segment.endOffset) }
+
+    /// - Returns: nil if all of it lies below.
+    private func number(of offset: Int64) -> Int? {
+        var (low, high) = (0, segments.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if segments[middle].endOffset <= offset { low = middle + 1 } else { high = middle }
+        }
+        return low < segments.count ? low : nil
+    }
+
+    /// Whether an object of this partition, by what its name says, is of no use to anybody: it was deleted, or another leader sent the same.
+    /// - Parameter epoch: of who asks. Who leads after it may have sent what this node has not heard of.
+    func isVoid(_ object: ArchivedName, logStart: Int64, seenBy epoch: Int32) -> Bool {
+        if object.endOffset <= logStart { return true }
+        guard object.epoch <= epoch, object.baseOffset < endOffset ?? logStart else { return false }
+        return segment(holding: object.baseOffset)?.name != object
+    }
+}
+
+// MARK: - The form in which it stands in a checkpoint
+
+extension PartitionArchive {
+    private static let segmentBytes = 36
+
+    func encode(into buffer: inout ByteBuffer) {
+        buffer.writeInteger(UInt8(isRestored ? 1 : 0))
+        buffer.writeInteger(startOffset)
+        buffer.writeInteger(UInt32(segments.count))
+        for segment in segments { segment.encode(into: &buffer) }
+    }
+
+    init?(reading buffer: inout ByteBuffer) {
+        guard let flag = buffer.readInteger(as: UInt8.self), let start = buffer.readInteger(as: Int64.self),
+            let count = buffer.readInteger(as: UInt32.self),
+            Int(count) * Self.segmentBytes <= buffer.readableBytes
+        else { return nil }
+        (isRestored, startOffset) = (flag != 0, start)
+        segments.reserveCapacity(Int(count))
+        for _ in 0..<count {
+            guard let segment = ArchivedSegment(reading: &buffer) else { return nil }
+            segments.append(segment)
+        }
+    }
+}
+
+extension ArchivedSegment {
+    func encode(into buffer: inout ByteBuffer) {
+        buffer.writeMultipleIntegers(baseOffset, endOffset, size, maxTimestamp, epoch)
+    }
+
+    var encoded: ByteBuffer {
+        var buffer = ByteBuffer()
+        encode(into: &buffer)
+        return buffer
+    }
+
+    init?(reading buffer: inout ByteBuffer) {
+        guard
+            let (base, end, size, newest, epoch) = buffer.readMultipleIntegers(as: (Int64, Int64, Int64, Int64, Int32).self),
+            base >= 0, end > base, size > 0
+        else { return nil }
+        self.init(baseOffset: base, endOffset: end, size: size, maxTimestamp: newest, epoch: epoch)
+    }
+}

@@ -1,0 +1,115 @@
+import Environment
+import KafkaRecords
+import NIOCore
+import RecordLog
+
+/// A partition as the archive has it, for a cluster that begins with that: its records stay there, and its log goes on behind them.
+struct RestoredPartition {
+    var snapshot: PartitionSnapshot
+    /// The ends of transactions that had none when the archive ended, one record batch each: nobody else would write them.
+    var markers: ByteBuffer
+
+    /// Looks through the archive. Blocks; all records are read only where there are transactions.
+    /// - Parameters:
+    ///   - epoch: of the leader that restores it.
+    ///   - now: milliseconds since the epoch.
+    init(_ place: ArchivePlace, in store: any ObjectStore, epoch: Int32, at now: Int64) throws(StorageError) {
+        var image = PartitionImage()
+        var epochs = EpochTable()
+        for name in ArchivedName.history(try Self.names(place, in: store)) {
+            let path = place.name(of: name)
+            let label = try Self.label(path, in: store)
+            guard label.segment.name == name else { throw .corrupt("\(path) is another segment than its name says") }
+            image.archive.append(label.segment, logStart: image.archive.endOffset ?? name.baseOffset)
+            epochs.begin(label.firstEpoch, at: name.baseOffset)
+            if label.hasTransactions { try Self.noteTransactions(of: ColdSegments.object(path, in: store), in: &image) }
+            // Where within the segment it began is of no interest: later than it was is not too early for anybody.
+            epochs.begin(label.lastEpoch, at: name.endOffset)
+        }
+        let end = image.archive.endOffset ?? 0
+        markers = Self.endOpen(in: &image, at: end, epoch, now)
+        // Producers' numbers are given out anew.
+        image.producers = [:]
+        image.archive.isRestored = true
+        snapshot = PartitionSnapshot(startOffset: end, endOffset: end, epochs: epochs, image: image)
+    }
+
+    private static func names(_ place: ArchivePlace, in store: any ObjectStore) throws(StorageError) -> [ArchivedName] {
+        do throws(ObjectStoreError) {
+            return try store.names(place.prefix).compactMap(place.parts(of:))
+        } catch {
+            throw .archiveUnavailable("\(error)")
+        }
+    }
+
+    private static func label(_ path: String, in store: any ObjectStore) throws(StorageError) -> ArchiveLabel {
+        do {
+            return try ArchiveLabel.read(path, in: store)
+        } catch let error as ObjectStoreError {
+            throw .archiveUnavailable("\(error)")
+        } catch {
+            throw .corrupt("\(path): \(error)")
+        }
+    }
+
+    private static func noteTransactions(of object: ArchiveObject, in image: inout PartitionImage) throws(StorageError) {
+        do throws(RecordsError) {
+            for batch in try RecordBatch.all(in: object.batches) where batch.header.isTransactional {
+                let header = batch.header
+                if header.isControl {
+                    if case .commit = try batch.controlMarker() {
+                        image.endTransaction(of: header, serial: 0, commits: true)
+                    } else {
+                        image.endTransaction(of: header, serial: 0, commits: false)
+                    }
+                } else {
+                    image.note(
+                        ProducerState.Batch(
+                            firstSequence: header.baseSequence, lastSequence: header.lastSequence, firstOffset: header.baseOffset,
+                            lastOffset: header.lastOffset, timestamp: header.maxTimestamp), producer: header.producerID,
+                        epoch: header.producerEpoch, isTransactional: true)
+                }
+            }
+        } catch {
+            throw .corrupt("\(error)")
+        }
+    }
+
+    private static func endOpen(in image: inout PartitionImage, at end: Int64, _ epoch: Int32, _ now: Int64) -> ByteBuffer {
+        var markers = ByteBuffer()
+        var offset = end
+        for (id, state) in image.producers.sorted(by: { $0.key < $1.key }) where state.transactionStart != nil {
+            do throws(RecordsError) {
+                let marker = try RecordBatch.endOfTransaction(
+                    .abort(coordinatorEpoch: 0), producerID: id, producerEpoch: state.epoch, timestamp: now, baseOffset: offset,
+                    leaderEpoch: epoch)
+                image.endTransaction(of: try RecordBatchHeader(parsing: marker), serial: 0, commits: false)
+                markers.writeImmutableBuffer(marker)
+            } catch {
+                violated("a marker can be written: \(error)")
+            }
+            offset += 1
+        }
+        return markers
+    }
+
+    // MARK: - As an entry of the log
+
+    var encoded: ByteBuffer {
+        let snapshot = snapshot.encoded(at: PartitionImage.archiveLevel)
+        var buffer = ByteBuffer()
+        buffer.writeInteger(UInt32(snapshot.readableBytes))
+        buffer.writeImmutableBuffer(snapshot)
+        buffer.writeImmutableBuffer(markers)
+        return buffer
+    }
+
+    init?(decoding bytes: ByteBuffer) {
+        var bytes = bytes
+        guard let count = bytes.readInteger(as: UInt32.self), let part = bytes.readSlice(length: Int(count)),
+            let snapshot = PartitionSnapshot(decoding: part)
+        else { return nil }
+        self.snapshot = snapshot
+        markers = bytes
+    }
+}

@@ -1,0 +1,129 @@
+import ArgumentParser
+import Environment
+import ObjectStorage
+import Platform
+import RecordLog
+
+struct ArchiveCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "archive", abstract: "See what the archive has of topics, check it, and make topics anew from it.",
+        discussion: """
+            Credentials are those of S3's tools: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials.
+
+            EXAMPLES
+              martlet archive list --archive s3://records --archive-endpoint http://127.0.0.1:8333
+              martlet archive verify orders
+              martlet archive restore --bootstrap new-cluster:9092
+            """,
+        subcommands: [ListArchive.self, VerifyArchive.self, RestoreArchive.self])
+}
+
+/// Where the archive is.
+struct ArchivePlaceOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The archive, as the nodes have it. Default: $MARTLET_ARCHIVE.", valueName: "s3://..."))
+    var archive: String?
+    @Option(
+        help: ArgumentHelp(
+            "Where it is asked. Default: $MARTLET_ARCHIVE_ENDPOINT, $AWS_ENDPOINT_URL, or else Amazon's own.", valueName: "url"))
+    var archiveEndpoint: String?
+    @Option(help: ArgumentHelp("Its region. Default: $MARTLET_ARCHIVE_REGION, $AWS_REGION.", valueName: "name")) var archiveRegion: String?
+
+    func withStore(_ body: (S3Store) async throws -> Void) async throws {
+        let variables = Variables.ofProcess
+        let given: [(OwnKey, String?)] = [(.archive, archive), (.archiveEndpoint, archiveEndpoint), (.archiveRegion, archiveRegion)]
+        let settings = given.compactMap { key, value -> Setting? in
+            if let value { return Setting(key: key.rawValue, value: value, source: .flag(key.flagName)) }
+            return variables[key.environmentName].map { Setting(key: key.rawValue, value: $0, source: .environment(key.environmentName)) }
+        }
+        guard let options = try ArchiveOptions.read(settings, environment: variables) else {
+            throw ValidationError("name the archive with --archive, or set MARTLET_ARCHIVE")
+        }
+        let store = S3Store(options.address, options.credentials, authorities: options.authorities, clock: MachineClock())
+        do {
+            try await body(store)
+        } catch {
+            try await store.close()
+            throw error
+        }
+        try await store.close()
+    }
+}
+
+struct ListArchive: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list", abstract: "The topics in the archive.",
+        discussion: """
+            LEFT OVER are objects that nobody needs: of leaders that were deposed while they sent them. The nodes remove them with the records around them.
+
+            EXAMPLES
+              martlet archive list --archive s3://records/production
+            """)
+
+    @OptionGroup var place: ArchivePlaceOptions
+    @Option(help: "table or json.") var output: OutputFormat = .table
+
+    private struct Line: Encodable {
+        var topic: String
+        var id: String
+        var partitions: Int
+        var objects: Int
+        /// Offsets that can be read, of all partitions.
+        var records: Int64
+        var leftovers: Int
+    }
+
+    func run() async throws {
+        try await place.withStore { store in
+            let lines = try ArchiveCatalogue(store).topics.map { topic in
+                Line(
+                    topic: topic.name, id: topic.id, partitions: topic.partitions.count,
+                    objects: topic.partitions.values.reduce(0) { $0 + $1.count },
+                    records: topic.partitions.values.joined().reduce(0) { $0 + $1.endOffset - $1.baseOffset }, leftovers: topic.leftovers)
+            }
+            switch output {
+            case .json: for line in lines { try Console.json(line) }
+            case .table:
+                Console.table(
+                    ["TOPIC", "ID", "PARTITIONS", "OBJECTS", "RECORDS", "LEFT OVER"],
+                    lines.map {
+                        [$0.topic.plain(), $0.id.plain(), "\($0.partitions)", "\($0.objects)", "\($0.records)", "\($0.leftovers)"]
+                    })
+            }
+        }
+    }
+}
+
+struct VerifyArchive: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "verify", abstract: "Read all that the archive has of topics, down to the checksum of each record batch.",
+        discussion: """
+            EXAMPLES
+              martlet archive verify
+              martlet archive verify orders payments --archive s3://records/production
+            """)
+
+    @OptionGroup var place: ArchivePlaceOptions
+    @Argument(help: "Their names. Default: all.") var topics: [String] = []
+
+    func run() async throws {
+        try await place.withStore { store in
+            var damaged = 0
+            for topic in try ArchiveCatalogue(store).latest(topics) {
+                var bytes: Int64 = 0
+                for (partition, history) in topic.partitions.sorted(by: { $0.key < $1.key }) {
+                    for object in history {
+                        let name = topic.place(partition).name(of: object)
+                        do {
+                            bytes += try ArchiveObject(store.read(name)).segment.size
+                        } catch let error as ArchiveObjectError {
+                            damaged += 1
+                            Console.line("\(name) is damaged: \(error)")
+                        }
+                    }
+                }
+                Console.line("\(topic.name.plain()): \(ByteSize.rounded(bytes)) in \(topic.partitions.count) partitions read")
+            }
+            if damaged > 0 { throw ArchiveProblem("\(damaged) objects are damaged") }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+import ArgumentParser
+import struct ClusterMetadata.ArchiveOrigin
+import Environment
+import GroupCoordinator
+import KafkaClient
+import KafkaProtocol
+import ObjectStorage
+import RecordLog
+
+struct RestoreArchive: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "restore",
+        abstract: "Make topics anew in a cluster that has them no more, with the records and settings that the archive has.",
+        discussion: """
+            The nodes of the cluster must have the same archive. Records stay there and are read from there at once, under the offsets that they had; what is new
+            goes on behind them. Committed offsets come with them. Topics and groups that exist are left as they are, so that the command can be repeated.
+
+            EXAMPLES
+              martlet archive restore --bootstrap new-cluster:9092 --archive s3://records/production
+              martlet archive restore orders --replication-factor 3
+            """)
+
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var place: ArchivePlaceOptions
+    @Argument(help: "Their names. Default: all.") var topics: [String] = []
+    @Option(help: "Replicas of each partition. Default: the cluster's default.replication.factor.") var replicationFactor: Int16?
+
+    /// How long a partition may take to look through its part of the archive.
+    private static let patience: Duration = .seconds(600)
+
+    func run() async throws {
+        try await place.withStore { store in
+            let found = try ArchiveCatalogue(store).latest(topics)
+            if found.isEmpty { Console.line("the archive has no topics") }
+            try await cluster.withClient { client in
+                for (number, topic) in found.enumerated() {
+                    let progress = "\(number + 1) of \(found.count), \(topic.name.plain()):"
+                    do throws(KafkaClientError) {
+                        try await client.createTopics([try Self.description(of: topic, in: store, replicationFactor)])
+                    } catch {
+                        guard error.code == .topicAlreadyExists else { throw error }
+                        Console.line("\(progress) is there already")
+                        continue
+                    }
+                    let partitions = try await client.waitForTopic(topic.name).partitions.map { TopicPartition(topic.name, $0.index) }
+                    Console.line("\(progress) \(try await Self.records(of: partitions, client)) records restored")
+                }
+                try await Self.restoreOffsets(of: Set(found.map(\.name)), from: store, client)
+            }
+        }
+    }
+
+    private static func description(
+        of topic: ArchiveCatalogue.Topic, in store: S3Store, _ replicationFactor: Int16?
+    ) throws(KafkaClientError) -> NewTopic {
+        do {
+            let labels = try topic.partitions.compactMap { partition, history in
+                try history.last.map { try ArchiveLabel.read(topic.place(partition).name(of: $0), in: store) }
+            }
+            // The latest: partitions come, and never go.
+            guard
+                let latest = labels.max(by: {
+                    ($0.topic.partitions, $0.segment.maxTimestamp) < ($1.topic.partitions, $1.segment.maxTimestamp)
+                })
+            else { throw KafkaClientError.invalid("the archive has no records of \(topic.name)") }
+            var configs = latest.topic.configs
+            configs["remote.storage.enable"] = "true"
+            configs["archive.origin"] = "\(ArchiveOrigin(topicID: topic.id, epoch: max(topic.epoch, labels.map(\.lastEpoch).max() ?? 0)))"
+            return NewTopic(
+                name: topic.name, partitions: latest.topic.partitions, replicationFactor: replicationFactor,
+                configs: configs.sorted { $0.key < $1.key }.map { ConfigChange(key: $0.key, value: $0.value) })
+        } catch let error as KafkaClientError {
+            throw error
+        } catch {
+            throw .invalid("the archive of \(topic.name) cannot be read: \(error)")
+        }
+    }
+
+    /// Commits what groups had committed for these topics. The newest records may be lost: an offset behind them would have consumers skip what comes in their place,
+    /// so it goes back to the end.
+    private static func restoreOffsets(of topics: Set<String>, from store: S3Store, _ client: KafkaClient) async throws {
+        var restored = 0
+        for name in try store.names(OffsetFile.prefix) {
+            let content = try store.read(name)
+            let lines: [OffsetLine]
+            do throws(OffsetLine.Malformed) {
+                lines = try OffsetLine.read(String(buffer: content)).filter { topics.contains($0.topic) }
+            } catch {
+                throw ArchiveProblem("\(name): \(error)")
+            }
+            guard let group = lines.first?.group, try await client.committedOffsets(of: group).isEmpty else { continue }
+            let plan = try await ImportOffsets.plan(lines, group, [:], skipMissing: true, client)
+            try await ImportOffsets.commit(plan, lines, group, client)
+            restored += 1
+        }
+        Console.line("committed offsets of \(restored) groups restored")
+    }
+
+    /// Waits until all partitions can be read.
+    private static func records(of partitions: [TopicPartition], _ client: KafkaClient) async throws -> Int64 {
+        let end = ContinuousClock.now + patience
+        while true {
+            do throws(KafkaClientError) {
+                let (first, last) = (
+                    try await client.offsets(of: .earliest, in: partitions), try await client.offsets(of: .latest, in: partitions)
+                )
+                return last.values.reduce(0, +) - first.values.reduce(0, +)
+            } catch {
+                guard ContinuousClock.now < end, error.isRetriable else { throw error }
+            }
+            try await Task.sleep(for: .seconds(1))
+        }
+    }
+}

@@ -1,0 +1,23 @@
+import SeaweedMQ
+
+/// Where topics with `seaweedmq.topic` are published to.
+struct QueueOptions: Equatable {
+    let broker: ServerAddress
+    let filer: ServerAddress
+
+    /// - Returns: nil if there is no such place.
+    static func read(_ settings: [Setting]) throws(ConfigurationError) -> QueueOptions? {
+        func address(_ key: OwnKey) throws(ConfigurationError) -> (setting: Setting, ServerAddress)? {
+            guard let setting = settings.first(where: { $0.key == key.rawValue && !$0.value.isEmpty }) else { return nil }
+            guard let address = ServerAddress(setting.value) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            return (setting, address)
+        }
+        switch (try address(.queueBroker), try address(.queueFiler)) {
+        case (let broker?, let filer?): return QueueOptions(broker: broker.1, filer: filer.1)
+        case (nil, nil): return nil
+        case (let alone?, nil), (nil, let alone?):
+            let missing: OwnKey = alone.setting.key == OwnKey.queueBroker.rawValue ? .queueFiler : .queueBroker
+            throw ConfigurationError(alone.setting, "\(alone.setting.key) is set, and \(missing.rawValue) is not: both are needed")
+        }
+    }
+}

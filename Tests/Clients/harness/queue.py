@@ -1,0 +1,156 @@
+"""SeaweedFS with its message queue, on loopback, and a reader of what the queue has on disk."""
+
+import http.client
+import json
+import pathlib
+import shutil
+import socket
+import subprocess
+import tempfile
+import time
+import urllib.parse
+from collections.abc import Iterator
+
+from harness.store import free_pairs, weed, weed_server
+
+
+class SeaweedQueue:
+    """A filer in one process and a broker in another, so that either can be killed. Ports and data stay the same over restarts."""
+
+    def __init__(self, flush_seconds: int = 5) -> None:
+        weed()  # skips before anything is made
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="weed-queue-"))
+        master, volume, self.filer_port, self.broker_port = free_pairs(4)
+        # The broker listens on all addresses: it has no flag for that.
+        broker = ["-ip=127.0.0.1", f"-port={self.broker_port}", f"-master=127.0.0.1:{master}", f"-logFlushInterval={flush_seconds}"]
+        self.commands = {
+            "filer": weed_server(self.directory, master, volume, self.filer_port),
+            "broker": [weed(), "mq.broker", *broker],
+        }
+        self.processes: dict[str, subprocess.Popen] = {}
+
+    @property
+    def broker(self) -> str:
+        return f"127.0.0.1:{self.broker_port}"
+
+    @property
+    def filer(self) -> str:
+        return f"127.0.0.1:{self.filer_port}"
+
+    def start(self) -> None:
+        """Returns when both take connections. The broker may need some more seconds until it serves topics."""
+        self.start_one("filer")
+        self.start_one("broker")
+
+    def start_one(self, name: str) -> None:
+        with (self.directory / f"{name}.log").open("ab") as log:
+            self.processes[name] = subprocess.Popen(self.commands[name], cwd=self.directory, stdout=log, stderr=log)
+        end = time.monotonic() + 90
+        while not (self._filer_answers() if name == "filer" else self._broker_listens()):
+            assert self.processes[name].poll() is None and time.monotonic() < end, self.log(name)[-2000:]
+            time.sleep(0.1)
+
+    def log(self, name: str) -> str:
+        return (self.directory / f"{name}.log").read_text(errors="replace")
+
+    def _filer_answers(self) -> bool:
+        try:
+            return self._get("/")[0] < 500
+        except OSError:
+            return False
+
+    def _broker_listens(self) -> bool:
+        try:
+            socket.create_connection(("127.0.0.1", self.broker_port), timeout=1).close()
+            return True
+        except OSError:
+            return False
+
+    def kill(self, name: str) -> None:
+        """SIGKILL for "filer" or "broker"."""
+        process = self.processes.pop(name, None)
+        if process:
+            process.kill()
+            process.wait()
+
+    def end(self) -> None:
+        for name in list(self.processes):
+            self.kill(name)
+        shutil.rmtree(self.directory, ignore_errors=True)
+
+    # What is on disk
+
+    def _get(self, path: str, accept: str = "*/*") -> tuple[int, bytes]:
+        connection = http.client.HTTPConnection("127.0.0.1", self.filer_port, timeout=20)
+        try:
+            connection.request("GET", path, headers={"Accept": accept})
+            answer = connection.getresponse()
+            return answer.status, answer.read()
+        finally:
+            connection.close()
+
+    def names(self, directory: str) -> list[str]:
+        """What a directory of the filer has, in order of name."""
+        found: list[str] = []
+        while True:
+            last = urllib.parse.quote(found[-1]) if found else ""
+            status, answer = self._get(f"{directory}/?limit=1000&lastFileName={last}", accept="application/json")
+            entries = (json.loads(answer).get("Entries") or []) if status == 200 else []
+            found += [entry["FullPath"].rsplit("/", 1)[-1] for entry in entries]
+            if len(entries) < 1000:
+                return found
+
+    def read(self, namespace: str, topic: str) -> list[list[tuple[bytes, bytes]]]:
+        """Key and value of all records on disk, in order, for each partition. What was published twice is there twice."""
+        topic_directory = f"/topics/{namespace}/{topic}"
+        generations = [name for name in self.names(topic_directory) if name.startswith("v")]
+        if not generations:
+            return []
+        partitions = []
+        for partition in self.names(f"{topic_directory}/{generations[-1]}"):
+            directory = f"{topic_directory}/{generations[-1]}/{partition}"
+            records: list[tuple[bytes, bytes]] = []
+            for name in self.names(directory):
+                if name.endswith((".offset", ".parquet")):
+                    continue
+                status, content = self._get(f"{directory}/{name}")
+                assert status == 200, f"{directory}/{name}: {status}"
+                records += log_entries(content)
+            partitions.append(records)
+        return partitions
+
+
+def log_entries(content: bytes) -> Iterator[tuple[bytes, bytes]]:
+    """Key and value of the entries of a log file: each has its length before it and is a message of protobuf."""
+    at = 0
+    while at < len(content):
+        size = int.from_bytes(content[at : at + 4], "big")
+        fields = _fields(content[at + 4 : at + 4 + size])
+        yield fields.get(4, b""), fields.get(3, b"")
+        at += 4 + size
+
+
+def _fields(message: bytes) -> dict[int, bytes | int]:
+    at, fields = 0, {}
+
+    def number() -> int:
+        nonlocal at
+        value = shift = 0
+        while True:
+            byte = message[at]
+            at += 1
+            value |= (byte & 127) << shift
+            shift += 7
+            if byte < 128:
+                return value
+
+    while at < len(message):
+        tag = number()
+        if tag & 7 == 0:
+            fields[tag >> 3] = number()
+        else:
+            assert tag & 7 == 2, f"field {tag >> 3} is of an unknown kind"
+            size = number()
+            fields[tag >> 3] = message[at : at + size]
+            at += size
+    return fields

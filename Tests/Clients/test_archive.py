@@ -1,0 +1,193 @@
+"""Records of topics in the archive are read like any others, whatever dies, and outlive the cluster."""
+
+import json
+import os
+import shutil
+import subprocess
+import time
+import urllib.request
+from collections.abc import Callable
+
+import pytest
+
+from adapters import AioKafka, Confluent, Java, KafkaPython, offsets
+from harness.cluster import Cluster
+from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad, payload
+from harness.node import Node, binary
+from harness.records import Record
+from harness.store import VARIABLES, MoodyStore, Seaweed, make_bucket, read_object
+
+QUICK = {
+    "archive": "s3://records/test",
+    "limits.archive.object-bytes-max": "100000",
+    "limits.archive.delay-max-ms": "300",
+    "log.retention.check.interval.ms": "300",
+}
+ARCHIVED = {"remote.storage.enable": "true", "local.retention.bytes": "100000", "segment.bytes": "1048576"}
+
+
+def figure(node: Node, name: str, topic: str) -> int:
+    """One of /metrics; 0 if it is not there."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}/metrics", timeout=5) as answer:
+        lines = answer.read().decode().splitlines()
+    return sum(int(float(line.split()[-1])) for line in lines if line.startswith(f'{name}{{topic="{topic}"'))
+
+
+def wait_until_archived(nodes: list[Node], topic: str, timeout: float = 60) -> None:
+    end = time.monotonic() + timeout
+    while True:
+        waiting = sum(figure(node, "martlet_archive_waiting_bytes", topic) for node in nodes)
+        if waiting == 0 and sum(figure(node, "martlet_archive_bytes", topic) for node in nodes) > 0:
+            return
+        assert time.monotonic() < end, f"{waiting} bytes of {topic} are still not archived"
+        time.sleep(0.2)
+
+
+def until(is_so: Callable[[], bool], problem: str, timeout: float = 20) -> None:
+    end = time.monotonic() + timeout
+    while not is_so():
+        assert time.monotonic() < end, problem
+        time.sleep(0.2)
+
+
+def without_epochs(lines: str) -> list[dict]:
+    """Offsets as exported, but for what another cluster has otherwise."""
+    return [{key: value for key, value in json.loads(line).items() if key != "leaderEpoch"} for line in lines.splitlines()]
+
+
+@pytest.fixture
+def seaweed():
+    store = Seaweed()
+    store.start()
+    make_bucket(store.endpoint, "records")
+    yield store
+    store.end()
+
+
+@pytest.mark.timeout(300)
+def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seaweed):
+    def begin() -> Cluster:
+        cluster = new_cluster(config={**QUICK, "archive.endpoint": seaweed.endpoint}, start=False)
+        for node in cluster.nodes:
+            node.environment = VARIABLES
+        cluster.start()
+        return cluster
+
+    cluster = begin()
+    kinds = [ConfluentLoad, KafkaPythonLoad, JavaLoad]
+    for kind in kinds:
+        Java(cluster.address).create_topic(kind.__name__, 1, ARCHIVED)
+    loads = [kind(kind.__name__, cluster.address, kind.__name__, 1).start() for kind in kinds]
+    time.sleep(2)
+    seaweed.kill()  # producers notice nothing
+    for victim in cluster.nodes[:2]:
+        time.sleep(1.5)
+        victim.kill()
+        time.sleep(0.5)
+        victim.start()
+    seaweed.start()
+    cluster.nodes[2].kill()
+    time.sleep(1)
+    cluster.nodes[2].start()
+    cluster.wait_whole()
+    for load in loads:
+        load.finish(60)
+        assert not load.errors, load.errors[:3]
+
+    ends = {load.topic: Confluent(cluster.address).watermarks(load.topic, 0)[1] for load in loads}
+
+    def check(of: Cluster) -> None:
+        """Each acknowledged record stands where it was, read by another client than the one that wrote it."""
+        readers = [KafkaPython(of.nodes[0].address), Java(of.address), Confluent(of.address)]
+        for load, reader in zip(loads, readers):
+            first, end = reader.watermarks(load.topic, 0)
+            assert first == 0 and end >= len(load.acknowledged) and end == ends[load.topic]
+            found = {r.offset: r.value for r in reader.consume(load.topic, 0, 0, end, timeout=60)}
+            assert len(found) == end
+            for n, (_, offset) in load.acknowledged.items():
+                assert offset is None or found[offset] == payload(load.name, n), f"{load.topic}: record {n} is not at {offset}"
+
+    # What groups have committed is a file there a few seconds later, which `groups import` reads.
+    wanted = {("readers", "ConfluentLoad"): 5, ("readers", "JavaLoad"): ends["JavaLoad"], ("höhere/Gruppe", "KafkaPythonLoad"): 7}
+    lines = "".join(f'{{"group":"{group}","topic":"{topic}","partition":0,"offset":{offset}}}\n' for (group, topic), offset in wanted.items())
+    cluster.nodes[1].martlet("groups", "import", "-", "--execute", password=lines)
+    committed = {group: cluster.nodes[2].martlet("groups", "export", group) for group, _ in wanted}
+    for group, name in (("readers", "groups/readers.json"), ("höhere/Gruppe", "groups/h~C3~B6here~2FGruppe.json")):
+        until(lambda: read_object(seaweed.endpoint, "records", f"test/{name}") == committed[group], f"{name} has not what {group} has committed")
+    for load in loads:
+        wait_until_archived(cluster.nodes, load.topic)
+    time.sleep(1)  # retention
+    for node in cluster.nodes:
+        held = sum(f.stat().st_size for f in node.directory.glob("data/partitions/*/*.log"))
+        assert held < 5 << 20, f"{node.address} keeps {held} bytes of records that are archived"
+    check(cluster)
+    # All machines are lost.
+    for node in cluster.nodes:
+        node.kill()
+        shutil.rmtree(node.directory / "data")
+    cluster = begin()
+    restore = ["archive", "restore", "--archive", QUICK["archive"], "--archive-endpoint", seaweed.endpoint]
+    told = cluster.nodes[0].martlet(*restore, **VARIABLES)
+    assert all(f"{topic}: {end} records restored" in told for topic, end in ends.items()), told
+    assert "committed offsets of 2 groups restored" in told, told
+    assert {group: without_epochs(cluster.nodes[2].martlet("groups", "export", group)) for group in committed} == {
+        group: without_epochs(lines) for group, lines in committed.items()
+    }
+    check(cluster)
+    # New records go on behind the others, and nothing is made twice.
+    (topic, end), client = next(iter(ends.items())), AioKafka(cluster.nodes[1].address)
+    assert offsets(client.produce(topic, 0, [Record(b"more")])) == [end]
+    assert [r.value for r in client.consume(topic, 0, end - 1, 2)][1] == b"more"
+    assert cluster.nodes[0].martlet(*restore, **VARIABLES).count("is there already") == len(loads)
+
+
+@pytest.mark.timeout(120)
+def test_a_store_in_a_bad_mood_holds_up_nobody(new_node):
+    store = MoodyStore()
+    store.is_calm = True
+    make_bucket(store.endpoint, "records")
+    store.is_calm = False
+    node = new_node({**QUICK, "archive.endpoint": store.endpoint}, start=False)
+    node.environment = VARIABLES
+    node.start()
+    client = Confluent(node.address)
+    client.create_topic("moody", 1, ARCHIVED)
+    client.create_topic("beside", 6, ARCHIVED)
+    written = []
+    for part in range(40):
+        records = [Record(payload("moody", part * 200 + n)) for n in range(200)]
+        began = time.monotonic()
+        assert offsets(client.produce("moody", 0, records))[-1] == part * 200 + 199
+        written += [r.value for r in records]
+        assert time.monotonic() - began < 5
+        client.produce("beside", part % 6, [Record(b"other")])
+        time.sleep(0.1)
+    store.is_calm = True
+    wait_until_archived([node], "moody")
+    assert len(store.moods) > 3, store.moods
+    time.sleep(1)
+    assert figure(node, "martlet_topic_bytes", "moody") < 1_500_000
+    assert [r.value for r in Java(node.address).consume("moody", 0, 0, 8000, timeout=60)] == written
+    # Who leaves the archive has to say that its records go.
+    leave = ["topics", "alter", "moody", "--config", "remote.storage.enable=false"]
+    assert "It is invalid to disable remote storage without deleting remote data" in node.martlet(*leave, status=None)
+    node.martlet(*leave, "--config", "remote.log.delete.on.disable=true")
+    end = time.monotonic() + 20
+    while client.watermarks("moody", 0)[0] == 0:
+        assert time.monotonic() < end, "records that only the archive has are still there"
+        time.sleep(0.2)
+    first = client.watermarks("moody", 0)[0]
+    assert [r.value for r in client.consume("moody", 0, first, 8000 - first)] == written[first:]
+    # What the topic had goes with it.
+    client.delete_topic("moody")
+    end = time.monotonic() + 20
+    command = [binary(), "archive", "list", "--archive", QUICK["archive"], "--archive-endpoint", store.endpoint]
+    while "moody" in subprocess.run(command, check=True, capture_output=True, text=True, env={**os.environ, **VARIABLES}).stdout:
+        assert time.monotonic() < end, "objects of the deleted topic are left"
+        time.sleep(0.2)
+    store.end()
+
+
+def test_without_an_archive_topics_are_refused_as_in_kafka(martlet):
+    said = martlet.martlet("topics", "create", "tiered", "--config", "remote.storage.enable=true", status=None)
+    assert "Tiered Storage functionality is disabled in the broker" in said

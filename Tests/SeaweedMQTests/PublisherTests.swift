@@ -1,0 +1,124 @@
+import Environment
+import NIOCore
+import Testing
+
+@testable import SeaweedMQ
+
+/// A stream, and what it has told so far.
+private struct Listener {
+    let stream: any PublishingStream
+    private var events: AsyncStream<PublishingEvent>.Iterator
+
+    init(_ publisher: SeaweedPublisher, _ partition: Int32 = 0, of count: Int32 = 2) {
+        let (events, told) = AsyncStream.makeStream(of: PublishingEvent.self)
+        self.events = events.makeAsyncIterator()
+        let partition = PublishedPartition(namespace: "a", topic: "b", partition: partition, partitionCount: count)
+        stream = publisher.open(partition) { told.yield($0) }
+    }
+
+    func send(_ offsets: Range<Int64>) {
+        stream.send(offsets.map { PublishedRecord(offset: $0, timestamp: 0, key: nil, value: ByteBuffer(string: "value \($0)")) })
+    }
+
+    mutating func next(where isWanted: (PublishingEvent) -> Bool) async -> PublishingEvent? {
+        while let event = await events.next() {
+            if isWanted(event) { return event }
+            if case .broken = event { return event }
+        }
+        return nil
+    }
+
+    mutating func reason() async -> String? {
+        guard case .broken(let reason)? = await next(where: { _ in false }) else { return nil }
+        return reason
+    }
+}
+
+@Test func recordsAreStoredWhenTheFilerHasThem() async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    let publisher = seaweed.publisher()
+    var (first, second) = (Listener(publisher, 0), Listener(publisher, 1))
+    first.send(5..<300)
+    second.send(0..<10)
+    #expect(await first.next { $0 == .taken(before: 300) } == .taken(before: 300))
+    #expect(await second.next { $0 == .taken(before: 10) } == .taken(before: 10))
+    // The first file has no attribute that tells its numbers, the second has one.
+    seaweed.write()
+    #expect(await first.next { $0 == .stored(before: 300) } == .stored(before: 300))
+    #expect(await second.next { $0 == .stored(before: 10) } == .stored(before: 10))
+    first.send(300..<301)
+    #expect(await first.next { $0 == .taken(before: 301) } == .taken(before: 301))
+    seaweed.write()
+    #expect(await first.next { _ in true } == .stored(before: 301))
+    let openings = seaweed.disk.withLock { $0.openings }
+    #expect(openings == 2)
+}
+
+@Test func aMissingTopicIsMadeByTheFirstPartition() async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    seaweed.disk.withLock { $0.hasTopic = false }
+    let publisher = seaweed.publisher()
+    var second = Listener(publisher, 1)
+    second.send(0..<1)
+    var first = Listener(publisher, 0)
+    first.send(0..<1)
+    #expect(await first.next { _ in true } == .taken(before: 1))
+    let told = await second.next { _ in true }
+    #expect(told == .taken(before: 1), "\(String(describing: told))")
+    #expect(seaweed.disk.withLock { $0.makings } == 1)
+}
+
+@Test func aTopicWithAnotherCountIsLeftAsItIs() async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    var listener = Listener(seaweed.publisher(), 0, of: 3)
+    #expect(await listener.reason()?.contains("a.b has 2 partitions, not 3") == true)
+    #expect(seaweed.disk.withLock { $0.makings } == 0)
+}
+
+@Test(
+    arguments: [
+        (StandIn.Mood.refuses("not the leader"), "not the leader"), (.endsOpening(status: "14"), "unavailable: so it is"),
+        (.endsStream(status: "2"), "error: so it is"), (.endsStream(status: "0"), "it ended the stream"),
+        (.wantsToEnd, "it wants the stream to end"),
+        (.dropsConnection, "the connection was lost"), (.numbersBackwards, "it gives the number -5 after -1"),
+        (.talksNonsense, "its answer cannot be read"), (.isSilent, "has taken no record for 0 s"),
+    ])
+func aStreamBreaksOnceAndSaysWhy(mood: StandIn.Mood, reason: String) async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    seaweed.disk.withLock { $0.mood = mood }
+    var patience = Patience.short
+    if case .isSilent = mood { patience.taking = .milliseconds(50) }
+    let publisher = seaweed.publisher(patience)
+    var listener = Listener(publisher)
+    listener.send(0..<3)
+    let told = await listener.reason() ?? "nothing"
+    #expect(told.contains(reason) && told.contains("the broker at 127.0.0.1:"), "\(told)")
+    // The next one goes well, as soon as the broker does.
+    seaweed.disk.withLock { $0.mood = .well }
+    var next = Listener(publisher)
+    next.send(0..<3)
+    #expect(await next.next { $0 == .taken(before: 3) } == .taken(before: 3))
+}
+
+@Test func recordsThatAreNeverWrittenBreakTheStream() async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    var patience = Patience.short
+    patience.storing = .milliseconds(50)
+    var listener = Listener(seaweed.publisher(patience))
+    listener.send(0..<3)
+    #expect(await listener.reason()?.contains("has written no record to the filer") == true)
+}
+
+@Test func aBrokerThatIsNotThereIsNamed() async throws {
+    let seaweed = try await StandIn()
+    let publisher = seaweed.publisher()
+    try await seaweed.stop()
+    var listener = Listener(publisher)
+    let told = await listener.reason() ?? "nothing"
+    #expect(told.hasPrefix("the broker at 127.0.0.1:") && told.hasSuffix("no connection to it: nobody listens there"), "\(told)")
+}

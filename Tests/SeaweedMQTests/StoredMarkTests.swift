@@ -1,0 +1,99 @@
+import Environment
+import NIOCore
+import Testing
+
+@testable import SeaweedMQ
+
+private let second: Int64 = 1_000_000_000
+/// 2026-12-24 21:29:35.
+private let now = WallTime(milliseconds: 1_798_147_775_000)
+
+@Test func timesNeverGoBack() {
+    var times = RecordTimes(now: now, newest: nil)
+    #expect(RecordTimes.name(times.first) == "2026-12-24-21-29-36")
+    #expect(times.next(for: 5, now: now) == times.first)
+    #expect(times.next(for: now.milliseconds, now: now) == times.first + 1)
+    let later = WallTime(milliseconds: now.milliseconds + 5000)
+    #expect(times.next(for: later.milliseconds - 100, now: later) == (later.milliseconds - 100) * 1_000_000)
+    #expect(times.next(for: later.milliseconds - 100, now: later) == (later.milliseconds - 100) * 1_000_000 + 1)
+    // A clock in the future would hold for all records after it, and one in the past for as many files as there are flushes between.
+    #expect(times.next(for: .max, now: later) == later.milliseconds * 1_000_000)
+    #expect(times.next(for: .min, now: later) == later.milliseconds * 1_000_000 + 1)
+    let muchLater = WallTime(milliseconds: now.milliseconds + 3_600_000)
+    #expect(times.next(for: later.milliseconds + 1, now: muchLater) == muchLater.milliseconds * 1_000_000)
+}
+
+@Test func aStreamBeginsBehindAllFiles() {
+    #expect(RecordTimes.name(RecordTimes(now: now, newest: "2026-12-24-21-31-59").first) == "2026-12-24-21-32-00")
+    #expect(RecordTimes.name(RecordTimes(now: now, newest: "2026-12-24-21-29-01").first) == "2026-12-24-21-29-36")
+    for name in ["9999-99-99-99-99-99", "2000-999999-1-1-1-1", "2026", "-------------------"] {
+        #expect(RecordTimes.name(RecordTimes(now: now, newest: name).first) == "2026-12-24-21-29-36")
+    }
+}
+
+@Test func numbersFromBeforeTheStreamProveNothing() throws {
+    // The broker was killed, and now gives numbers from 300 on again.
+    let former = try entries([("2026-12-24-21-29-20", 100, 250), ("2026-12-24-21-29-30", 100, 500)])
+    let times = RecordTimes(now: now, newest: "2026-12-24-21-29-30")
+    var mark = StoredMark(first: times.first, files: former)
+    #expect(mark.note(former).isEmpty)
+    #expect(mark.number == -1)
+    #expect(mark.note(try entries([("2026-12-24-21-29-30", 100, 500), ("2026-12-24-21-29-36", 80, 310)])).isEmpty)
+    #expect(mark.number == 310)
+    #expect(mark.listAfter == "2026-12-24-21-29-3")
+}
+
+@Test func theFirstBufferOfATopicIsRead() throws {
+    var mark = StoredMark(first: RecordTimes(now: now, newest: nil).first, files: [])
+    let unread = mark.note(try entries([("2026-12-24-21-29-36", 163, nil)]))
+    #expect(unread.map(\.size) == [163])
+    #expect(mark.number == -1)
+    var last = MQLogEntry()
+    (last.timeNs, last.offset) = (mark.first + 4, 4)
+    mark.note(unread[0], last: last)
+    #expect(mark.number == 4)
+    #expect(mark.note(try entries([("2026-12-24-21-29-36", 163, nil)])).isEmpty)
+}
+
+@Test func aBufferThatWasBegunBeforeCountsOnlyIfItEndsWithOurs() throws {
+    var mark = StoredMark(first: RecordTimes(now: now, newest: nil).first, files: [])
+    let unread = mark.note(try entries([("2026-12-24-21-29-33", 163, 900)]))
+    #expect(unread.count == 1)
+    #expect(mark.number == -1)
+    var last = MQLogEntry()
+    (last.timeNs, last.offset) = (mark.first - second, 900)
+    mark.note(unread[0], last: last)
+    #expect(mark.number == -1)
+    last.timeNs = mark.first
+    mark.note(unread[0], last: last)
+    #expect(mark.number == 900)
+}
+
+@Test func otherFilesAreLeftAlone() throws {
+    var mark = StoredMark(first: RecordTimes(now: now, newest: nil).first, files: [])
+    #expect(mark.note(try entries([("checkpoint.offset", 8, 7), ("2026-12-24-21-29-40.parquet", 8, 7)])).isEmpty)
+    #expect(mark.number == -1)
+}
+
+@Test(arguments: 1...30) func theLastEntryOfABufferIsFoundWhereverItIsCut(seed: UInt64) throws {
+    var dice = Dice(seed)
+    var buffer = ByteBuffer()
+    for offset in Int64(1)...30 {
+        var entry = MQLogEntry()
+        (entry.timeNs, entry.offset) = (offset * second, offset)
+        // What we do not look at: the record's value.
+        let value = [3 << 3 | 2, 100] + [UInt8](repeating: 7, count: 100)
+        let bytes: [UInt8] = try entry.serializedBytes() + value
+        buffer.writeInteger(UInt32(bytes.count))
+        buffer.writeBytes(bytes)
+    }
+    var reader = LogEntryReader()
+    for piece in pieces(buffer, &dice) { try reader.append(piece) }
+    #expect(try reader.last()?.offset == 30)
+    try reader.append(ByteBuffer(bytes: [0, 0, 0, 9, 1]))
+    #expect(try reader.last() == nil)
+    #expect(throws: CallFailure.self) {
+        var reader = LogEntryReader()
+        try reader.append(ByteBuffer(bytes: [255, 255, 255, 255]))
+    }
+}

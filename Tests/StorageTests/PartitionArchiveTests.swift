@@ -1,0 +1,56 @@
+import NIOCore
+import RecordLog
+import Testing
+
+@testable import Storage
+
+@Suite("What of a partition is archived")
+struct PartitionArchiveTests {
+    private func segment(_ base: Int64, _ end: Int64, _ epoch: Int32 = 1) -> ArchivedSegment {
+        ArchivedSegment(baseOffset: base, endOffset: end, size: 10 * (end - base), maxTimestamp: end, epoch: epoch)
+    }
+
+    private func archive(_ ends: Int64...) -> PartitionArchive {
+        var archive = PartitionArchive()
+        for (base, end) in zip([5] + ends, ends) { archive.append(segment(base, end), logStart: 7) }
+        return archive
+    }
+
+    @Test func hasNoGapsAndNothingTwice() {
+        var archive = archive(20, 30)
+        for other in [segment(5, 20), segment(20, 40), segment(31, 40), segment(29, 40)] { archive.append(other, logStart: 7) }
+        #expect(archive.segments.map(\.endOffset) == [20, 30] && archive.startOffset == 7 && archive.byteCount == 250)
+        #expect(archive.segment(holding: 19)?.endOffset == 20 && archive.segment(holding: 20)?.endOffset == 30)
+        #expect(archive.segment(holding: 30) == nil)
+    }
+
+    @Test func losesWholeSegmentsAndIsAsIfThereHadBeenNoneInTheEnd() {
+        var archive = archive(20, 30)
+        #expect(!archive.removeBelow(19) && archive.startOffset == 19)
+        #expect(archive.removeBelow(20) && archive.segments.count == 1 && !archive.removeBelow(12))
+        #expect(archive.removeBelow(100) && archive == PartitionArchive())
+        #expect(!archive.removeBelow(200) && archive == PartitionArchive())
+    }
+
+    @Test func knowsWhichObjectsNobodyNeeds() {
+        let archive = archive(20, 30)
+        func isVoid(_ base: Int64, _ end: Int64, _ epoch: Int32) -> Bool {
+            archive.isVoid(segment(base, end, epoch).name, logStart: 7, seenBy: 3)
+        }
+        #expect(!isVoid(5, 20, 1) && !isVoid(20, 30, 1) && !isVoid(30, 40, 1))
+        #expect(isVoid(20, 40, 1) && isVoid(20, 30, 2) && isVoid(0, 5, 9))
+        // Who leads by now may have sent it.
+        #expect(!isVoid(20, 40, 4))
+    }
+
+    @Test func isReadAsItWasWritten() throws {
+        var (archive, buffer) = (archive(20, 30), ByteBuffer())
+        archive.isRestored = true
+        archive.encode(into: &buffer)
+        for count in 0..<buffer.readableBytes {
+            var part = try #require(buffer.getSlice(at: 0, length: count))
+            #expect(PartitionArchive(reading: &part) == nil)
+        }
+        #expect(PartitionArchive(reading: &buffer) == archive && buffer.readableBytes == 0)
+    }
+}

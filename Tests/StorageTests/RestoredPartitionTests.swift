@@ -1,0 +1,87 @@
+import Environment
+import KafkaRecords
+import NIOCore
+import RecordLog
+import Synchronization
+import Testing
+
+@testable import Storage
+
+/// What a cluster makes of a partition that an earlier one has archived.
+@Suite struct RestoredPartitionTests {
+    private final class Store: ObjectStore {
+        private let objects = Mutex<[String: ByteBuffer]>([:])
+
+        func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { objects.withLock { $0[name] = content } }
+
+        func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { try create(name, content) }
+
+        func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer {
+            guard let content = objects.withLock({ $0[name] }) else { throw .notFound }
+            return content
+        }
+
+        func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer { try read(name) }
+
+        func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
+            Array(objects.withLock { $0.keys.filter { $0.hasPrefix(prefix) && $0 > after ?? "" }.sorted() }.prefix(1))
+        }
+
+        func remove(_ name: String) throws(ObjectStoreError) { objects.withLock { $0[name] = nil } }
+    }
+
+    private let place = ArchivePlace(topic: "orders", topicID: "p1qBoWVMTOCM44HjcSaqsg", partition: 0)
+
+    private func batch(_ offset: Int64, by producer: Int64, epoch: Int32) throws -> ByteBuffer {
+        var options = RecordBatchBuilder.Options()
+        (options.baseOffset, options.partitionLeaderEpoch) = (offset, epoch)
+        (options.producerID, options.producerEpoch, options.baseSequence, options.isTransactional) = (producer, 0, 0, producer >= 0)
+        var builder = RecordBatchBuilder(options)
+        try builder.append(key: nil, value: ByteBuffer(string: "value"), timestamp: 1000 + offset)
+        return try builder.finish()
+    }
+
+    private func marker(_ marker: ControlMarker, _ offset: Int64, by producer: Int64, epoch: Int32) throws -> ByteBuffer {
+        try RecordBatch.endOfTransaction(
+            marker, producerID: producer, producerEpoch: 0, timestamp: 1000, baseOffset: offset, leaderEpoch: epoch)
+    }
+
+    private func archive(_ batches: [ByteBuffer], epoch: Int32, in store: Store) throws {
+        var all = ByteBuffer()
+        for batch in batches { all.writeImmutableBuffer(batch) }
+        let object = try ArchiveObject(all, of: place, ArchivedTopic(), epoch: epoch)
+        try store.create(place.name(of: object.segment), object.content)
+    }
+
+    @Test func itGoesOnBehindWhatIsArchivedAndEndsWhatNobodyElseWould() throws {
+        let store = Store()
+        try archive(
+            [
+                batch(10, by: -1, epoch: 1), batch(11, by: 5, epoch: 1), batch(12, by: 6, epoch: 1), batch(13, by: 7, epoch: 3),
+                marker(.commit(coordinatorEpoch: 0), 14, by: 5, epoch: 3),
+            ], epoch: 3, in: store)
+        try archive([marker(.abort(coordinatorEpoch: 0), 15, by: 6, epoch: 4), batch(16, by: 5, epoch: 4)], epoch: 4, in: store)
+        let made = try RestoredPartition(place, in: store, epoch: 9, at: 5000)
+        let restored = try #require(RestoredPartition(decoding: made.encoded))
+        let image = restored.snapshot.image
+        #expect(restored.snapshot.startOffset == 17 && restored.snapshot.endOffset == 17 && image.logStart(onNodes: 17) == 10)
+        #expect(image.archive.isRestored && image.archive.segments.map(\.endOffset) == [15, 17] && image.producers.isEmpty)
+        // Those of 5 and 7 had no outcome: in a new cluster they get one.
+        let markers = try RecordBatch.all(in: restored.markers)
+        #expect(markers.map(\.header.baseOffset) == [17, 18] && markers.map(\.header.producerID) == [5, 7])
+        #expect(markers.allSatisfy { $0.header.partitionLeaderEpoch == 9 && $0.header.isControl })
+        #expect(image.transactions.firstOpen == nil)
+        #expect(
+            image.transactions.aborted.map(\.producerID) == [6, 5, 7] && image.transactions.aborted.map(\.firstOffset) == [12, 16, 13])
+        // No consumer is told that what it has read with an epoch ended before.
+        let epochs = restored.snapshot.epochs
+        for (epoch, last) in [(1, 12), (3, 14), (4, 16)] as [(Int32, Int64)] {
+            #expect(try #require(epochs.end(of: epoch, logEnd: 17)).endOffset > last)
+        }
+    }
+
+    @Test func ofNothingItBeginsAnew() throws {
+        let restored = try RestoredPartition(place, in: Store(), epoch: 1, at: 0)
+        #expect(restored.snapshot.endOffset == 0 && restored.snapshot.image.archive.isRestored && restored.markers.readableBytes == 0)
+    }
+}
