@@ -29,6 +29,8 @@ public final class ConsumerGroups: CoordinatorLogic {
     var deadlines = Deadlines()
     /// By producer id.
     var earlyOffsets: [Int64: [EarlyOffsets]] = [:]
+    /// None of them has waited too long before then.
+    var earlyOffsetsDue: Instant?
     /// Offsets that are to go.
     var upkeep = OffsetUpkeep()
     /// Of groups that something has happened to since this node leads.
@@ -82,12 +84,12 @@ public final class ConsumerGroups: CoordinatorLogic {
     }
 
     public var nextDeadline: Instant? {
-        guard !image.groups.isEmpty, let upkeep = upkeep.nextDeadline else { return deadlines.next }
-        return deadlines.next.map { min($0, upkeep) } ?? upkeep
+        Instant.earliest(Instant.earliest(deadlines.next, earlyOffsetsDue), image.groups.isEmpty ? nil : upkeep.nextDeadline)
     }
 
     public func timePassed(_ decision: inout Decision<GroupRecord>) {
         deadlinesPassed(&decision)
         upkeepOffsets(&decision)
+        failEarlyOffsets(.overloaded, dueBy: decision.now)
     }
 }

@@ -12,7 +12,8 @@ import Testing
     private static let client = GroupClient(connection: ConnectionID(core: 0, serial: 1), clientID: "c", host: "/10.0.0.1")
 
     private func commit(
-        _ offset: Int64, in number: UInt64, by producer: Int64 = 7, group: String = "g", generation: Int32 = -1, member: String = ""
+        _ offset: Int64, in number: UInt64, by producer: Int64 = 7, group: String = "g", generation: Int32 = -1, member: String = "",
+        answer: Answer<TxnOffsetCommitResponse> = Answer()
     ) throws -> ErrorCode? {
         let request = TxnOffsetCommitRequest.with {
             ($0.groupId, $0.generationId, $0.memberId) = (group, generation, member)
@@ -23,7 +24,6 @@ import Testing
                 }
             ]
         }
-        let answer = Answer<TxnOffsetCommitResponse>()
         try host.perform {
             $0.commit(request, in: GroupTransaction(producerID: producer, number: number), from: Self.client, reply: answer.reply, &$1)
         }
@@ -57,6 +57,21 @@ import Testing
         try end(2, commits: false)
         #expect(try offset(requireStable: true) ?? (.none, 0) == (.none, 20))
         #expect(host.differences == 0)
+    }
+
+    @Test func offsetsWaitForTheLastOutcomeButNotForEver() throws {
+        let (first, second) = (Answer<TxnOffsetCommitResponse>(), Answer<TxnOffsetCommitResponse>())
+        _ = try commit(20, in: 1)
+        _ = try commit(30, in: 2, answer: first)
+        try host.advance(.milliseconds(600))
+        _ = try commit(31, in: 2, answer: second)
+        #expect(first.isOpen)
+        try host.advance(.milliseconds(600))
+        #expect(throws: CoordinatorError.overloaded) { try first.result?.get() }
+        #expect(second.isOpen)
+        try end(1, commits: true)
+        try end(2, commits: true)
+        #expect(try second.value != nil && offset()?.1 == 31)
     }
 
     @Test func anOutcomeThatIsToldAgainLeavesTheNextTransactionAlone() throws {

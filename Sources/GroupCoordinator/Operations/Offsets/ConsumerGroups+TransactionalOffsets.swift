@@ -1,9 +1,14 @@
 public import Coordination
+import Environment
 public import KafkaMessages
 import KafkaProtocol
 
 /// Offsets that came before the outcome of their producer's last transaction.
 struct EarlyOffsets {
+    /// Then the client is told to come again: its connection serves nothing else meanwhile.
+    static let waitMax: Duration = .seconds(1)
+
+    var until: Instant
     var reply: Reply<TxnOffsetCommitResponse>
     var commit: (ConsumerGroups, inout Decision<GroupRecord>) -> Void
 }
@@ -19,8 +24,10 @@ extension ConsumerGroups {
     ) {
         if let open = image.transactional.open(of: transaction.producerID), open < transaction.number {
             // The outcome of the last transaction is on its way.
+            let until = decision.now + EarlyOffsets.waitMax
+            earlyOffsetsDue = earlyOffsetsDue ?? until
             return earlyOffsets[transaction.producerID, default: []].append(
-                EarlyOffsets(reply: reply) { groups, decision in
+                EarlyOffsets(until: until, reply: reply) { groups, decision in
                     groups.commit(request, in: transaction, from: client, reply: reply, &decision)
                 })
         }
@@ -83,9 +90,12 @@ extension ConsumerGroups {
         decision.answer(reply, image.transactional.open(of: producer) != nil)
     }
 
-    func failEarlyOffsets(_ error: CoordinatorError) {
-        let unanswered = earlyOffsets.sorted { $0.key < $1.key }.flatMap(\.value)
-        earlyOffsets = [:]
+    /// - Parameter now: only those whose time is up by then.
+    func failEarlyOffsets(_ error: CoordinatorError, dueBy now: Instant = .distantFuture) {
+        guard let due = earlyOffsetsDue, due <= now else { return }
+        let unanswered = earlyOffsets.sorted { $0.key < $1.key }.flatMap(\.value).filter { $0.until <= now }
+        earlyOffsets = earlyOffsets.mapValues { $0.filter { $0.until > now } }.filter { !$0.value.isEmpty }
+        earlyOffsetsDue = earlyOffsets.values.joined().map(\.until).min()
         for early in unanswered { early.reply(.failure(error)) }
     }
 }
