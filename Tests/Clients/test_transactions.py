@@ -1,5 +1,6 @@
 """Exactly once, by programs that read, change, write and commit in transactions."""
 
+import os
 import time
 
 import pytest
@@ -7,6 +8,7 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from adapters import Java
 from adapters.confluent import Confluent
+from harness.node import Node
 from harness.records import Record, fresh
 from harness.transforming import Transformation
 from test_group_commands import described, parsed, run
@@ -15,12 +17,16 @@ PROGRAMS = {"java": 2, "java-2.6": 2, "confluent": 2, "kafka-python": 2, "aiokaf
 """How many share a topic. aiokafka commits without its generation, so that two of them might commit the same records."""
 
 
-@pytest.mark.timeout(300)
+ROUNDS = int(os.environ.get("MARTLET_KILL_ROUNDS", "1"))
+"""How often every node dies. With 5 the test goes on for minutes."""
+
+
+@pytest.mark.timeout(300 * ROUNDS)
 def test_each_record_comes_through_once_while_every_node_dies_in_turn(new_cluster):
     cluster = new_cluster()
     all_of_them = [Transformation(cluster, library, programs) for library, programs in PROGRAMS.items()]
     try:
-        for victim in [None, *cluster.nodes]:
+        for victim in [None, *cluster.nodes * ROUNDS]:
             if victim:
                 victim.kill()
             before = [each.done() for each in all_of_them]
@@ -89,3 +95,18 @@ def test_javas_admin_client_knows_of_transactions(martlet, opened):
     assert admin.call("transaction", transaction=name)["state"] == "Empty"
     with pytest.raises(KafkaException, match="fenced"):
         producer.commit_transaction()
+
+
+def test_transactional_ids_are_listed_by_a_pattern(martlet: Node) -> None:
+    stem = fresh("shop")
+    names = [f"{stem}-eu-1", f"{stem}-eu-22", f"{stem}-ö-1", f"{stem}-{'a' * 60}b"]
+    for name in names:
+        Producer({"bootstrap.servers": martlet.address, "transactional.id": name}).init_transactions()
+    admin = Java(martlet.address)
+    assert list(admin.call("transactions", pattern=rf"{stem}-eu-\d+")) == names[:2]
+    assert list(admin.call("transactions", pattern=f"(?i){stem.upper()}-.-1")) == [names[2]]
+    assert admin.call("transactions", pattern=stem) == {}, "the whole id must match"
+    assert set(names) <= set(admin.call("transactions", pattern=""))
+    for refused in ("(open", f"{stem}-(a|aa)+[cd]", "a" * 5000):
+        with pytest.raises(Exception, match="InvalidRegularExpression|INVALID_REGULAR_EXPRESSION"):
+            admin.call("transactions", pattern=refused)

@@ -3,11 +3,12 @@ import KafkaMessages
 import KafkaProtocol
 import TransactionCoordinator
 
-/// ListTransactions, v0-v1 (KIP-664): the transactional ids that this node coordinates, in order.
+/// ListTransactions, v0-v2 (KIP-664): the transactional ids that this node coordinates, in order.
 ///
 /// - v1: a filter by how long they have been open (KIP-994).
+/// - v2: a filter by a pattern of ids (KIP-1152).
 enum ListTransactionsHandler: RequestHandler {
-    static let versions: ClosedRange<Int16> = 0...1
+    static let versions: ClosedRange<Int16> = 0...2
 
     private typealias State = ListTransactionsResponse.TransactionState
 
@@ -46,7 +47,8 @@ enum ListTransactionsHandler: RequestHandler {
             let access = core.access(of: request)
             response.transactionStates.removeAll { !access.shows(.transactionalID, $0.transactionalId) }
             response.transactionStates.sort { $0.transactionalId < $1.transactionalId }
-            request.respond(response)
+            guard let pattern = message.transactionalIdPattern, !pattern.isEmpty else { return request.respond(response) }
+            respond(with: response, matching: NamePattern(text: pattern), to: request, on: core)
         }
         for (position, shard) in shards.enumerated() {
             let list = CoordinatorCall<Transactions, [ListedTransaction]>(shard: shard) { transactions, reply, decision in
@@ -58,6 +60,19 @@ enum ListTransactionsHandler: RequestHandler {
                     }, reply: reply, &decision)
             }
             core.ask(list, for: request, until: .origin) { collector.set(position, $0) }
+        }
+    }
+
+    private static func respond(
+        with all: ListTransactionsResponse, matching pattern: NamePattern, to request: Request, on core: GatewayCore
+    ) {
+        core.offCore { environment in
+            pattern.matches(all.transactionStates.map(\.transactionalId), environment.clock)
+        } done: { matches in
+            var response = all
+            response.transactionStates = zip(all.transactionStates, matches ?? []).filter(\.1).map(\.0)
+            if matches == nil { response.errorCode = .invalidRegularExpression }
+            request.respond(response)
         }
     }
 }

@@ -7,6 +7,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ClassicGroupDescription;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
@@ -81,7 +82,8 @@ final class Release {
                 return admin.unregisterBroker(Program.integer(with.get("node"))).all().get();
             case "transactions": {
                 Map<String, Object> states = new TreeMap<>();
-                for (TransactionListing each : admin.listTransactions().all().get()) states.put(each.transactionalId(), each.state().toString());
+                var options = new ListTransactionsOptions().filterOnTransactionalIdPattern((String) with.get("pattern"));
+                for (TransactionListing each : admin.listTransactions(options).all().get()) states.put(each.transactionalId(), each.state().toString());
                 return states;
             }
             case "transaction": {
