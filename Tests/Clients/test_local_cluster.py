@@ -1,8 +1,6 @@
 """The scripts under cluster/: what they say they do to the nodes of this machine, they do."""
 
-import contextlib
 import os
-import random
 import re
 import socket
 import subprocess
@@ -12,28 +10,16 @@ from confluent_kafka.admin import AdminClient
 
 from adapters.confluent import Confluent
 from harness.node import ROOT, binary
+from harness.ports import free_port
 from harness.records import Record
 from harness.wire import Wire
 
 NODES = (1, 2, 3)
 
 
-def free_base() -> int:
-    """A port from which on those of three nodes are free, below those that the system gives out by itself."""
-    for base in random.sample(range(20000, 30000, 40), 100):
-        with contextlib.ExitStack() as held:
-            try:
-                for port in range(base, base + 30):
-                    held.enter_context(socket.socket()).bind(("127.0.0.1", port))
-                return base
-            except OSError:
-                continue
-    raise AssertionError("no ports are free")
-
-
 class LocalCluster:
     def __init__(self, directory):
-        self.directory, self.base = directory, free_base()
+        self.directory, self.base = directory, free_port(above=range(1, 30))
 
     def run(self, script: str, *words: object, status: int = 0) -> str:
         """Runs a script; returns all that it printed."""

@@ -11,6 +11,7 @@ import time
 import pytest
 
 from harness.certificates import Certificates
+from harness.ports import free_port
 from harness.wire import Wire
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -39,25 +40,8 @@ def options(program: str) -> str:
     return subprocess.run([program, "serve", "--help"], capture_output=True, text=True, timeout=20).stdout
 
 
-GIVEN: set[int] = set()
-"""Ports that some node of these tests has, whether it runs or not."""
-
-
 def free_ports(count: int) -> list[int]:
-    """Ports of loopback that were free a moment ago, and that nobody was given before."""
-    sockets, ports = [], []
-    try:
-        while len(ports) < count:
-            s = socket.socket()
-            s.bind(("127.0.0.1", 0))
-            sockets.append(s)
-            if s.getsockname()[1] not in GIVEN:
-                ports.append(s.getsockname()[1])
-        GIVEN.update(ports)
-        return ports
-    finally:
-        for s in sockets:
-            s.close()
+    return [free_port() for _ in range(count)]
 
 
 class NodeDied(RuntimeError):

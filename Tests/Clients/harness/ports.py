@@ -1,0 +1,38 @@
+"""Ports for the servers of tests.
+
+A port must stay free while its server starts, and while it is down. So all lie below those that the system gives to connections, and test processes that
+run side by side keep out of each other's way by a lock for each port, which ends with the process.
+"""
+
+import fcntl
+import os
+import random
+import socket
+import tempfile
+from collections.abc import Sequence
+
+FIRST, END = 10000, 32768
+LOCKS = os.open(f"{tempfile.gettempdir()}/martlet-test-ports-{os.getuid()}", os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
+GIVEN: set[int] = set()
+"""A process gets its own locks again and again."""
+
+
+def free_port(above: Sequence[int] = ()) -> int:
+    """One of loopback that nobody was given before. The ports that lie so much above it are the caller's, too."""
+    for _ in range(10000):
+        port = random.SystemRandom().randrange(FIRST, END - max(above, default=0))
+        wanted = [port, *(port + step for step in above)]
+        if GIVEN.isdisjoint(wanted) and all(map(_reserve, wanted)):
+            GIVEN.update(wanted)
+            return port
+    raise AssertionError("no ports are free")
+
+
+def _reserve(port: int) -> bool:
+    try:
+        fcntl.lockf(LOCKS, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
+        with socket.socket() as probe:
+            probe.bind(("127.0.0.1", port))
+        return True
+    except OSError:
+        return False
