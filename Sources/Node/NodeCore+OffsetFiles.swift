@@ -10,6 +10,8 @@ struct OffsetCopying {
     var next = Instant.origin
     var isBusy = false
     var failures = 0
+    /// Each round begins with another shard: groups that commit all the time would else keep those of later shards out for ever.
+    var round = 0
 
     /// So old are the files, if the store keeps up.
     static let interval: Duration = .seconds(2)
@@ -26,7 +28,10 @@ extension NodeCore {
         guard now >= offsetCopying.next, !offsetCopying.isBusy else { return offsetCopying.isBusy ? nil : offsetCopying.next }
         offsetCopying.next = now + OffsetCopying.interval
         var files: [OffsetFile] = []
-        for shard in gateway.coordinators.all where shard.isLeading && files.count < OffsetCopying.togetherMax {
+        let shards = gateway.coordinators.all.filter(\.isLeading)
+        offsetCopying.round += 1
+        let first = offsetCopying.round % max(1, shards.count)
+        for shard in shards[first...] + shards[..<first] where files.count < OffsetCopying.togetherMax {
             files += shard.logic.takeUncopied(atMost: OffsetCopying.togetherMax - files.count, shard.image)
         }
         guard !files.isEmpty else { return offsetCopying.next }

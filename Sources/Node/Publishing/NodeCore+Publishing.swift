@@ -83,13 +83,16 @@ extension NodeCore {
             return endPublishing(group)
         }
         if publishing.streams[group] == nil { openStream(partition, at: now) }
-        guard let (number, log) = publishing.streams[group].map({ ($0.number, $0.log) }), !log.isReading, log.hasRoom,
+        // However many partitions wait for a slow queue, together they keep no more than a sixteenth of the memory for records.
+        let share = max(
+            1, node.configuration.limits.memory.bytesMax / 16 / node.environment.cores.coreCount / max(1, publishing.streams.count))
+        guard let (number, log) = publishing.streams[group].map({ ($0.number, $0.log) }), !log.isReading, log.hasRoom(within: share),
             log.next < partition.lastStableOffset
         else { return }
         publishing.streams[group]?.log.isReading = true
         // What retention has taken meanwhile is gone for everybody.
         let next = max(log.next, partition.logStart)
-        var request = ReadRequest(offset: next, bytesMax: Self.pieceBytesMax, atLeastOneBatch: true)
+        var request = ReadRequest(offset: next, bytesMax: min(share, Self.pieceBytesMax), atLeastOneBatch: true)
         request.committedOnly = true
         engine.read(request, from: group) { [weak self] read in self?.take(read, from: next, of: group, number) }
     }

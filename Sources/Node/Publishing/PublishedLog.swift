@@ -15,12 +15,13 @@ struct PublishedLog {
     private var storedEnd: Int64
     var isReading = false
 
-    /// What is on its way at most: enough for a quick network, and little for the memory of a node with many partitions.
+    /// What is on its way at most: enough for a quick network.
     private static let bytesMax = 4 << 20
 
     init(from offset: Int64) { (next, storedEnd) = (offset, offset) }
 
-    var hasRoom: Bool { bytes < Self.bytesMax }
+    /// - Parameter share: what this partition may have of the node's memory.
+    func hasRoom(within share: Int) -> Bool { bytes < min(share, Self.bytesMax) }
 
     /// All before it need not be sent again. What follows the last record that was sent is nothing that is published: markers, and what was aborted.
     var stored: Int64 { storedEnd >= sentEnd ?? storedEnd ? next : storedEnd }

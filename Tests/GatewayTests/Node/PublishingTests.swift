@@ -12,16 +12,17 @@ import Testing
 struct PublishingTests {
     @Test func areStoredThereUpToWhereThatIsKnown() {
         var log = PublishedLog(from: 10)
-        #expect(log.stored == 10 && log.hasRoom)
+        #expect(log.stored == 10 && log.hasRoom(within: .max))
         // Nothing but markers: there is nothing to wait for.
         log.advance(to: 12, sent: nil, bytes: 0)
         #expect(log.stored == 12)
         log.advance(to: 20, sent: 18, bytes: 3 << 20)
-        #expect(log.stored == 10 && log.hasRoom)
+        #expect(log.stored == 10 && log.hasRoom(within: .max))
+        #expect(!log.hasRoom(within: 1 << 20), "many partitions share the node's memory")
         log.advance(to: 30, sent: 30, bytes: 2 << 20)
-        #expect(!log.hasRoom)
+        #expect(!log.hasRoom(within: .max))
         log.take(before: 18)
-        #expect(log.hasRoom && log.stored == 10)
+        #expect(log.hasRoom(within: .max) && log.stored == 10)
         log.store(before: 18)
         #expect(log.stored == 18)
         log.take(before: 30)
