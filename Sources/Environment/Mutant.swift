@@ -110,6 +110,10 @@ public enum Mutant: String, CaseIterable, Sendable {
     case quotasKept
     /// Replicas drop records that are not in the archive yet.
     case unarchivedDropped
+    /// An object that the store has not taken counts as archived.
+    case unsentCountsAsArchived
+    /// A new cluster takes objects that were sent and never logged for a part of the partition.
+    case leftoversRestored
     /// What another system has in its memory counts as stored there.
     case publishedTooEarly
     /// The files of deleted partitions stay.

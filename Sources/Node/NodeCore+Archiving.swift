@@ -27,21 +27,20 @@ extension NodeCore {
         guard now >= archiving.next else { return archiving.next }
         archiving.next = now + ArchivingSchedule.interval
         let archived = engine.archived
-        guard let store = node.environment.archive else {
-            for partition in archived where partition.isLeading {
-                node.gateway.archiveTroubles.note("this node has no archive: set it as on the others", of: partition.group)
-            }
-            return archiving.next
+        archiving.isNeeded = !archived.isEmpty
+        let reports = archived.filter(\.isLeading).compactMap { partition in
+            partition.archiveReport.map { (topic: partition.settings.place.topic, report: $0) }
         }
+        node.gateway.archive.note(reports, ofCore: index)
+        guard let store = node.environment.archive else { return archiving.next }
         discardArchives(from: store, at: now)
         var due = archived.compactMap { partition in partition.archivingUrgency(at: now).map { (partition, $0) } }
         due.sort { ($1.1, $0.0.group) < ($0.1, $1.0.group) }
         for (partition, _) in due.prefix(max(0, node.configuration.limits.archive.uploadsMax - archiving.busy)) {
             archiving.busy += 1
-            partition.archive(in: store) { [weak self, weak partition] in
+            partition.archive(in: store) { [weak self] in
                 guard let self else { return }
                 archiving.busy -= 1
-                if let partition { node.gateway.archiveTroubles.note(partition.archiveTrouble, of: partition.group) }
                 archiving.next = node.environment.clock.now
                 node.environment.cores.wake(core: index)
             }
@@ -52,7 +51,6 @@ extension NodeCore {
     /// The topic was deleted: each node that has a replica removes what the archive holds of it, since any of them may be gone before it is done.
     func discardArchive(of group: GroupID) {
         guard let partition = engine.partition(group), partition.hasArchive else { return }
-        node.gateway.archiveTroubles.note(nil, of: group)
         archiving.discarded.append(partition.settings.place)
     }
 
@@ -68,7 +66,8 @@ extension NodeCore {
                 archiving.pausedUntil = node.environment.clock.now + ArchivingSchedule.pause
             } else {
                 archiving.discarded.removeFirst()
-                archiving.pausedUntil = .origin
+                (archiving.pausedUntil, archiving.next) = (.origin, .origin)
+                node.environment.cores.wake(core: index)
             }
         }
     }

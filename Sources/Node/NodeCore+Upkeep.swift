@@ -47,7 +47,6 @@ extension NodeCore {
         let isPressed = due.isRound && !replication.hasSpaceForRecords
         let expiration = producerExpiration
         var withFiles: [GroupID] = []
-        archiving.isNeeded = false
         publishing.isNeeded = false
         for partition in engine.all {
             if due.isRetention || isPressed { partition.retain(at: wall, isPressed: isPressed) }

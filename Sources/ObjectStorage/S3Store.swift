@@ -6,6 +6,7 @@ import NIOHTTP1
 import NIOPosix
 import NIOSSL
 import Platform
+import Synchronization
 
 /// A store that speaks S3: SeaweedFS, MinIO, Amazon's own. Each call blocks its thread until the answer is there.
 public final class S3Store: ObjectStore {
@@ -13,6 +14,8 @@ public final class S3Store: ObjectStore {
     private let client: HTTPClient
     private let signer: RequestSigner
     private let clock: any Environment.Clock
+    /// It answers `If-None-Match` with 501, and is asked without.
+    private let refusesConditions = Atomic(false)
 
     /// For a whole request: an object has 16 MiB, as a rule.
     private static let patience: TimeAmount = .seconds(60)
@@ -39,10 +42,31 @@ public final class S3Store: ObjectStore {
     /// Nothing may be asked any more.
     public func close() async throws { try await client.shutdown() }
 
+    /// Finds out whether objects can be listed and made, by making a small one twice.
+    /// - Returns: whether the store keeps an object from being written again. If not, only their names protect them: the same name means the same records.
+    public func probe() throws(ObjectStoreError) -> Bool {
+        _ = try list("topics/", after: nil)
+        do throws(ObjectStoreError) {
+            for _ in 0..<2 {
+                try create("README.txt", ByteBuffer(string: "An archive of Martlet: martlet archive list shows what it holds.\n"))
+            }
+            return false
+        } catch {
+            guard error == .exists else { throw error }
+            return true
+        }
+    }
+
     // MARK: - ObjectStore
 
     public func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
-        _ = try ask(.PUT, name, [("if-none-match", "*")], content: content)
+        if refusesConditions.load(ordering: .relaxed) { return try replace(name, content) }
+        let answer = try send(.PUT, name, [("if-none-match", "*")], query: "", content: content)
+        if answer.status == 501 {
+            refusesConditions.store(true, ordering: .relaxed)
+            return try replace(name, content)
+        }
+        if let error = answer.error(address) { throw error }
     }
 
     public func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { _ = try ask(.PUT, name, content: content) }
@@ -56,7 +80,14 @@ public final class S3Store: ObjectStore {
     public func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
         var query = "list-type=2&prefix=\(Self.escaped(address.prefix + prefix))"
         if let after { query += "&start-after=\(Self.escaped(address.prefix + after))" }
-        return try ask(.GET, nil, query: query).names.compactMap { name in
+        var page = try ask(.GET, nil, query: query).page()
+        // A page may be empty though more follow, as where many objects were deleted from a bucket with versions.
+        var tokens: Set<String> = []
+        while page.names.isEmpty, let token = page.next {
+            guard tokens.insert(token).inserted else { throw .unavailable("its list of objects goes in a circle") }
+            page = try ask(.GET, nil, query: "continuation-token=\(Self.escaped(token))&\(query)").page()
+        }
+        return page.names.compactMap { name in
             name.hasPrefix(address.prefix) ? String(name.dropFirst(address.prefix.count)) : nil
         }
     }
@@ -68,30 +99,40 @@ public final class S3Store: ObjectStore {
     // MARK: - Requests
 
     /// In a question's part behind the path.
-    private static func escaped(_ text: String) -> String { text.replacing("/", with: "%2F") }
+    private static func escaped(_ text: String) -> String {
+        text.utf8.map { byte in
+            if StoreAddress.isPlain(byte) || byte == UInt8(ascii: "~") { return String(Unicode.Scalar(byte)) }
+            return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
+        }.joined()
+    }
 
     /// - Parameter name: nil: the bucket is asked.
     private func ask(
         _ method: HTTPMethod, _ name: String?, _ more: [(String, String)] = [], query: String = "", content: ByteBuffer? = nil
+    ) throws(ObjectStoreError) -> StoreAnswer {
+        let answer = try send(method, name, more, query: query, content: content)
+        if let error = answer.error(address) { throw error }
+        return answer
+    }
+
+    private func send(
+        _ method: HTTPMethod, _ name: String?, _ more: [(String, String)], query: String, content: ByteBuffer?
     ) throws(ObjectStoreError) -> StoreAnswer {
         // The bucket of a store without buckets in its hosts' names has no slash behind it.
         let path = name.map { address.path + address.prefix + $0 } ?? (address.path == "/" ? "/" : String(address.path.dropLast()))
         let headers = signer.headers(
             method.rawValue, host: address.host, path: path, query: query, at: Self.time(clock.wallTime),
             content: address.isSecure ? nil : content ?? ByteBuffer())
-        let answer: StoreAnswer
         do {
             let request = try HTTPClient.Request(
                 url: "\(address.isSecure ? "https" : "http")://\(address.host)\(path)\(query.isEmpty ? "" : "?\(query)")", method: method,
                 headers: HTTPHeaders([("host", address.host)] + headers.map { ($0.name, $0.value) } + more),
                 body: content.map { .byteBuffer($0) })
             let response = try client.execute(request: request, deadline: .now() + Self.patience).wait()
-            answer = StoreAnswer(status: Int(response.status.code), content: response.body ?? ByteBuffer())
+            return StoreAnswer(status: Int(response.status.code), content: response.body ?? ByteBuffer())
         } catch {
             throw .unavailable("\(address.host): \(NetworkErrorText.cause(error))")
         }
-        if let error = answer.error(address) { throw error }
-        return answer
     }
 
     /// `20261224T165400Z`

@@ -6,8 +6,12 @@ struct StoreAnswer {
     let status: Int
     let content: ByteBuffer
 
-    /// Those of objects, in a list.
-    var names: [String] { texts(of: "Key") }
+    /// The names of objects in a list, and the token of the page that follows it.
+    /// - Throws: if it is no whole list. S3 may send anything with status 200, and a restore must not take that for an empty archive.
+    func page() throws(ObjectStoreError) -> (names: [String], next: String?) {
+        guard String(buffer: content).contains("</ListBucketResult>") else { throw .unavailable("its answer is no whole list of objects") }
+        return (texts(of: "Key"), texts(of: "IsTruncated") == ["true"] ? texts(of: "NextContinuationToken").first : nil)
+    }
 
     /// The texts of all elements of a name.
     private func texts(of element: String) -> [String] {
@@ -33,6 +37,7 @@ struct StoreAnswer {
         case 404: return .notFound
         // 409: somebody else makes the same object this moment.
         case 408, 409, 425, 429, 500...: return .unavailable(told)
+        case 400 where ["RequestTimeout", "IncompleteBody", "BadDigest"].contains(code): return .unavailable(told)
         default: return .refused(told)
         }
     }

@@ -217,7 +217,7 @@ extension Simulation {
             profile.traffic.isArchived = true
             profile.retentionBytes = nil
             profile.producePause = .milliseconds(20)
-        case .unarchivedDropped:
+        case .unarchivedDropped, .unsentCountsAsArchived, .leftoversRestored:
             profile.traffic.isArchived = true
             profile.retentionBytes = nil
             profile.producePause = .milliseconds(5)

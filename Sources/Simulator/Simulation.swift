@@ -60,6 +60,12 @@ public struct Simulation: Sendable {
 extension SimulatedWorld {
     /// The whole story.
     func live() throws(SimulationFailure) {
+        try endureFaults()
+        try finish()
+    }
+
+    /// From the first start until all has leaders again.
+    func endureFaults() throws(SimulationFailure) {
         for index in nodes.indices { queue.post(after: Int64.random(in: 0...200_000_000, using: &faultRandom), .start(node: index)) }
         queue.post(after: 1, .audit)
         queue.post(after: 1, .dials)
@@ -69,7 +75,6 @@ extension SimulatedWorld {
         answersDue = queue.now + recoveryTime
         if let failure { throw failure }
         try recover()
-        try finish()
     }
 
     /// Nothing happens in it any more, and it keeps nothing.
@@ -152,6 +157,7 @@ extension SimulatedWorld {
         try verifyLeftovers()
         try verifyOffsetFiles()
         try verifyPublished()
+        try verifyRestore()
     }
 
     /// The controller raises it when it looks at the cluster next, once all nodes have told what they know.
@@ -204,24 +210,29 @@ extension SimulatedWorld {
         for node in nodes {
             guard let partition = node.alive?.cores.lazy.compactMap({ $0.engine.partition(group) }).first else { continue }
             if partition.logStart < partition.localStart { saw(.recordsInArchiveAlone) }
-            var bytes = ByteBuffer()
-            do throws(StorageError) {
-                var offset = partition.logStart
-                while offset < partition.highWatermark {
-                    var gathered = WireBytes()
-                    let piece = try gathered.gather(try partition.replicatedRecords(from: offset, bytesMax: 1 << 20))
-                    let next = try PartitionModel.end(of: piece)
-                    guard next > offset else { throw .corrupt("nothing to read at \(offset)") }
-                    bytes.writeImmutableBuffer(piece)
-                    offset = next
-                }
-            } catch {
-                throw SimulationFailure(.safety, "group \(group): node \(node.index) cannot read its log: \(error)")
-            }
-            try model(group).verify(bytes, logStart: partition.logStart, end: partition.highWatermark, node: node.index)
+            try verify(partition, from: partition.logStart, on: node.index)
             isVerified += 1
         }
         if isVerified != nodes.count { throw SimulationFailure(.liveness, "group \(group): only \(isVerified) replicas are there") }
+    }
+
+    /// A replica has all that was acknowledged from an offset on, and nothing else.
+    func verify(_ partition: Partition, from start: Int64, on node: Int) throws(SimulationFailure) {
+        var bytes = ByteBuffer()
+        do throws(StorageError) {
+            var offset = start
+            while offset < partition.highWatermark {
+                var gathered = WireBytes()
+                let piece = try gathered.gather(try partition.replicatedRecords(from: offset, bytesMax: 1 << 20))
+                let next = try PartitionModel.end(of: piece)
+                guard next > offset else { throw .corrupt("nothing to read at \(offset)") }
+                bytes.writeImmutableBuffer(piece)
+                offset = next
+            }
+        } catch {
+            throw SimulationFailure(.safety, "group \(partition.group): node \(node) cannot read its log: \(error)")
+        }
+        try model(partition.group).verify(bytes, logStart: start, end: partition.highWatermark, node: node)
     }
 
     var acknowledgedCount: Int { groups.reduce(0) { $0 + model($1).acknowledgedCount } }

@@ -1,9 +1,7 @@
 """Records of topics in the archive are read like any others, whatever dies, and outlive the cluster."""
 
 import json
-import os
 import shutil
-import subprocess
 import time
 import urllib.request
 from collections.abc import Callable
@@ -13,9 +11,9 @@ import pytest
 from adapters import AioKafka, Confluent, Java, KafkaPython, offsets
 from harness.cluster import Cluster
 from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad, payload
-from harness.node import Node, binary
+from harness.node import Node
 from harness.records import Record
-from harness.store import VARIABLES, MoodyStore, Seaweed, make_bucket, read_object
+from harness.store import VARIABLES, Seaweed, make_bucket, read_object
 
 QUICK = {
     "archive": "s3://records/test",
@@ -121,6 +119,7 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
         held = sum(f.stat().st_size for f in node.directory.glob("data/partitions/*/*.log"))
         assert held < 5 << 20, f"{node.address} keeps {held} bytes of records that are archived"
     check(cluster)
+    assert not any("If-None-Match" in node.log.read_text() for node in cluster.nodes), "SeaweedFS knows it"
     # All machines are lost.
     for node in cluster.nodes:
         node.kill()
@@ -139,53 +138,6 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
     assert offsets(client.produce(topic, 0, [Record(b"more")])) == [end]
     assert [r.value for r in client.consume(topic, 0, end - 1, 2)][1] == b"more"
     assert cluster.nodes[0].martlet(*restore, **VARIABLES).count("is there already") == len(loads)
-
-
-@pytest.mark.timeout(120)
-def test_a_store_in_a_bad_mood_holds_up_nobody(new_node):
-    store = MoodyStore()
-    store.is_calm = True
-    make_bucket(store.endpoint, "records")
-    store.is_calm = False
-    node = new_node({**QUICK, "archive.endpoint": store.endpoint}, start=False)
-    node.environment = VARIABLES
-    node.start()
-    client = Confluent(node.address)
-    client.create_topic("moody", 1, ARCHIVED)
-    client.create_topic("beside", 6, ARCHIVED)
-    written = []
-    for part in range(40):
-        records = [Record(payload("moody", part * 200 + n)) for n in range(200)]
-        began = time.monotonic()
-        assert offsets(client.produce("moody", 0, records))[-1] == part * 200 + 199
-        written += [r.value for r in records]
-        assert time.monotonic() - began < 5
-        client.produce("beside", part % 6, [Record(b"other")])
-        time.sleep(0.1)
-    store.is_calm = True
-    wait_until_archived([node], "moody")
-    assert len(store.moods) > 3, store.moods
-    time.sleep(1)
-    assert figure(node, "martlet_topic_bytes", "moody") < 1_500_000
-    assert [r.value for r in Java(node.address).consume("moody", 0, 0, 8000, timeout=60)] == written
-    # Who leaves the archive has to say that its records go.
-    leave = ["topics", "alter", "moody", "--config", "remote.storage.enable=false"]
-    assert "It is invalid to disable remote storage without deleting remote data" in node.martlet(*leave, status=None)
-    node.martlet(*leave, "--config", "remote.log.delete.on.disable=true")
-    end = time.monotonic() + 20
-    while client.watermarks("moody", 0)[0] == 0:
-        assert time.monotonic() < end, "records that only the archive has are still there"
-        time.sleep(0.2)
-    first = client.watermarks("moody", 0)[0]
-    assert [r.value for r in client.consume("moody", 0, first, 8000 - first)] == written[first:]
-    # What the topic had goes with it.
-    client.delete_topic("moody")
-    end = time.monotonic() + 20
-    command = [binary(), "archive", "list", "--archive", QUICK["archive"], "--archive-endpoint", store.endpoint]
-    while "moody" in subprocess.run(command, check=True, capture_output=True, text=True, env={**os.environ, **VARIABLES}).stdout:
-        assert time.monotonic() < end, "objects of the deleted topic are left"
-        time.sleep(0.2)
-    store.end()
 
 
 def test_without_an_archive_topics_are_refused_as_in_kafka(martlet):

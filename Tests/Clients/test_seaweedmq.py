@@ -1,5 +1,8 @@
 """Topics that SeaweedFS's message queue has, too, record by record."""
 
+import os
+import subprocess
+import sys
 import time
 
 import pytest
@@ -7,6 +10,7 @@ import pytest
 from adapters import Java
 from harness.load import ConfluentLoad, JavaLoad, payload
 from harness.queue import SeaweedQueue
+from harness.store import weed
 
 
 @pytest.fixture
@@ -17,8 +21,17 @@ def queue():
     queue.end()
 
 
+@pytest.mark.timeout(330)
+def test_every_record_arrives_in_order_whoever_is_killed() -> None:
+    """SeaweedMQ's broker listens on all addresses, whatever it is told. So the test runs in a network of its own, which has loopback alone."""
+    weed()
+    isolated = ["unshare", "--net", *(["--map-root-user"] if os.getuid() else []), "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    command = [*isolated, sys.executable, "-m", "pytest", "-q", "-o", "python_functions=isolated_*", __file__]
+    assert subprocess.run(command).returncode == 0
+
+
 @pytest.mark.timeout(300)
-def test_every_record_arrives_in_order_whoever_is_killed(new_cluster, queue):
+def isolated_kills(new_cluster, queue):
     cluster = new_cluster(config={"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer})
     kinds = [ConfluentLoad, JavaLoad]
     for kind in kinds:

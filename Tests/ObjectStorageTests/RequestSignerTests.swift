@@ -79,10 +79,16 @@ struct StoreAnswerTests {
         for status in [409, 429, 500, 503] { #expect(error(status, "<Code>SlowDown</Code>") == .unavailable("status \(status), SlowDown")) }
     }
 
-    @Test func namesObjects() {
+    @Test func namesObjects() throws {
         let text =
             "<ListBucketResult><Name>b</Name><Contents><Key>a/1</Key></Contents><Contents><Key>a/2</Key><Size>1</Size></Contents></ListBucketResult>"
-        #expect(StoreAnswer(status: 200, content: ByteBuffer(string: text)).names == ["a/1", "a/2"])
-        #expect(StoreAnswer(status: 200, content: ByteBuffer(string: "<Key>a")).names.isEmpty)
+        #expect(try StoreAnswer(status: 200, content: ByteBuffer(string: text)).page().names == ["a/1", "a/2"])
+    }
+
+    @Test(arguments: [
+        "", "<html>Welcome</html>", "<ListBucketResult><Contents><Key>a/1</Key>", "<Error><Code>InternalError</Code></Error>",
+    ])
+    func whatIsNoWholeListIsNoEmptyOne(text: String) {
+        #expect(throws: ObjectStoreError.self) { try StoreAnswer(status: 200, content: ByteBuffer(string: text)).page() }
     }
 }

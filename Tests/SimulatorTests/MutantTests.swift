@@ -13,7 +13,7 @@ import Testing
             .controllerUnconfirmed, .coordinatorUnconfirmed, .answerBeforeQuorum, .refusedBeginningForgotten,
             .beginningAtFormerLeaderForgotten, .newestRecordCleaned, .cleanedOffsetsMove, .undecidedRead, .abortedNotTold,
             .markerWrittenTwice, .lateTransactionalBatchTaken, .fencedProducerHeard, .outcomeForgotten, .offsetsCountEarly,
-            .carriedForgotten, .outcomeOvertaken, .unarchivedDropped, .publishedTooEarly,
+            .carriedForgotten, .outcomeOvertaken, .unarchivedDropped, .unsentCountsAsArchived, .leftoversRestored, .publishedTooEarly,
         ])
     func everyMutantIsCaught(mutant: Mutant) {
         for seed in 1...30 as ClosedRange<UInt64> {

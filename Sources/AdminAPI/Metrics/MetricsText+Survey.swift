@@ -180,7 +180,7 @@ extension MetricsText {
         begin(.archiveWaiting)
         for topic in topics { add(topic.led.reduce(0) { $0 + $1.waitingBytes }, topic.name) }
         begin(.archiveFailing)
-        for topic in topics { add(topic.led.count { $0.isInTrouble }, topic.name) }
+        for topic in topics { add(topic.led.count { $0.trouble != nil }, topic.name) }
     }
 
     private mutating func writeUnpublished(_ survey: Survey, _ names: [String], _ seriesMax: Int) {

@@ -19,8 +19,8 @@ public final class GatewayShared: Sendable {
     /// The node's static settings (Kafka's names), as given at start.
     public let staticConfigs: [String: String]
     public let certificates = NodeCertificates()
-    public let compaction = PartitionTroubles()
-    public let archiveTroubles = PartitionTroubles()
+    public let compaction = CompactionTroubles()
+    public let archive = ArchiveStanding()
     public let memory: RecordMemory
     public let inboxes: [Inbox<GatewayCore>]
     /// Who may come in.

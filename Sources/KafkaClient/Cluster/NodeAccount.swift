@@ -39,6 +39,16 @@ public struct NodeAccount: Hashable, Sendable {
         }
     }
 
+    /// How far those partitions of a topic are archived that the node leads.
+    public struct TopicArchive: Hashable, Sendable {
+        public var topic: String
+        public var bytes: Int64
+        /// About how many are still to be sent.
+        public var waitingBytes: Int64
+        /// Why the store could not be used the last time; nil: it could.
+        public var trouble: String?
+    }
+
     /// A client that was beyond a quota.
     public struct QuotaRest: Hashable, Sendable, Encodable {
         public var quota: String
@@ -60,8 +70,9 @@ public struct NodeAccount: Hashable, Sendable {
     /// What it keeps of records in memory, by kind; empty if it does not tell.
     public var memory: [MemoryShare] = []
     public var compactionTroubles: [PartitionTrouble] = []
-    /// Partitions that it leads, and that cannot be archived.
-    public var archiveTroubles: [PartitionTrouble] = []
+    public var archives: [TopicArchive] = []
+    /// What its disk takes until producers are refused; told only with ``archives``.
+    public var diskRoomBytes: Int64?
     /// What clients may not do, and wanted to, lately.
     public var refusals: [AccessRefusal] = []
     /// How old its rules, quotas and settings may be; nil: it does not tell.
@@ -96,7 +107,10 @@ extension KafkaConnection {
         account.hears = response.heardNodes
         account.shardsLacking = Int(response.shardsLacking)
         account.memory = response.memory.map { .init(kind: $0.kind, bytes: $0.bytes, bytesMax: $0.bytesMax) }
-        account.archiveTroubles = response.archiveTroubles.map { .init(TopicPartition($0.topic, $0.partition), cause: $0.cause) }
+        account.archives = response.archives.map {
+            .init(topic: $0.topic, bytes: $0.bytes, waitingBytes: $0.waitingBytes, trouble: $0.trouble)
+        }
+        if response.diskRoomBytes >= 0 { account.diskRoomBytes = response.diskRoomBytes }
         account.compactionTroubles = response.compactionTroubles.map { .init(TopicPartition($0.topic, $0.partition), cause: $0.cause) }
         account.refusals = response.refusals.compactMap(AccessRefusal.init)
         if response.metadataAgeMs >= 0 { account.metadataAge = .milliseconds(response.metadataAgeMs) }

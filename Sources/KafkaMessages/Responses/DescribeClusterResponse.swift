@@ -48,7 +48,9 @@ public struct DescribeClusterResponse: ThrottledResponse {
     /// All versions, tag 10009.
     public var quotaRests: [QuotaRest] = []
     /// All versions, tag 10010.
-    public var archiveTroubles: [ArchiveTrouble] = []
+    public var archives: [TopicArchive] = []
+    /// All versions, tag 10011.
+    public var diskRoomBytes: Int64 = -1
 
     public init() {}
 
@@ -105,10 +107,12 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 self.quotaRests.reserveCapacity(quotaRestsCount)
                 for _ in 0..<quotaRestsCount { self.quotaRests.append(try QuotaRest(from: &reader, version: version)) }
             case 10010:
-                let archiveTroublesCount = try reader.arrayCount(true, wireBytes: 7, memoryBytes: MemoryLayout<ArchiveTrouble>.stride)
-                self.archiveTroubles = []
-                self.archiveTroubles.reserveCapacity(archiveTroublesCount)
-                for _ in 0..<archiveTroublesCount { self.archiveTroubles.append(try ArchiveTrouble(from: &reader, version: version)) }
+                let archivesCount = try reader.arrayCount(true, wireBytes: 19, memoryBytes: MemoryLayout<TopicArchive>.stride)
+                self.archives = []
+                self.archives.reserveCapacity(archivesCount)
+                for _ in 0..<archivesCount { self.archives.append(try TopicArchive(from: &reader, version: version)) }
+            case 10011:
+                self.diskRoomBytes = try reader.int64()
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -147,8 +151,10 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasMetadataAgeMs { tags += 1 }
         let hasQuotaRests = !self.quotaRests.isEmpty
         if hasQuotaRests { tags += 1 }
-        let hasArchiveTroubles = !self.archiveTroubles.isEmpty
-        if hasArchiveTroubles { tags += 1 }
+        let hasArchives = !self.archives.isEmpty
+        if hasArchives { tags += 1 }
+        let hasDiskRoomBytes = self.diskRoomBytes != -1
+        if hasDiskRoomBytes { tags += 1 }
         writer.tagCount(tags)
         if hasNodeId {
             let mark = writer.beginTag(10000)
@@ -205,10 +211,15 @@ public struct DescribeClusterResponse: ThrottledResponse {
             for index in self.quotaRests.indices { self.quotaRests[index].write(to: &writer, version: version) }
             writer.endTag(mark)
         }
-        if hasArchiveTroubles {
+        if hasArchives {
             let mark = writer.beginTag(10010)
-            writer.arrayCount(self.archiveTroubles.count, true)
-            for index in self.archiveTroubles.indices { self.archiveTroubles[index].write(to: &writer, version: version) }
+            writer.arrayCount(self.archives.count, true)
+            for index in self.archives.indices { self.archives[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasDiskRoomBytes {
+            let mark = writer.beginTag(10011)
+            writer.int64(self.diskRoomBytes)
             writer.endTag(mark)
         }
     }
@@ -408,27 +419,31 @@ extension DescribeClusterResponse {
 
 extension DescribeClusterResponse {
     /// Within ``DescribeClusterResponse``.
-    public struct ArchiveTrouble: WireStruct {
+    public struct TopicArchive: WireStruct {
         /// All versions.
         public var topic: String = ""
         /// All versions.
-        public var partition: Int32 = 0
+        public var bytes: Int64 = 0
         /// All versions.
-        public var cause: String = ""
+        public var waitingBytes: Int64 = 0
+        /// All versions, may be null.
+        public var trouble: String?
 
         public init() {}
 
         public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
             self.topic = try reader.string(true)
-            self.partition = try reader.int32()
-            self.cause = try reader.string(true)
+            self.bytes = try reader.int64()
+            self.waitingBytes = try reader.int64()
+            self.trouble = try reader.nullableString(true)
             try reader.skipTags()
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.string(self.topic, true)
-            writer.int32(self.partition)
-            writer.string(self.cause, true)
+            writer.int64(self.bytes)
+            writer.int64(self.waitingBytes)
+            writer.nullableString(self.trouble, true)
             writer.noTags()
         }
     }

@@ -25,6 +25,8 @@ public enum Coverage: String, CaseIterable, Sendable {
     case recordsDeleted
     /// Records of a partition stood in the archive alone.
     case recordsInArchiveAlone
+    /// A new cluster got records from the archive of a lost one.
+    case recordsRestored
     /// Committed offsets stood in the archive.
     case offsetsCopied
     /// Records went to another system, too.

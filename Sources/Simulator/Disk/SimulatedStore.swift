@@ -16,10 +16,13 @@ final class SimulatedStore: ObjectStore {
     /// Objects that one question for names is answered with.
     private static let pageMax = 5
 
-    init(queue: EventQueue, random: SeededRandom) {
+    init(queue: EventQueue, random: SeededRandom, copying former: SimulatedStore? = nil) {
         self.queue = queue
-        state = Mutex(State(random: random))
+        state = Mutex(State(objects: former?.objects ?? [:], random: random))
     }
+
+    /// All that it has, whatever its mood.
+    var objects: [String: ByteBuffer] { state.withLock { $0.objects } }
 
     func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
         try answer { state throws(ObjectStoreError) in

@@ -43,6 +43,7 @@ final class SimulatedWorld {
     let transactionHistory = TransactionHistory()
     /// The archive, and where the first topic is published; nil: there is none.
     let (archive, published): (SimulatedStore?, PublishedHistory?)
+    private let isRestored: Bool
     var producerIDs = ProducerIDs()
     /// Which partitions were read without a majority, and when.
     var caretaking = CaretakingHistory()
@@ -56,10 +57,15 @@ final class SimulatedWorld {
 
     /// - Parameters:
     ///   - mutant: a known fault in every node.
+    ///   - lost: a cluster of which only the archive is left. This one gets its topics from there, and has no clients.
     ///   - adjust: changes the profile drawn.
-    init(seed: UInt64, mutant: Mutant? = nil, trace: Trace = Trace(), adjust: (inout Profile) -> Void = { _ in }) {
+    init(
+        seed: UInt64, mutant: Mutant? = nil, trace: Trace = Trace(), after lost: SimulatedWorld? = nil,
+        adjust: (inout Profile) -> Void = { _ in }
+    ) {
         self.seed = seed
         self.trace = trace
+        isRestored = lost != nil
         var random = SeededRandom(seed: seed)
         var profile = Profile(using: &random)
         // Only in some, so that the others' lives are what they were.
@@ -76,7 +82,9 @@ final class SimulatedWorld {
             profile.limits.archive.delayMax = .milliseconds([100, 2000].randomElement(using: &chance) ?? 2000)
             profile.limits.archive.copiesBytesMax = [1, 10_000].randomElement(using: &chance) ?? 10_000
         }
-        archive = profile.traffic.isArchived ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52)) : nil
+        archive =
+            profile.traffic.isArchived
+            ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52), copying: lost?.archive) : nil
         published = profile.traffic.isArchived ? PublishedHistory(queue: queue, random: SeededRandom(seed: seed ^ 0x5055_4253)) : nil
         self.profile = profile
         // What a release is that knows no compaction shows in half of the seeds.
@@ -86,7 +94,7 @@ final class SimulatedWorld {
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
         var identity = random.fork()
-        topics = Self.topics(profile, on: everybody, using: &identity)
+        topics = lost?.restoredTopics(using: &identity) ?? Self.topics(profile, on: everybody, using: &identity)
         compacted = Self.compactedTopic(profile, after: topics, on: everybody, using: &chance)
         transactional = profile.traffic.transactors > 0 ? Self.transactionalTopic(after: compacted, on: everybody, using: &chance) : nil
         let voters = everybody.map { VoterID(node: $0, directory: identity.next()) }
@@ -174,7 +182,7 @@ final class SimulatedWorld {
     /// The topics are there.
     func begin() {
         groups = topics.flatMap { $0.partitions.map(\.group) }
-        addClients()
+        if !isRestored { addClients() }
     }
 
     // MARK: - Events
@@ -343,38 +351,6 @@ final class SimulatedWorld {
         release(node)
         let down = isCalm ? 1 : profile.downMax.nanosecondsSaturating
         queue.post(after: Int64.random(in: 1...max(1, down), using: &faultRandom), .start(node: index))
-    }
-
-    // MARK: - Checks while it runs
-
-    static let auditPause: Int64 = 97_000_000
-
-    private func audit() {
-        if groups.isEmpty { createTopics() }
-        check { () throws(SimulationFailure) in try compareReplicas() }
-        queue.post(after: Self.auditPause, .audit)
-    }
-
-    /// Every replica has the state that its log replays to.
-    func compareReplicas() throws(SimulationFailure) {
-        for node in nodes {
-            guard let alive = node.alive else { continue }
-            for core in alive.cores {
-                for group in core.replication.groups { try compare(group, core, node.index) }
-            }
-        }
-    }
-
-    func compareReplica(of group: GroupID, on node: Int) throws(SimulationFailure) {
-        for core in nodes[node].alive?.cores ?? [] { try compare(group, core, node) }
-    }
-
-    private func compare(_ group: GroupID, _ core: NodeCore, _ node: Int) throws(SimulationFailure) {
-        guard !isDeleted(group), let replica = core.replication.replica(group) else { return }
-        if let shard = core.gateway.coordinators[group] { return try compare(shard, at: replica.applied, node) }
-        if let shard = core.gateway.transactions[group] { return try compare(shard, at: replica.applied, node) }
-        let state = group == .metadata ? core.gateway.controller?.image.encoded : core.engine.partition(group)?.replicatedState
-        if let state { try committed(group).check(state, at: replica.applied, node: node) }
     }
 }
 

@@ -23,6 +23,9 @@ public final class ColdSegments {
     private var uses: UInt64 = 0
     /// Who waits for those that are on their way.
     private var awaited: [Key: [(Result<ColdSegment, StorageError>) -> Void]] = [:]
+    /// Those that did not come. Who asks for one in the next moment gets the same answer, so that readers do not hammer a store that is in trouble.
+    private var failures: [Key: (error: StorageError, until: Instant)] = [:]
+    private static let failurePause: Duration = .seconds(1)
     /// Why the last one did not come.
     private var trouble: String?
 
@@ -45,14 +48,27 @@ public final class ColdSegments {
             copies[key]?.usedAt = uses
             return done(.success(copy.segment))
         }
-        guard awaited[key] == nil else {
+        if sendFor(segment, of: partition) {
             awaited[key]?.append(done)
-            return
+        } else {
+            done(.failure(failures[key]?.error ?? .archiveUnavailable(Partition.withoutArchive)))
         }
-        guard let store = partition.environment.archive else {
-            return done(.failure(.archiveUnavailable("this node has no archive: set it as on the others")))
+    }
+
+    func isAwaited(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
+        awaited[Key(group: partition.group, segment: segment)] != nil
+    }
+
+    /// Has one fetched that is not here. Those who wait for its records are woken when that has ended.
+    /// - Returns: whether it is on its way; if not, ``find(_:of:done:)`` answers at once.
+    @discardableResult
+    func sendFor(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
+        let (key, clock) = (Key(group: partition.group, segment: segment), partition.environment.clock)
+        if awaited[key] != nil { return true }
+        guard copies[key] == nil, clock.now >= failures[key]?.until ?? .origin, let store = partition.environment.archive else {
+            return false
         }
-        awaited[key] = [done]
+        awaited[key] = []
         let (disk, free) = (partition.environment.disk, 2 * partition.limits.journal.freeBytesReserve)
         let name = partition.settings.place.name(of: segment)
         let path = "\(Self.directory)/\(partition.group)-\(segment.baseOffset)"
@@ -63,20 +79,24 @@ public final class ColdSegments {
                 return .failure(error)
             }
         } done: { [self] found in
+            failures = failures.filter { [now = clock.now] in $0.value.until > now }
             switch found {
             case .success(let segment): keep(segment, as: key)
             case .failure(let error):
+                failures[key] = (error, clock.now + Self.failurePause)
                 if trouble != error.cause { partition.environment.log(.warning, "\(name) cannot be read: \(error.cause)") }
             }
             if case .failure(let error) = found { trouble = error.cause } else { trouble = nil }
             for done in awaited.removeValue(forKey: key) ?? [] { done(found) }
+            partition.waiters.wake(below: segment.endOffset, stable: segment.endOffset)
         }
+        return true
     }
 
     /// Fetches one that will probably be read next.
     func prepare(_ segment: ArchivedSegment, of partition: Partition) {
         guard byteCount + segment.size <= bytesMax || copies.count > 1 else { return }
-        find(segment, of: partition) { _ in }
+        sendFor(segment, of: partition)
     }
 
     private func keep(_ segment: ColdSegment, as key: Key) {

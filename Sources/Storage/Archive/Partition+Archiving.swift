@@ -36,7 +36,8 @@ public struct ArchiveReport: Hashable, Sendable {
     public var objects: Int
     /// About how many bytes are still to be sent.
     public var waitingBytes: Int64
-    public var isInTrouble: Bool
+    /// Why the store could not be used the last time; nil: it could.
+    public var trouble: String?
 }
 
 /// What the leader of a partition is doing for its archive.
@@ -72,16 +73,15 @@ extension Partition {
     /// Whether it has something in the archive, or will have.
     public var hasArchive: Bool { settings.archive != nil || !image.archive.segments.isEmpty }
 
-    var archiveReport: ArchiveReport? {
+    public var archiveReport: ArchiveReport? {
         guard hasArchive else { return nil }
         return ArchiveReport(
             bytes: image.archive.byteCount, objects: image.archive.segments.count,
             waitingBytes: settings.archive?.takesRecords ?? false ? log.byteCount(from: archiveEnd) : 0,
-            isInTrouble: archiving.trouble != nil)
+            trouble: environment.archive == nil ? Self.withoutArchive : archiving.trouble)
     }
 
-    /// Why the archive could not be used the last time; nil: it could.
-    public var archiveTrouble: String? { archiving.trouble }
+    static let withoutArchive = "this node has no archive: set it as on the others"
 
     /// How urgent it is to send something; nil if there is nothing to do now.
     public func archivingUrgency(at now: Instant) -> Int64? {
@@ -91,6 +91,8 @@ extension Partition {
         if isToBeRestored { return .max }
         if archiving.mustTidy { return 0 }
         guard settings.archive?.takesRecords ?? false, log.endOffset > archiveEnd else {
+            // Nothing waits, so whatever failed is of no concern any more.
+            archiving.succeeded()
             archiving.waitsSince = nil
             return nil
         }
@@ -107,10 +109,10 @@ extension Partition {
         archiving.isBusy = true
         if isToBeRestored { return restore(from: store, epoch, done) }
         if archiving.mustTidy { return tidy(store, epoch, done) }
-        let (place, topic) = (settings.place, settings.archive?.topic ?? ArchivedTopic())
+        let (place, topic, mutant) = (settings.place, settings.archive?.topic ?? ArchivedTopic(), mutant)
         let copy = log.copy(from: archiveEnd, bytesMax: limits.archive.objectBytesMax)
         replica.offCore(on: environment.archivingLane) { () -> Result<ArchivedSegment, StorageError> in
-            do throws(StorageError) { return .success(try Self.send(copy, as: place, topic, epoch, to: store)) } catch {
+            do throws(StorageError) { return .success(try Self.send(copy, as: place, topic, epoch, to: store, mutant)) } catch {
                 return .failure(error)
             }
         } done: { [self] sent in
@@ -135,10 +137,10 @@ extension Partition {
 
     /// Has the partition begin with what the archive has of it.
     private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
-        let (place, now) = (settings.place, environment.clock.wallTime.milliseconds)
+        let (place, now, mutant) = (settings.place, environment.clock.wallTime.milliseconds, mutant)
         replica.offCore(on: environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
             do throws(StorageError) {
-                return .success(try RestoredPartition(place, in: store, epoch: epoch, at: now).encoded)
+                return .success(try RestoredPartition(place, in: store, epoch: epoch, at: now, mutant: mutant).encoded)
             } catch {
                 return .failure(error)
             }
@@ -171,7 +173,7 @@ extension Partition {
 
     /// Blocks.
     private static func send(
-        _ copy: LogCopy, as place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, to store: any ObjectStore
+        _ copy: LogCopy, as place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, to store: any ObjectStore, _ mutant: Mutant?
     ) throws(StorageError) -> ArchivedSegment {
         var copy = copy
         let object: ArchiveObject
@@ -186,7 +188,7 @@ extension Partition {
             try store.create(place.name(of: object.segment), object.content)
         } catch {
             // This leader has sent it before, and the answer was lost.
-            guard case .exists = error else { throw .archiveUnavailable("\(error)") }
+            guard error == .exists || mutant == .unsentCountsAsArchived else { throw .archiveUnavailable("\(error)") }
         }
         return object.segment
     }

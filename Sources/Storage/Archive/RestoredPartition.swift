@@ -13,10 +13,11 @@ struct RestoredPartition {
     /// - Parameters:
     ///   - epoch: of the leader that restores it.
     ///   - now: milliseconds since the epoch.
-    init(_ place: ArchivePlace, in store: any ObjectStore, epoch: Int32, at now: Int64) throws(StorageError) {
+    init(_ place: ArchivePlace, in store: any ObjectStore, epoch: Int32, at now: Int64, mutant: Mutant? = nil) throws(StorageError) {
         var image = PartitionImage()
         var epochs = EpochTable()
-        for name in ArchivedName.history(try Self.names(place, in: store)) {
+        let names = try Self.names(place, in: store)
+        for name in mutant == .leftoversRestored ? names : ArchivedName.history(names) {
             let path = place.name(of: name)
             let label = try Self.label(path, in: store)
             guard label.segment.name == name else { throw .corrupt("\(path) is another segment than its name says") }

@@ -81,9 +81,9 @@ public final class EmbeddedEngine: StorageEngine {
     public func wait(
         forDataAt offset: Int64, in group: GroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64? {
-        guard let partition = partitions[group], partition.servesReaders || mayFollow, partition.end(committedOnly) <= offset else {
-            return nil
-        }
+        guard let partition = partitions[group], partition.servesReaders || mayFollow,
+            partition.end(committedOnly) <= offset || partition.awaitsArchive(at: offset)
+        else { return nil }
         return partition.waiters.add(offset: offset, committedOnly: committedOnly, notify: notify)
     }
 

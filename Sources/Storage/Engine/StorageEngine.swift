@@ -93,6 +93,8 @@ public struct ReadRequest: Sendable {
     public var committedOnly = false
     /// Nodes with replicas that are nearer to the client than the leader.
     public var nearer: [NodeID] = []
+    /// false: what has to come from the archive first is sent for, and the read ends without it (``ReadOutcome/isOnItsWay``).
+    public var waitsForArchive = true
 
     public init(
         offset: Int64, bytesMax: Int, atLeastOneBatch: Bool, currentLeaderEpoch: Int32? = nil, lastFetchedEpoch: Int32? = nil,
@@ -119,6 +121,8 @@ public struct ReadOutcome: Sendable {
     public var aborted: [AbortedTransaction] = []
     /// One of ``ReadRequest/nearer`` has what was asked for: the client reads there, and records are empty.
     public var preferredReplica: NodeID?
+    /// What was asked for is being fetched from the archive, and records are empty. Who waits for data at that offset hears when it has come.
+    public var isOnItsWay = false
 
     public init(
         records: RecordData, highWatermark: Int64, lastStableOffset: Int64, logStart: Int64, divergingEpoch: EpochEnd? = nil

@@ -73,8 +73,13 @@ extension Partition {
     private func readFromDisk(
         _ request: ReadRequest, mayRepeat: Bool, _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void
     ) {
-        guard request.offset < log.startOffset, let segment = image.archive.segment(holding: request.offset) else {
+        guard let segment = coldSegment(holding: request.offset) else {
             return read(request, by: log.search(from: request.offset), mayRepeat: mayRepeat, done)
+        }
+        if !request.waitsForArchive, cold.sendFor(segment, of: self) {
+            var outcome = emptyOutcome
+            outcome.isOnItsWay = true
+            return done(.success(outcome))
         }
         cold.find(segment, of: self) { [self] copy in
             switch copy {
@@ -90,6 +95,14 @@ extension Partition {
             }
         }
     }
+
+    /// - Returns: nil if the record stands on this node's own disk.
+    private func coldSegment(holding offset: Int64) -> ArchivedSegment? {
+        offset < log.startOffset ? image.archive.segment(holding: offset) : nil
+    }
+
+    /// Whether the record at an offset is on its way from the archive.
+    func awaitsArchive(at offset: Int64) -> Bool { coldSegment(holding: offset).map { cold.isAwaited($0, of: self) } ?? false }
 
     private func read(
         _ request: ReadRequest, by search: LogSearch, mayRepeat: Bool, _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void

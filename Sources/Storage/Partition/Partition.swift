@@ -77,7 +77,7 @@ public final class Partition {
     }
 
     /// It is to begin with what stands in the archive, and that is not looked through yet.
-    var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }
+    public var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }
 
     /// The leader's state, or why there is none.
     func leading(currentLeaderEpoch: Int32?) throws(StorageError) -> LeaderStanding {

@@ -113,8 +113,8 @@ struct Server {
     private static func visit(_ store: S3Store, _ environment: MachineEnvironment) {
         environment.archivingLane.run {
             do throws(ObjectStoreError) {
-                _ = try store.list("topics/", after: nil)
-                environment.log(.info, "records are archived in \(store.address)")
+                let remark = try store.probe() ? "" : "; it does not know If-None-Match, so objects are protected by their names alone"
+                environment.log(.info, "records are archived in \(store.address)\(remark)")
             } catch {
                 environment.log(.error, "the archive \(store.address) cannot be used: \(error); records stay on this node until it can")
             }

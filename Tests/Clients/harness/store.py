@@ -1,41 +1,26 @@
-"""Stores that speak S3, for archives: SeaweedFS, and one in memory that fails in the ways that S3's documentation names."""
+"""SeaweedFS as a store for archives, and Amazon's own library to look into one."""
 
 import http.client
 import json
 import os
 import pathlib
-import random
 import shutil
-import socket
 import subprocess
 import tempfile
-import threading
 import time
-import wsgiref.simple_server
 
 import pytest
-from moto.server import DomainDispatcherApplication, create_backend_app
 
-from harness.node import ROOT, free_ports
+from harness.node import ROOT
+from harness.ports import free_port
 
 KEY, SECRET = "martlet", "martlet-secret"
 VARIABLES = {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET}
 
 
 def free_pairs(count: int) -> list[int]:
-    """Ports for servers that also listen 10000 above each. All lie below the ports that the system gives to connections, so that none is taken by one
-    while a server starts, or while it is down."""
-    ports: list[int] = []
-    while len(ports) < count:
-        port = random.SystemRandom().randrange(11000, 22000)
-        if not is_taken(port) and not is_taken(port + 10000) and not {port, port + 10000, port - 10000} & set(ports):
-            ports.append(port)
-    return ports
-
-
-def is_taken(port: int) -> bool:
-    with socket.socket() as s:
-        return s.connect_ex(("127.0.0.1", port)) == 0
+    """Ports for servers of SeaweedFS, which also listen 10000 above each."""
+    return [free_port(above=[10000]) for _ in range(count)]
 
 
 def weed() -> str:
@@ -96,47 +81,6 @@ class Seaweed:
     def end(self) -> None:
         self.kill()
         shutil.rmtree(self.directory, ignore_errors=True)
-
-
-class MoodyStore:
-    """Moto, behind something that loses requests and answers until it is told to be calm."""
-
-    def __init__(self, seed: int = 1) -> None:
-        self.app = DomainDispatcherApplication(create_backend_app)
-        self.chance = random.Random(seed)
-        self.is_calm = False
-        self.moods: dict[str, int] = {}
-
-        class Silent(wsgiref.simple_server.WSGIRequestHandler):
-            protocol_version = "HTTP/1.0"
-
-            def log_message(self, *_) -> None:
-                pass
-
-        (port,) = free_ports(1)
-        self.endpoint = f"http://127.0.0.1:{port}"
-        self.server = wsgiref.simple_server.make_server("127.0.0.1", port, self._answer, handler_class=Silent)
-        self.thread = threading.Thread(target=self.server.serve_forever, daemon=True)
-        self.thread.start()
-
-    def _answer(self, environ, start_response):
-        mood = "well" if self.is_calm else self.chance.choice(["well", "well", "500", "503", "429", "lost", "slow"])
-        self.moods[mood] = self.moods.get(mood, 0) + 1
-        if mood == "slow":
-            time.sleep(0.3)
-        if mood in ("500", "503", "429"):
-            environ["wsgi.input"].read(int(environ.get("CONTENT_LENGTH") or 0))
-            start_response(f"{mood} No", [("Content-Type", "application/xml")])
-            return [b"<Error><Code>SlowDown</Code><Message>Please reduce your request rate.</Message></Error>"]
-        answer = list(self.app(environ, start_response))
-        if mood == "lost":  # done, but nobody hears of it
-            start_response("500 Lost", [("Content-Type", "application/xml")], (RuntimeError, RuntimeError("lost"), None))
-            return [b"<Error><Code>InternalError</Code></Error>"]
-        return answer
-
-    def end(self) -> None:
-        self.server.shutdown()
-        self.server.server_close()
 
 
 def client(endpoint: str):

@@ -40,7 +40,12 @@ enum DescribeClusterHandler: RequestHandler {
             response.clusterAuthorizedOperations = core.access(of: request).operationsOnCluster
         }
         if message.includeNode { describe(core.shared, core.metadata, in: &response) }
-        request.respond(response)
+        guard !response.archives.isEmpty else { return request.respond(response) }
+        // What cannot be archived fills the disk: operators need to know for how long that can go on.
+        core.volumeSpace { space in
+            if space.usable >= 0 { response.diskRoomBytes = max(0, space.usable - core.shared.limits.journal.freeBytesReserve) }
+            request.respond(response)
+        }
     }
 
     /// Logs that cannot be compacted and are told of.
@@ -65,12 +70,18 @@ enum DescribeClusterHandler: RequestHandler {
                 $0.endsAtMs = end.milliseconds
             }
         }
-        response.compactionTroubles = named(node.compaction, image).map { trouble in
-            .with { ($0.topic, $0.partition, $0.cause) = trouble }
-        }
-        response.archiveTroubles = named(node.archiveTroubles, image).map { trouble in
-            .with { ($0.topic, $0.partition, $0.cause) = trouble }
-        }
+        let troubles = Dictionary(uniqueKeysWithValues: node.compaction.all.prefix(troublesMax).map { ($0.partition, $0.trouble) })
+        response.compactionTroubles =
+            troubles.isEmpty
+            ? []
+            : image.topicNamesInOrder.flatMap { name in
+                (image.topics[name]?.partitions ?? []).enumerated().compactMap { index, partition in
+                    troubles[partition.group].map { cause in
+                        .with { ($0.topic, $0.partition, $0.cause) = (name, Int32(index), cause) }
+                    }
+                }
+            }
+        response.archives = node.archive.topics
         response.refusals = node.refusals.all.map { refusal, count in
             .with {
                 ($0.principal, $0.address) = (refusal.principal.text, refusal.address)
@@ -87,17 +98,6 @@ enum DescribeClusterHandler: RequestHandler {
                 $0.kind = share.kind.rawValue
                 $0.bytes = Int64(share.bytes)
                 $0.bytesMax = Int64(share.bytesMax)
-            }
-        }
-    }
-
-    /// In order of topic and partition.
-    private static func named(_ troubles: PartitionTroubles, _ image: MetadataImage) -> [(topic: String, partition: Int32, cause: String)] {
-        let causes = Dictionary(uniqueKeysWithValues: troubles.all.prefix(troublesMax).map { ($0.partition, $0.trouble) })
-        guard !causes.isEmpty else { return [] }
-        return image.topicNamesInOrder.flatMap { name in
-            (image.topics[name]?.partitions ?? []).enumerated().compactMap { index, partition in
-                causes[partition.group].map { (name, Int32(index), $0) }
             }
         }
     }

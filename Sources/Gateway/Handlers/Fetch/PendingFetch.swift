@@ -28,6 +28,8 @@ final class PendingFetch {
     /// For each target: the offset read from. Beyond the one asked where what lies between is nothing that the client's version can be told.
     var offsets: [Int64]
     var answers: [PartitionData] = []
+    /// Targets whose records are on their way from the archive. The others do not wait for them.
+    private var onTheirWay: Set<Int> = []
     private var timer: Timers.ID?
     /// For each core: what waits there.
     private var waits: [(owner: Int, registrations: [Registration])] = []
@@ -96,6 +98,7 @@ final class PendingFetch {
         isReading = true
         isStale = false
         isRefilled = false
+        onTheirWay = []
         answers = targets.indices.map { position in
             .with {
                 $0.partitionIndex = targets[position].key.partition
@@ -135,6 +138,8 @@ final class PendingFetch {
         question.mayFollow = reader.mayFollow
         question.committedOnly = isCommittedOnly
         question.sparesMemory = core.door.answersAreFull
+        // Who does not wait at all takes an empty answer for the last word.
+        question.waitsForArchive = message.maxWaitMs <= 0
         return question
     }
 
@@ -178,6 +183,7 @@ final class PendingFetch {
             answers[position].lastStableOffset = read.lastStableOffset
             answers[position].logStartOffset = read.logStart
             answers[position].records = read.records
+            if read.isOnItsWay { onTheirWay.insert(position) }
             if !read.aborted.isEmpty {
                 answers[position].abortedTransactions = read.aborted.map { aborted in
                     .with {
@@ -284,7 +290,8 @@ final class PendingFetch {
         for (position, place) in places.enumerated() {
             guard case .success(let group) = place else { continue }
             let end = isCommittedOnly ? answers[position].lastStableOffset : answers[position].highWatermark
-            byCore[core.shared.owner(of: group), default: []].append((group, max(offsets[position], end)))
+            let offset = onTheirWay.contains(position) ? offsets[position] : max(offsets[position], end)
+            byCore[core.shared.owner(of: group), default: []].append((group, offset))
         }
         for (owner, items) in byCore.sorted(by: { $0.key < $1.key }) {
             core.on(owner) { [mayFollow = reader.mayFollow, isCommittedOnly] (owner, done: @escaping ([Registration]?) -> Void) in

@@ -198,6 +198,8 @@ final class SessionConsumer: SimulatedClient {
     /// An answer's bytes go to one partition first and to another the next time: none waits for more answers than there are partitions.
     private func vain(_ asked: Asked, _ world: SimulatedWorld) throws(SimulationFailure) {
         guard asked.hasMore, !world.caretaking.mayAnswer(positions[asked.number].place.group, askedAt: asked.askedAt) else { return }
+        // Records that stand in the archive alone come when the store gives them.
+        if world.replicas(of: positions[asked.number].place.group).contains(where: { asked.offset < $0.localStart }) { return }
         positions[asked.number].vainAnswers += 1
         guard positions[asked.number].vainAnswers > 20 + 4 * positions.count else { return }
         throw failure("the session keeps back what group \(positions[asked.number].place.group) has at \(asked.offset)")

@@ -11,6 +11,8 @@ struct ArchiveCatalogue {
         var partitions: [Int32: [ArchivedName]] = [:]
         /// Others: of no use to anybody.
         var leftovers = 0
+        /// In words, where objects are missing between others. A partition's history begins behind its last gap.
+        var gaps: [String] = []
 
         func place(_ partition: Int32) -> ArchivePlace { ArchivePlace(topic: name, topicID: id, partition: partition) }
 
@@ -29,16 +31,21 @@ struct ArchiveCatalogue {
             let parts = name.split(separator: "/")
             guard parts.count == 5, let partition = Int32(parts[3]) else { continue }
             let key = "\(parts[1])/\(parts[2])"
-            var topic = found[key] ?? Topic(name: String(parts[1]), id: String(parts[2]))
+            // Taken out, so that its lists grow in place.
+            var topic = found.removeValue(forKey: key) ?? Topic(name: String(parts[1]), id: String(parts[2]))
             if let object = topic.place(partition).parts(of: name) { topic.partitions[partition, default: []].append(object) }
             found[key] = topic
         }
         topics = found.values.map { topic in
             var topic = topic
-            for (partition, names) in topic.partitions {
+            for (partition, names) in topic.partitions.sorted(by: { $0.key < $1.key }) {
                 let history = ArchivedName.history(names)
                 topic.partitions[partition] = history
                 topic.leftovers += names.count - history.count
+                if let start = history.first?.baseOffset, let end = names.map(\.endOffset).filter({ $0 < start }).max() {
+                    topic.gaps.append(
+                        "\(topic.name)-\(partition): the archive lacks the offsets \(end) to \(start - 1), and has earlier ones")
+                }
             }
             return topic
         }.sorted { ($0.name, $0.madeAt, $0.id) < ($1.name, $1.madeAt, $1.id) }

@@ -11,11 +11,12 @@ struct ArchiveCommand: ParsableCommand {
             Credentials are those of S3's tools: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials.
 
             EXAMPLES
+              martlet archive status
               martlet archive list --archive s3://records --archive-endpoint http://127.0.0.1:8333
               martlet archive verify orders
               martlet archive restore --bootstrap new-cluster:9092
             """,
-        subcommands: [ListArchive.self, VerifyArchive.self, RestoreArchive.self])
+        subcommands: [ArchiveStatus.self, ListArchive.self, VerifyArchive.self, RestoreArchive.self])
 }
 
 /// Where the archive is.
@@ -110,6 +111,8 @@ struct VerifyArchive: AsyncParsableCommand {
             var damaged = 0
             for topic in try ArchiveCatalogue(store).latest(topics) {
                 var bytes: Int64 = 0
+                for gap in topic.gaps { Console.line(gap) }
+                damaged += topic.gaps.count
                 for (partition, history) in topic.partitions.sorted(by: { $0.key < $1.key }) {
                     for object in history {
                         let name = topic.place(partition).name(of: object)
@@ -123,7 +126,7 @@ struct VerifyArchive: AsyncParsableCommand {
                 }
                 Console.line("\(topic.name.plain()): \(ByteSize.rounded(bytes)) in \(topic.partitions.count) partitions read")
             }
-            if damaged > 0 { throw ArchiveProblem("\(damaged) objects are damaged") }
+            if damaged > 0 { throw ArchiveProblem("\(damaged) objects are damaged or missing") }
         }
     }
 }

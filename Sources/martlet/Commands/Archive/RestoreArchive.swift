@@ -13,7 +13,8 @@ struct RestoreArchive: AsyncParsableCommand {
         abstract: "Make topics anew in a cluster that has them no more, with the records and settings that the archive has.",
         discussion: """
             The nodes of the cluster must have the same archive. Records stay there and are read from there at once, under the offsets that they had; what is new
-            goes on behind them. Committed offsets come with them. Topics and groups that exist are left as they are, so that the command can be repeated.
+            goes on behind them. Committed offsets come with them. Topics and offsets that exist are left as they are, so that the command can be ended
+            and begun again.
 
             EXAMPLES
               martlet archive restore --bootstrap new-cluster:9092 --archive s3://records/production
@@ -24,6 +25,8 @@ struct RestoreArchive: AsyncParsableCommand {
     @OptionGroup var place: ArchivePlaceOptions
     @Argument(help: "Their names. Default: all.") var topics: [String] = []
     @Option(help: "Replicas of each partition. Default: the cluster's default.replication.factor.") var replicationFactor: Int16?
+    @Flag(help: "Where objects are missing in the midst of a partition, give up what stands before them. The nodes then delete it.")
+    var skipGaps = false
 
     /// How long a partition may take to look through its part of the archive.
     private static let patience: Duration = .seconds(600)
@@ -32,22 +35,49 @@ struct RestoreArchive: AsyncParsableCommand {
         try await place.withStore { store in
             let found = try ArchiveCatalogue(store).latest(topics)
             if found.isEmpty { Console.line("the archive has no topics") }
+            if !skipGaps, let gap = found.flatMap(\.gaps).first {
+                throw ArchiveProblem("\(gap): put the missing objects back, or give the earlier ones up with --skip-gaps")
+            }
             try await cluster.withClient { client in
+                var restored: Set<String> = []
                 for (number, topic) in found.enumerated() {
                     let progress = "\(number + 1) of \(found.count), \(topic.name.plain()):"
-                    do throws(KafkaClientError) {
-                        try await client.createTopics([try Self.description(of: topic, in: store, replicationFactor)])
-                    } catch {
-                        guard error.code == .topicAlreadyExists else { throw error }
-                        Console.line("\(progress) is there already")
-                        continue
-                    }
-                    let partitions = try await client.waitForTopic(topic.name).partitions.map { TopicPartition(topic.name, $0.index) }
-                    Console.line("\(progress) \(try await Self.records(of: partitions, client)) records restored")
+                    if try await restore(topic, from: store, client, progress) { restored.insert(topic.name) }
                 }
-                try await Self.restoreOffsets(of: Set(found.map(\.name)), from: store, client)
+                try await Self.restoreOffsets(of: restored, from: store, client)
+                guard restored.count == found.count else {
+                    throw ArchiveProblem(
+                        "\(found.count - restored.count) topics are not restored: stop their clients, delete them, and begin again")
+                }
             }
         }
+    }
+
+    /// - Returns: false if the cluster has another topic of that name, as a client makes one that comes too early.
+    private func restore(_ topic: ArchiveCatalogue.Topic, from store: S3Store, _ client: KafkaClient, _ progress: String) async throws
+        -> Bool
+    {
+        var isNew = true
+        do throws(KafkaClientError) {
+            try await client.createTopics([try Self.description(of: topic, in: store, replicationFactor)])
+        } catch {
+            guard error.code == .topicAlreadyExists else { throw error }
+            isNew = false
+        }
+        let made = try await client.waitForTopic(topic.name)
+        if !isNew {
+            let origin = try await client.topicConfigs(topic.name).first { $0.name == "archive.origin" }?.value.flatMap {
+                ArchiveOrigin($0)
+            }
+            guard origin?.topicID ?? "\(made.id)" == topic.id else {
+                Console.line("\(progress) the cluster has another topic of that name")
+                return false
+            }
+        }
+        // Also for one that is there: the command may have been ended while its partitions were being looked through.
+        let records = try await Self.records(of: made.partitions.map { TopicPartition(topic.name, $0.index) }, client)
+        Console.line(isNew ? "\(progress) \(records) records restored" : "\(progress) is there already")
+        return true
     }
 
     private static func description(
@@ -82,13 +112,16 @@ struct RestoreArchive: AsyncParsableCommand {
         var restored = 0
         for name in try store.names(OffsetFile.prefix) {
             let content = try store.read(name)
-            let lines: [OffsetLine]
+            var lines: [OffsetLine]
             do throws(OffsetLine.Malformed) {
                 lines = try OffsetLine.read(String(buffer: content)).filter { topics.contains($0.topic) }
             } catch {
                 throw ArchiveProblem("\(name): \(error)")
             }
-            guard let group = lines.first?.group, try await client.committedOffsets(of: group).isEmpty else { continue }
+            guard let group = lines.first?.group else { continue }
+            let committed = try await client.committedOffsets(of: group)
+            lines.removeAll { committed[$0.place] != nil }
+            if lines.isEmpty { continue }
             let plan = try await ImportOffsets.plan(lines, group, [:], skipMissing: true, client)
             try await ImportOffsets.commit(plan, lines, group, client)
             restored += 1

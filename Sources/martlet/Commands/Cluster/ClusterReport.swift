@@ -26,6 +26,8 @@ struct ClusterReport: Encodable, Equatable {
         var certificates: [CertificateEnd] = []
         /// What it keeps of records in memory, and may keep; empty if it does not tell.
         var memory: [NodeAccount.MemoryShare] = []
+        /// nil if it leads nothing that is archived.
+        var archive: NodeArchive?
     }
 
     /// A partition that lacks something.
@@ -130,6 +132,10 @@ extension ClusterReport {
         }
         if let featureLevel { lines.append("feature level \(featureLevel)\(waitingForUpgrade)") }
         lines.append("\(topics) topics, \(partitions) partitions")
+        if case let archives = nodes.compactMap(\.archive), !archives.isEmpty {
+            let (bytes, waiting) = (archives.map(\.bytes).reduce(0, +), archives.map(\.waitingBytes).reduce(0, +))
+            lines.append("\(ByteSize.rounded(bytes)) in the archive, \(ByteSize.rounded(waiting)) still to go there")
+        }
         lines += Self.named(withoutLeader, "without a leader: neither written nor read until one is elected")
         lines += Self.named(withoutMajority, "without a majority of their replicas: committed records are read, and nobody can write")
         lines += Self.named(underReplicated, "with replicas that are behind or gone")
@@ -139,7 +145,9 @@ extension ClusterReport {
         }
         let ending = nodes.flatMap { node in node.certificates.compactMap { $0.warning(of: node.id) } }
         lines += ending.map { "\($0); \(CertificateEnd.advice)" }
-        if isWell, ending.isEmpty { lines.append("all is well") }
+        let unarchived = nodes.compactMap { $0.archive?.warning(of: $0.id) }
+        lines += unarchived
+        if isWell, ending.isEmpty, unarchived.isEmpty { lines.append("all is well") }
         return lines
     }
 

@@ -14,6 +14,7 @@ extension KafkaClient {
                 report.shardsLacking = max(report.shardsLacking, account.shardsLacking)
                 report.nodes[index].answersInMs = account.tookMs
                 report.nodes[index].memory = account.memory
+                report.nodes[index].archive = NodeArchive(account)
                 report.nodes[index].metadataAgeMs = account.metadataAge.map { $0 / .milliseconds(1) }
                 report.nodes[index].certificates = account.certificates.sorted { $0.end < $1.end }.map { CertificateEnd($0, at: now) }
             } catch {

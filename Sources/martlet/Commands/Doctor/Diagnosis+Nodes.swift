@@ -27,13 +27,8 @@ extension Diagnosis {
                 .notCompacted, node: id, "node \(id) cannot compact \(trouble.partition): \(trouble.cause)",
                 "give its disk room for a copy of the largest segment, or repair what is named; until then the topic grows")
         }
-        // All partitions have the same trouble, as a rule.
-        for (cause, troubles) in Dictionary(grouping: visit.answer?.account.archiveTroubles ?? [], by: \.cause).sorted(by: {
-            $0.key < $1.key
-        }) {
-            add(
-                .notArchived, node: id, "node \(id) cannot archive \(troubles[0].partition) and \(troubles.count - 1) more: \(cause)",
-                "see that the store can be reached from there and takes what is sent; until then the records fill the nodes' own disks")
+        if let warning = visit.answer.flatMap({ NodeArchive($0.account) })?.warning(of: id) {
+            add(.notArchived, node: id, warning, "see that the store can be reached from there, takes what is sent, and keeps up")
         }
     }
 

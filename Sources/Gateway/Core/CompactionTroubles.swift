@@ -1,8 +1,8 @@
 public import Environment
 import Synchronization
 
-/// Partitions for which something cannot be done on this node, and why: for `martlet doctor`. Any thread.
-public final class PartitionTroubles: Sendable {
+/// Partitions whose logs cannot be compacted on this node, and why: for `martlet doctor`. Any thread.
+public final class CompactionTroubles: Sendable {
     private let troubles = Mutex<[GroupID: String]>([:])
 
     init() {}

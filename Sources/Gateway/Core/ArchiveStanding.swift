@@ -1,0 +1,30 @@
+import KafkaMessages
+public import Storage
+import Synchronization
+
+/// How far the partitions that this node leads are archived: for `martlet archive status`, `cluster status` and `doctor`. Any thread.
+public final class ArchiveStanding: Sendable {
+    public typealias Reports = [(topic: String, report: ArchiveReport)]
+
+    private let cores = Mutex<[Int: Reports]>([:])
+
+    init() {}
+
+    /// Takes the place of all that the core has told before, so that nothing stays of a partition that is led elsewhere now.
+    public func note(_ partitions: Reports, ofCore core: Int) { cores.withLock { $0[core] = partitions } }
+
+    /// In order of name.
+    var topics: [DescribeClusterResponse.TopicArchive] {
+        let partitions = cores.withLock { $0 }.sorted { $0.key < $1.key }.flatMap(\.value)
+        return Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }.map { name, partitions in
+            .with { topic in
+                topic.topic = name
+                for (_, report) in partitions {
+                    topic.bytes += report.bytes
+                    topic.waitingBytes += report.waitingBytes
+                    topic.trouble = topic.trouble ?? report.trouble
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,42 @@
+import Environment
+import Node
+import Storage
+
+// What is checked while a cluster runs.
+
+extension SimulatedWorld {
+    static let auditPause: Int64 = 97_000_000
+
+    func audit() {
+        if groups.isEmpty { createTopics() }
+        check { () throws(SimulationFailure) in try compareReplicas() }
+        queue.post(after: Self.auditPause, .audit)
+    }
+
+    /// Every replica has the state that its log replays to.
+    func compareReplicas() throws(SimulationFailure) {
+        for node in nodes {
+            guard let alive = node.alive else { continue }
+            for core in alive.cores {
+                for group in core.replication.groups { try compare(group, core, node.index) }
+            }
+        }
+    }
+
+    func compareReplica(of group: GroupID, on node: Int) throws(SimulationFailure) {
+        for core in nodes[node].alive?.cores ?? [] { try compare(group, core, node) }
+    }
+
+    private func compare(_ group: GroupID, _ core: NodeCore, _ node: Int) throws(SimulationFailure) {
+        guard !isDeleted(group), let replica = core.replication.replica(group) else { return }
+        if let shard = core.gateway.coordinators[group] { return try compare(shard, at: replica.applied, node) }
+        if let shard = core.gateway.transactions[group] { return try compare(shard, at: replica.applied, node) }
+        let state = group == .metadata ? core.gateway.controller?.image.encoded : core.engine.partition(group)?.replicatedState
+        if let state { try committed(group).check(state, at: replica.applied, node: node) }
+    }
+
+    /// Those on nodes that run.
+    func replicas(of group: GroupID) -> [Partition] {
+        nodes.compactMap { $0.alive?.cores.lazy.compactMap { $0.engine.partition(group) }.first }
+    }
+}

@@ -1,0 +1,47 @@
+import ArgumentParser
+import KafkaClient
+
+struct ArchiveStatus: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status", abstract: "How much of each topic is archived, how much waits, and why.",
+        discussion: """
+            Asks the nodes, so it needs no credentials for the store. WAITING is what would be lost with all nodes' disks. Ends with status 1 if a node
+            cannot archive.
+
+            EXAMPLES
+              martlet archive status
+              martlet archive status --output json
+            """)
+
+    @OptionGroup var cluster: ClusterOptions
+    @Option(help: "table or json.") var output: OutputFormat = .table
+
+    private struct Line: Encodable {
+        var topic: String
+        var bytes: Int64
+        var waitingBytes: Int64
+        var trouble: String?
+    }
+
+    func run() async throws {
+        let accounts = try await cluster.withClient { client in try await client.accounts() }
+        let lines = Dictionary(grouping: accounts.flatMap(\.account.archives), by: \.topic).sorted { $0.key < $1.key }.map { topic, parts in
+            Line(
+                topic: topic, bytes: parts.map(\.bytes).reduce(0, +), waitingBytes: parts.map(\.waitingBytes).reduce(0, +),
+                trouble: parts.compactMap(\.trouble).first)
+        }
+        let warnings = accounts.compactMap { NodeArchive($0.account)?.warning(of: $0.node) }
+        switch output {
+        case .json: try Console.json(lines)
+        case .table where lines.isEmpty: Console.line("no topic is archived: remote.storage.enable=true says that one shall be")
+        case .table:
+            Console.table(
+                ["TOPIC", "ARCHIVED", "WAITING", "STATE"],
+                lines.map {
+                    [$0.topic, ByteSize.rounded($0.bytes), ByteSize.rounded($0.waitingBytes), $0.trouble == nil ? "well" : "failing"]
+                })
+            for warning in warnings { Console.line(warning) }
+        }
+        if !warnings.isEmpty { throw ExitCode(1) }
+    }
+}

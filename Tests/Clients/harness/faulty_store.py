@@ -1,0 +1,103 @@
+"""A store that speaks S3 (Moto), behind a server that fails in the ways that S3's documentation and networks have."""
+
+import http.server
+import threading
+from collections import deque
+
+from moto.server import DomainDispatcherApplication, create_backend_app
+from werkzeug.test import Client
+
+from harness.ports import free_port
+
+ERRORS = {
+    "PermanentRedirect": 301,
+    "TemporaryRedirect": 307,
+    "AuthorizationHeaderMalformed": 400,
+    "BadDigest": 400,
+    "EntityTooLarge": 400,
+    "ExpiredToken": 400,
+    "IncompleteBody": 400,
+    "RequestTimeout": 400,
+    "AccessDenied": 403,
+    "InvalidAccessKeyId": 403,
+    "InvalidObjectState": 403,
+    "RequestTimeTooSkewed": 403,
+    "SignatureDoesNotMatch": 403,
+    "NoSuchBucket": 404,
+    "MethodNotAllowed": 405,
+    "ConditionalRequestConflict": 409,
+    "OperationAborted": 409,
+    "TooManyRequests": 429,
+    "InternalError": 500,
+    "BadGateway": 502,
+    "ServiceUnavailable": 503,
+    "SlowDown": 503,
+    "StorageFull": 507,
+}
+FAULTS = [*ERRORS, "hangs up", "loses its answer"]
+READ_FAULTS = [*FAULTS, "breaks off", "changes a byte"]
+
+
+class FaultyStore:
+    def __init__(self) -> None:
+        self.moto = Client(DomainDispatcherApplication(create_backend_app), use_cookies=False)
+        self.faults: dict[str, deque[str]] = {"GET": deque(), "PUT": deque(), "DELETE": deque()}
+        """What the next requests for objects with records meet, by method."""
+        self.refusal: str | None = None
+        """One of ERRORS, for all requests."""
+        self.conditions = "known"
+        """If-None-Match is "known", "ignored" or "refused"."""
+        self.awake = threading.Event()
+        """While it is not set, requests hang."""
+        self.awake.set()
+        self.lock = threading.Lock()
+        store = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def do_GET(self) -> None:
+                store._serve(self)
+
+            do_PUT = do_DELETE = do_GET
+
+            def log_message(self, *_: object) -> None:
+                pass
+
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), Handler)
+        self.endpoint = f"http://127.0.0.1:{self.server.server_port}"
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+
+    def _serve(self, request: http.server.BaseHTTPRequestHandler) -> None:
+        sent = request.rfile.read(int(request.headers.get("Content-Length", 0)))
+        self.awake.wait()
+        with self.lock:
+            planned = self.faults[request.command]
+            fault = planned.popleft() if planned and "?" not in request.path and request.path.endswith(".log") else self.refusal
+            status, content = self._answer(request, sent, fault)
+        request.close_connection = fault in ("hangs up", "loses its answer", "breaks off")
+        if fault in ("hangs up", "loses its answer"):
+            return
+        if fault == "changes a byte":
+            content = content[:70] + bytes([content[70] ^ 1]) + content[71:]
+        request.send_response(status)
+        request.send_header("Content-Length", str(len(content)))
+        request.end_headers()
+        request.wfile.write(content[: len(content) // 2] if fault == "breaks off" else content)
+
+    def _answer(self, request: http.server.BaseHTTPRequestHandler, sent: bytes, fault: str | None) -> tuple[int, bytes]:
+        if fault in ERRORS or fault == "hangs up":
+            return ERRORS.get(fault, 500), f"<Error><Code>{fault}</Code></Error>".encode()
+        if self.conditions == "refused" and "If-None-Match" in request.headers:
+            return 501, b"<Error><Code>NotImplemented</Code></Error>"
+        if self.conditions == "ignored":
+            del request.headers["If-None-Match"]
+        answer = self.moto.open(request.path, self.endpoint, method=request.command, headers=request.headers.items(), data=sent)
+        return answer.status_code, answer.data
+
+    def end(self) -> None:
+        self.awake.set()
+        self.server.shutdown()
+        self.server.server_close()
+        # Moto has one set of buckets for the whole process.
+        self.moto.post("/moto-api/reset")

@@ -1,0 +1,163 @@
+"""A store that fails holds up nobody and loses nothing, and operators are told."""
+
+import json
+import os
+import subprocess
+from collections.abc import Callable, Iterator
+
+import pytest
+from confluent_kafka import Consumer, TopicPartition
+
+from adapters import Confluent, Java
+from harness import store as s3
+from harness.faulty_store import FAULTS, READ_FAULTS, FaultyStore
+from harness.node import Node, binary
+from harness.records import Record
+from test_archive import ARCHIVED, QUICK, until, wait_until_archived
+
+Start = Callable[[], Node]
+
+
+@pytest.fixture
+def store() -> Iterator[FaultyStore]:
+    store = FaultyStore()
+    s3.make_bucket(store.endpoint, "records")
+    yield store
+    store.end()
+
+
+@pytest.fixture
+def start(store: FaultyStore, new_node: Callable[..., Node]) -> Start:
+    def started() -> Node:
+        node = new_node({**QUICK, "archive.endpoint": store.endpoint}, start=False)
+        node.environment = s3.VARIABLES
+        node.start()
+        return node
+
+    return started
+
+
+def archive(store: FaultyStore, *words: str, status: int = 0) -> str:
+    command = [binary(), "archive", *words, "--archive", QUICK["archive"], "--archive-endpoint", store.endpoint]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=60, env={**os.environ, **s3.VARIABLES})
+    assert done.returncode == status, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+def listed(node: Node, topic: str, which: str, partitions: int = 1) -> list[int]:
+    return list(Java(node.address).call("list-offsets", topic=topic, partitions=list(range(partitions)), which=which).values())
+
+
+def fill(node: Node, topic: str, partitions: int = 1) -> list[bytes]:
+    """Makes a topic with the same three records in each partition, and waits until the first stands in the archive alone."""
+    client = Confluent(node.address)
+    client.create_topic(topic, partitions, ARCHIVED)
+    values = [letter * 600_000 for letter in (b"a", b"b", b"c")]
+    for partition in range(partitions):
+        client.produce(topic, partition, [Record(value) for value in values])
+    wait_until_archived([node], topic)
+    until(lambda: min(listed(node, topic, "earliest-local", partitions)) > 0, "archived records stay on the node")
+    return values
+
+
+def reader(node: Node, places: list[tuple[str, int]]) -> Consumer:
+    consumer = Consumer({"bootstrap.servers": node.address, "group.id": "reader", "enable.auto.commit": False})
+    consumer.assign([TopicPartition(topic, partition, 0) for topic, partition in places])
+    return consumer
+
+
+def next_record(consumer: Consumer) -> tuple[str, int, bytes]:
+    message = consumer.poll(20)
+    assert message is not None and not message.error(), message and message.error()
+    return message.topic(), message.partition(), message.value()
+
+
+@pytest.mark.timeout(180)
+def test_every_fault_of_a_store_is_outlasted(store: FaultyStore, start: Start) -> None:
+    # As many partitions as faults: each waits longer with every failure of its own.
+    node, count = start(), len(READ_FAULTS)
+    store.faults["PUT"].extend(FAULTS)
+    store.faults["GET"].extend(READ_FAULTS)
+    values = fill(node, "t", count)
+    consumer = reader(node, [("t", partition) for partition in range(count)])
+    read: list[list[bytes]] = [[] for _ in range(count)]
+    for _ in range(count * len(values)):
+        _, partition, value = next_record(consumer)
+        read[partition].append(value)
+    consumer.close()
+    assert all(each == values for each in read)
+    assert not any(store.faults.values()), "some faults were never met"
+    assert listed(node, "t", "earliest") == [0] and listed(node, "t", "latest-tiered") == [2]
+    assert f"in {count} partitions read" in archive(store, "verify")
+
+
+def test_new_records_do_not_wait_for_old_ones_in_the_same_fetch(store: FaultyStore, start: Start) -> None:
+    node = start()
+    values, client = fill(node, "cold"), Confluent(node.address)
+    client.create_topic("hot", 1, ARCHIVED)
+    store.awake.clear()
+    consumer = reader(node, [("cold", 0), ("hot", 0)])
+    for value in (b"1", b"2", b"3"):
+        client.produce("hot", 0, [Record(value)])
+        assert next_record(consumer) == ("hot", 0, value)
+    store.awake.set()
+    assert [next_record(consumer)[2] for _ in values] == values
+    consumer.close()
+
+
+def test_a_full_store_is_told_with_the_room_that_is_left(store: FaultyStore, start: Start) -> None:
+    node = start()
+    assert "no topic is archived" in node.martlet("archive", "status")
+    values = fill(node, "t")
+    store.refusal = "StorageFull"
+    Confluent(node.address).produce("t", 0, [Record(value) for value in values])
+    until(lambda: "failing" in node.martlet("archive", "status", status=None), "the failure is not told")
+    for command, status in ((["archive", "status"], 1), (["cluster", "status"], 0), (["doctor"], None)):
+        said = node.martlet(*command, status=status)
+        assert "507, StorageFull" in said and "producers are refused when its disk has taken" in said and "all is well" not in said, said
+    assert [r.value for r in Java(node.address).consume("t", 0, 3, 3)] == values, "what is not archived stays"
+    store.refusal = None
+    wait_until_archived([node], "t")
+    until(lambda: "all is well" in node.martlet("cluster", "status"), "a failure is told that is over")
+    (line,) = json.loads(node.martlet("archive", "status", "--output", "json"))
+    assert line["topic"] == "t" and line["bytes"] > 2_000_000 and "trouble" not in line
+
+
+@pytest.mark.parametrize("conditions", ["ignored", "refused"])
+def test_a_store_without_conditional_writes_is_found_out_and_used(store: FaultyStore, start: Start, conditions: str) -> None:
+    store.conditions = conditions
+    node = start()
+    assert node.says("does not know If-None-Match")
+    values = fill(node, "t")
+    assert [r.value for r in Java(node.address).consume("t", 0, 0, 3)] == values
+
+
+def test_a_restore_gives_nothing_up_unasked(store: FaultyStore, start: Start) -> None:
+    lost = start()
+    values = fill(lost, "t")
+    lost.kill()
+    bucket = s3.client(store.endpoint)
+    _, middle, _ = bucket.list_objects_v2(Bucket="records", Prefix="test/topics/")["Contents"]
+    bucket.delete_object(Bucket="records", Key=middle["Key"])
+    assert "t-0: the archive lacks the offsets 1 to 1" in archive(store, "verify", status=1)
+    node = start()
+    restore = ["restore", "--bootstrap", node.address]
+    assert "--skip-gaps" in archive(store, *restore, status=1)
+    # A client came too early.
+    node.martlet("topics", "create", "t")
+    assert "another topic of that name" in archive(store, *restore, "--skip-gaps", status=1)
+    Confluent(node.address).delete_topic("t")
+    assert "1 records restored" in archive(store, *restore, "--skip-gaps")
+    assert [r.value for r in Java(node.address).consume("t", 0, 2, 1)] == values[2:]
+
+
+def test_records_leave_the_archive_only_when_that_is_asked_for(store: FaultyStore, start: Start) -> None:
+    node = start()
+    values, client = fill(node, "leaving"), Confluent(node.address)
+    leave = ["topics", "alter", "leaving", "--config", "remote.storage.enable=false"]
+    assert "It is invalid to disable remote storage without deleting remote data" in node.martlet(*leave, status=None)
+    node.martlet(*leave, "--config", "remote.log.delete.on.disable=true")
+    until(lambda: client.watermarks("leaving", 0)[0] > 0, "records that only the archive has are still there")
+    assert [r.value for r in client.consume("leaving", 0, 2, 1)] == values[2:]
+    client.delete_topic("leaving")
+    until(lambda: "leaving" not in archive(store, "list"), "objects of the deleted topic are left")
