@@ -46,22 +46,11 @@ public struct ArchivedName: Hashable, Sendable {
     /// Those of a partition's objects that are its history, in order. There can be others: of leaders that were deposed before they could log what they had sent,
     /// and of records that were deleted.
     public static func history(_ names: [ArchivedName]) -> [ArchivedName] {
-        var history: [ArchivedName] = []
-        var newest: Int32 = 0
-        // Of several with the same beginning the one of the last leader counts, and of its own the longest.
-        for name in names.sorted(by: { ($0.baseOffset, $1.epoch, $1.endOffset) < ($1.baseOffset, $0.epoch, $0.endOffset) }) {
-            guard name.epoch >= newest else { continue }
-            if let last = history.last, name.baseOffset < last.endOffset {
-                // A later leader did not know of what was sent last: that was never logged.
-                guard name.epoch > last.epoch else { continue }
-                history.removeAll { $0.endOffset > name.baseOffset }
-            }
-            // Behind a gap begins what is left.
-            if let last = history.last, name.baseOffset > last.endOffset { history = [] }
-            history.append(name)
-            newest = name.epoch
-        }
-        return history
+        // Logged or not, an object holds committed records, and begins where a logged one ends or where the partition began then. So the way back from
+        // the last leader's last one leads over all that is kept. The way forward would not: nothing need follow one that was never logged.
+        let byEnd = Dictionary(names.map { ($0.endOffset, $0) }) { ($0.epoch, $0.baseOffset) > ($1.epoch, $1.baseOffset) ? $0 : $1 }
+        guard let last = byEnd.values.max(by: { ($0.epoch, $0.endOffset) < ($1.epoch, $1.endOffset) }) else { return [] }
+        return sequence(first: last) { byEnd[$0.baseOffset] }.reversed()
     }
 }
 

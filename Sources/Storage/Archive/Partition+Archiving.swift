@@ -121,6 +121,8 @@ extension Partition {
             archiving.isBusy = false
             switch sent {
             case .success(let segment):
+                // An attempt that seemed to fail may have left an object.
+                if archiving.trouble != nil { archiving.mustTidy = true }
                 archiving.succeeded()
                 archiving.waitsSince = nil
                 archiving.isBusy = true

@@ -76,6 +76,8 @@ struct ArchiveTests {
         // Sent by a leader that was deposed; by the same one with less; of records that were deleted; of a history that was given up.
         #expect(
             ArchivedName.history([name(100, 200, 3), a, b, name(150, 160, 4), c, d, name(0, 5, 1), name(301, 400, 3)]) == [a, b, c, d])
+        // The store's answer was lost, and before the same leader tried again the first records were deleted.
+        #expect(ArchivedName.history([name(5, 50, 1), a, b]) == [a, b])
         #expect(ArchivedName.history([]) == [])
     }
 
