@@ -31,24 +31,24 @@ def weed() -> str:
     return str(program)
 
 
-def weed_server(directory: pathlib.Path, master: int, volume: int, filer: int) -> list[str]:
+def weed_server(directory: pathlib.Path, master: int, volume: int, filer: int, volume_megabytes: int = 64) -> list[str]:
     """The command for a small one with a filer, on loopback alone."""
     ports = [f"-master.port={master}", f"-volume.port={volume}", f"-filer.port={filer}"]
     local = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1", f"-dir={directory}", "-master.telemetry=false"]
-    return [weed(), "server", *local, *ports, "-volume.max=50", "-master.volumeSizeLimitMB=64", "-filer"]
+    return [weed(), "server", *local, *ports, "-volume.max=50", f"-master.volumeSizeLimitMB={volume_megabytes}", "-filer"]
 
 
 class Seaweed:
     """A SeaweedFS in one process, on loopback. Its ports and its data stay the same over restarts."""
 
-    def __init__(self) -> None:
+    def __init__(self, volume_megabytes: int = 64) -> None:
         weed()  # skips before anything is made
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="weed-"))
         identity = {"name": KEY, "credentials": [{"accessKey": KEY, "secretKey": SECRET}], "actions": ["Admin", "Read", "List", "Write"]}
         (self.directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
         master, volume, filer, self.port = free_pairs(4)
         s3 = ["-s3", f"-s3.port={self.port}", "-s3.port.iceberg=0", "-s3.iam=false", f"-s3.config={self.directory}/s3.json"]
-        self.command = [*weed_server(self.directory, master, volume, filer), *s3]
+        self.command = [*weed_server(self.directory, master, volume, filer, volume_megabytes), *s3]
         self.process: subprocess.Popen | None = None
 
     @property

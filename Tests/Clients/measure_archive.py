@@ -1,0 +1,82 @@
+"""How quickly records go to a SeaweedFS on this machine and come back, and what that takes from producers.
+
+../../.build/clients-venv/bin/python measure_archive.py
+"""
+
+import json
+import os
+import pathlib
+import statistics
+import tempfile
+import time
+
+from harness.node import Node
+from harness.store import VARIABLES, Seaweed, client, make_bucket
+from test_archive import figure, until, wait_until_archived
+
+RECORDS = "3000000"
+ROUNDS = 3
+ARCHIVED = ["--config", "remote.storage.enable=true"]
+
+
+def processor_seconds(node: Node) -> dict[str, float]:
+    """Of the whole node, and of the threads that serve producers: its cores and the journal's lane."""
+    seconds = {"node": 0.0, "serving": 0.0}
+    for thread in pathlib.Path(f"/proc/{node.pid}/task").iterdir():
+        used = int((thread / "schedstat").read_text().split()[0]) / 1e9
+        seconds["node"] += used
+        if (thread / "comm").read_text().startswith(("NIO-ELT", "journal")):
+            seconds["serving"] += used
+    return seconds
+
+
+def produce(node: Node, topic: str, is_archived: bool, *options: str) -> dict[str, float]:
+    node.martlet("topics", "create", topic, "--partitions", "6", *(ARCHIVED if is_archived else []))
+    os.sync()
+    before = processor_seconds(node)
+    report = json.loads(node.martlet("bench", "produce", "--topic", topic, "--records", RECORDS, *options))
+    if is_archived:
+        wait_until_archived([node], topic)
+    used = {f"{who} CPU ms/MB": (seconds - before[who]) * 1e9 / report["bytes"] for who, seconds in processor_seconds(node).items()}
+    return {"MB/s": report["megabytesPerSecond"], **used}
+
+
+def there_and_back(node: Node, partitions: int) -> None:
+    topic = f"cold-{partitions}"
+    node.martlet("topics", "create", topic, "--partitions", str(partitions), "--config", "segment.bytes=4194304")
+    node.martlet("bench", "produce", "--topic", topic, "--partitions", str(partitions), "--records", "6000000")
+    os.sync()
+    began = time.monotonic()
+    node.martlet("topics", "alter", topic, *ARCHIVED, "--config", "local.retention.bytes=1000000")
+    # Not to its end: the last object waits for more records.
+    until(lambda: figure(node, "martlet_archive_bytes", topic) > 550e6, "it is not archived", timeout=120)
+    print(f"archiving {partitions} partitions: {figure(node, 'martlet_archive_bytes', topic) / 1e6 / (time.monotonic() - began):.0f} MB/s")
+    until(lambda: figure(node, "martlet_topic_bytes", topic) < 6e6 * partitions, "it stays on the node", timeout=60)
+    print(f"reading it: {json.loads(node.martlet('bench', 'consume', '--topic', topic))['megabytesPerSecond']:.0f} MB/s")
+
+
+def main() -> None:
+    store = Seaweed(volume_megabytes=1024)
+    with tempfile.TemporaryDirectory() as directory:
+        quick = {"limits.archive.delay-max-ms": 2000, "log.retention.check.interval.ms": 1000}
+        node = Node(pathlib.Path(directory), {"archive": "s3://records", "archive.endpoint": store.endpoint, **quick})
+        node.environment = VARIABLES
+        try:
+            store.start()
+            make_bucket(store.endpoint, "records")
+            # A new SeaweedFS takes some 15 s until it has volumes.
+            client(store.endpoint).put_object(Bucket="records", Key="first", Body=bytes(1 << 20))
+            node.start()
+            for partitions in (1, 6):
+                there_and_back(node, partitions)
+            for pace, options in (("paced", ["--rate", "1000000"]), ("unpaced", [])):
+                pairs = [[produce(node, f"{pace}-{n}-{kind}", kind, *options) for kind in (False, True)] for n in range(ROUNDS)]
+                for kind, runs in zip(("without", "with"), zip(*pairs)):
+                    print(f"{pace}, {kind} the archive:", {key: round(statistics.median(run[key] for run in runs), 2) for key in runs[0]})
+        finally:
+            node.kill()
+            store.end()
+
+
+if __name__ == "__main__":
+    main()
