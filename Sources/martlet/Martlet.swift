@@ -5,6 +5,13 @@ import ArgumentParser
 struct Martlet: AsyncParsableCommand {
     static let version = "0.1.0"
 
+    /// `packaging/stamp` overwrites the 32 bytes after the colon in the linked program, so that a new commit compiles nothing. They are read
+    /// at run time because this target is not optimised.
+    private static let stamp: StaticString = "martlet-commit:unknown                         "
+
+    /// The commit that the program was built from; "unknown" after a plain `swift build`.
+    static var commit: Substring { stamp.description.drop { $0 != ":" }.dropFirst().prefix { $0 != " " } }
+
     static let configuration = CommandConfiguration(
         commandName: "martlet",
         abstract: "A clustered Kafka-protocol gateway: no JVM, no ZooKeeper, one binary.",
@@ -13,7 +20,7 @@ struct Martlet: AsyncParsableCommand {
             Make a topic:          martlet topics create orders --partitions 6
             Any Kafka client can then connect to 127.0.0.1:9092.
             """,
-        version: version,
+        version: "\(version) (commit \(commit))",
         subcommands: [
             Serve.self, Settings.self, Health.self, Doctor.self, Cluster.self, Topics.self, Groups.self, TransactionsCommand.self,
             UsersCommand.self, AclsCommand.self, QuotasCommand.self, ArchiveCommand.self,
