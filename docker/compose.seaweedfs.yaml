@@ -14,7 +14,7 @@ x-archive: &archive
 
 services:
   seaweedfs:
-    image: chrislusf/seaweedfs:${SEAWEEDFS_VERSION:-latest}
+    image: chrislusf/seaweedfs:${SEAWEEDFS_VERSION:-4.18}
     restart: unless-stopped
     entrypoint: [sh, -ec]
     command:
@@ -23,12 +23,24 @@ services:
         {"identities": [{"name": "martlet", "actions": ["Admin", "Read", "List", "Write"],
           "credentials": [{"accessKey": "$$ARCHIVE_KEY", "secretKey": "$$ARCHIVE_SECRET"}]}]}
         END
-        (until echo "s3.bucket.create -name records" | weed shell -master localhost:9333 >/dev/null 2>&1; do sleep 1; done) &
-        exec weed server -dir=/data -ip=seaweedfs -ip.bind=0.0.0.0 -master.telemetry=false -filer -s3 -s3.config=/tmp/s3.json
+        # The filer is asked whether the bucket is there: the status of weed shell does not say it.
+        until wget -qO /dev/null http://127.0.0.1:8888/buckets/records/ 2>/dev/null; do
+          sleep 1
+          echo "s3.bucket.create -name records" | weed shell -master 127.0.0.1:9333 -filer 127.0.0.1:8888 || true
+        done &
+        # As many volumes as the disk holds, not eight.
+        exec weed server -dir=/data -ip=seaweedfs -ip.bind=0.0.0.0 -master.telemetry=false -filer -s3 -s3.config=/tmp/s3.json \
+          -volume.max=0 -master.volumeSizeLimitMB=1024
     environment:
       ARCHIVE_KEY: ${ARCHIVE_KEY:-martlet}
       ARCHIVE_SECRET: ${ARCHIVE_SECRET:-martlet-secret}
     volumes: ["archive:/data"]
+    # Healthy when the bucket exists and the S3 port answers. Nodes do not wait for that: they work while the store is away.
+    healthcheck:
+      test: wget -qO /dev/null http://127.0.0.1:8888/buckets/records/ && wget -qO /dev/null http://127.0.0.1:8333/healthz
+      interval: 3s
+      timeout: 5s
+      start_period: 120s
 
   martlet-1: { environment: *archive }
   martlet-2: { environment: *archive }
