@@ -1,32 +1,24 @@
-# A Martlet node: one program, linked with everything but the C library, and beside it only that library and a shell for whoever has to look inside.
+# A Martlet node, built from the sources: one static program, and a shell for whoever has to look inside. scripts/package makes the same image
+# without Docker.
 #
 #   docker build -f docker/Dockerfile -t martlet .
 #   docker run -p 9092:9092 -v martlet:/var/lib/martlet martlet
 
 FROM swift:6.3-bookworm AS build
-# Where there are no shared libraries the linker takes the static ones.
+# The scripts would install these themselves, but again after each change of the sources.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends busybox-static ca-certificates liblz4-dev libsnappy-dev libssl-dev libzstd-dev pkg-config zlib1g-dev \
-    && rm -rf /var/lib/apt/lists/* \
-    && rm /usr/lib/*/libcrypto.so /usr/lib/*/liblz4.so /usr/lib/*/libsnappy.so /usr/lib/*/libzstd.so /usr/lib/*/libz.so
+    && apt-get install -y --no-install-recommends busybox-static ca-certificates libicu-dev liblz4-dev libsnappy-dev libssl-dev libyaml-0-2 libzstd-dev \
+        pkg-config zlib1g-dev \
+    && rm -rf /var/lib/apt/lists/*
 WORKDIR /martlet
-COPY Package.swift ./
-COPY Sources Sources
-# The package names its tests: it is not read without them.
-COPY Tests Tests
+COPY . .
+# Of .git only the references are here. Git reads them if there is a folder for objects.
 RUN --mount=type=cache,target=/martlet/.build,sharing=locked \
-    swift build -c release --product martlet --static-swift-stdlib \
-    && install -D --strip .build/release/martlet /out/usr/local/bin/martlet
-# The C library comes from here, whatever the processor.
-RUN ldd /out/usr/local/bin/martlet | grep -o '/[^ ]*' | xargs cp --dereference --parents --target-directory=/out \
-    && install -D /bin/busybox /out/bin/busybox \
-    && chroot /out /bin/busybox --install -s /bin \
-    && install -d -m 1777 /out/tmp \
-    && install -D -m 644 /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/ca-certificates.crt \
-    && echo 'hosts: files dns' >/out/etc/nsswitch.conf \
-    && printf '%s\n' root:x:0:0:root:/:/bin/sh martlet:x:10001:10001:Martlet:/var/lib/martlet:/bin/sh >/out/etc/passwd \
-    && printf '%s\n' root:x:0: martlet:x:10001: >/out/etc/group \
-    && install -d -o 10001 -g 10001 /home/martlet
+    swift build -c release --product martlet \
+    && packaging/link-static /tmp/martlet \
+    && if [ -d .git ]; then mkdir -p .git/objects .git/refs && packaging/stamp /tmp/martlet "$(git rev-parse --short=12 HEAD)"; fi \
+    && packaging/image-root /tmp/martlet /out \
+    && install -d /home/martlet
 
 
 # Makes certificates for the nodes of compose.yaml.
@@ -45,7 +37,7 @@ ENTRYPOINT ["/martlet/scripts/certs", "/tls"]
 FROM scratch
 COPY --from=build /out /
 COPY --from=build --chown=10001:10001 /home/martlet /var/lib/martlet
-COPY docker/martlet.yaml /etc/martlet/
+# packaging/image.json says the same as the lines below.
 ENV PATH=/usr/local/bin:/bin MARTLET_CONFIG=/etc/martlet/martlet.yaml
 # By number: Kubernetes checks that it is not root.
 USER 10001

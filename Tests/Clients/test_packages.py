@@ -1,0 +1,181 @@
+"""What scripts/package makes is installed on a clean root, serves a real client and is removed. packaging/smoke adds systemd, docker/smoke Docker."""
+
+import contextlib
+import gzip
+import hashlib
+import json
+import os
+import re
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from adapters.confluent import Confluent
+from harness.certificates import Certificates
+from harness.node import ROOT, free_ports
+from harness.records import Record
+from harness.roots import InstalledNode, copy_base_system, inside, run
+
+pytestmark = pytest.mark.timeout(400)
+
+BUILT = ROOT / ".build/release/martlet"
+CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
+
+
+@pytest.fixture(scope="module")
+def packages(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    out = tmp_path_factory.mktemp("packages")
+    run(ROOT / "scripts/package", "--no-build", "--out", out)
+    yield out
+    shutil.rmtree(out)
+
+
+@pytest.fixture
+def root(tmp_path: Path) -> Iterator[Path]:
+    (tmp_path / "root").mkdir()
+    yield tmp_path / "root"
+    shutil.rmtree(tmp_path / "root")
+
+
+@contextlib.contextmanager
+def serving(directory: Path, *command: str) -> Iterator[InstalledNode]:
+    node = InstalledNode(directory, list(command))
+    try:
+        node.start()
+        yield node
+        assert node.stop(timeout=60) == 0, node.log_tail()
+    finally:
+        node.kill()
+
+
+def write_and_read(node: InstalledNode, rounds_before: int = 0) -> None:
+    """A record in each codec, since each is a library that must have been linked in."""
+    client = Confluent(node.address)
+    if not rounds_before:
+        client.create_topic("orders", 1)
+    values = [codec.encode() * 200 for codec in CODECS]
+    for codec, value in zip(CODECS, values):
+        client.produce("orders", 0, [Record(value)], codec=codec)
+    expected = values * (rounds_before + 1)
+    assert [record.value for record in client.consume("orders", 0, 0, len(expected))] == expected
+
+
+def test_the_version_names_the_commit(packages: Path) -> None:
+    said = run(packages / "martlet/bin/martlet", "--version")
+    assert said == run(BUILT, "--version")
+    match = re.fullmatch(r"\d+\.\d+\.\d+ \(commit ([0-9a-f]{12,})(-modified)?\)\n", said)
+    assert match, f"{said}: was it built by scripts/build?"
+    assert run("git", "-C", ROOT, "cat-file", "-t", match[1]) == "commit\n"
+
+
+def test_the_tarball_needs_nothing_but_the_kernel(packages: Path, root: Path, tmp_path: Path) -> None:
+    prefix = root / "usr/local"
+    prefix.mkdir(parents=True)
+    run("tar", "-xf", *packages.glob("*-linux-*.tar.gz"), "-C", prefix, "--strip-components=1")
+    with serving(tmp_path, *inside(root), "martlet", "serve") as node:
+        write_and_read(node)
+    for file in (prefix / "share/martlet/files").read_text().splitlines():
+        (prefix / file).unlink()
+    assert [path for path in prefix.rglob("*") if not path.is_dir()] == []
+
+
+@pytest.mark.parametrize("bundle", ["etc/ssl/certs/ca-certificates.crt", "etc/pki/tls/certs/ca-bundle.crt"])
+def test_names_and_authorities_are_those_of_the_system(packages: Path, root: Path, tmp_path: Path, bundle: str) -> None:
+    os.link(packages / "martlet/bin/martlet", root / "martlet")
+    certificates = Certificates(root / "tls")
+    certificates.make("node", "broker", "broker.test")
+    (root / bundle).parent.mkdir(parents=True)
+    shutil.copy(certificates.ca, root / bundle)
+    (root / "etc/hosts").write_text("127.0.0.1 broker.test\n")
+    # Modules of the system's own glibc, which the program must not depend on.
+    (root / "etc/nsswitch.conf").write_text("hosts: myhostname resolve\n")
+    listener = f"SSL://broker.test:{free_ports(1)[0]}"
+    node = InstalledNode(tmp_path, [*inside(root), "/martlet", "serve", "--tls-certificate", "/tls/broker.pem", "--tls-key", "/tls/broker.key"])
+    node.command += ["--listen", f"{listener},PLAINTEXT://{node.address}"]
+    try:
+        node.start()
+        assert "orders" in run(*inside(root), "/martlet", "topics", "create", "orders", "--bootstrap", listener)
+    finally:
+        node.kill()
+
+
+def test_the_deb_keeps_data_until_a_purge_is_confirmed(packages: Path, root: Path, tmp_path: Path) -> None:
+    copy_base_system(root)
+    os.link(*packages.glob("*.deb"), root / "martlet.deb")
+    dpkg = [*inside(root, "DEBIAN_FRONTEND=noninteractive"), "dpkg", "--force-unsafe-io"]
+    asking_dpkg = [*inside(root, "DEBIAN_FRONTEND=teletype"), "dpkg"]
+    data, settings = root / "var/lib/martlet", root / "etc/martlet/martlet.yaml"
+    enabled = root / "etc/systemd/system/multi-user.target.wants/martlet.service"
+
+    run(*dpkg, "--install", "/martlet.deb")
+    assert enabled.is_symlink()
+    assert run(*inside(root), "stat", "-c", "%U %a", "/var/lib/martlet") == "martlet 750\n"
+    share = root / "usr/share"
+    for completion in ("bash-completion/completions/martlet", "zsh/vendor-completions/_martlet", "fish/vendor_completions.d/martlet.fish"):
+        assert "reset-offsets" in (share / completion).read_text()
+    assert rb"martlet groups reset\-offsets" in gzip.decompress((share / "man/man1/martlet.1.gz").read_bytes())
+    assert "== swift-nio/NOTICE.txt ==" in (share / "doc/martlet/copyright").read_text()
+    unit = dict(re.findall(r"^(\w+)=(.*)", (root / "lib/systemd/system/martlet.service").read_text(), re.MULTILINE))
+    service = [*inside(root), "setpriv", "--reuid", unit["User"], "--regid", unit["User"], "--init-groups", *unit["ExecStart"].split()]
+    with serving(tmp_path, *service) as node:
+        write_and_read(node)
+
+    run(*dpkg, "--remove", "martlet")
+    assert not (root / "usr/bin/martlet").exists() and settings.exists()
+    assert "is kept" in run(*dpkg, "--purge", "martlet")
+    assert not settings.exists() and not enabled.is_symlink()
+
+    run(*dpkg, "--install", "/martlet.deb")
+    with serving(tmp_path, *service) as node:
+        write_and_read(node, rounds_before=1)
+    assert "Delete Martlet's data" in run(*asking_dpkg, "--purge", "martlet", stdin="yes\n")
+    assert not data.exists()
+
+
+def test_the_defaults_in_the_packaged_settings_are_the_real_ones() -> None:
+    defaults = re.findall(r"^#(\S+): (.*)", (ROOT / "packaging/martlet.yaml").read_text().split("# ----")[1], re.MULTILINE)
+    reference = (ROOT / "docs/configuration.md").read_text()  # made from the code
+    assert defaults
+    for name, value in defaults:
+        assert re.search(rf"\| `{re.escape(name)}` \| \w+ \| `{value}` \|", reference), name
+
+
+def test_the_image_serves_as_its_configuration_says(packages: Path, root: Path, tmp_path: Path) -> None:
+    run("tar", "-xf", *packages.glob("*-image-*.tar.gz"), "-C", tmp_path)
+    (manifest,) = json.loads((tmp_path / "manifest.json").read_text())
+    image = json.loads((tmp_path / manifest["Config"]).read_text())
+    (layer,) = (tmp_path / name for name in manifest["Layers"])
+    assert image["rootfs"]["diff_ids"] == [f"sha256:{hashlib.sha256(layer.read_bytes()).hexdigest()}"]
+    run("tar", "-xf", layer, "-C", root)
+    layer.unlink()
+    config = image["config"]
+    container = [*inside(root, *config["Env"], user=f"{config['User']}:{config['User']}"), "sh", "-c", 'cd "$0" && exec "$@"', config["WorkingDir"]]
+    with serving(tmp_path, *container, *config["Entrypoint"], *config["Cmd"]) as node:
+        write_and_read(node)
+        run(*container, *config["Healthcheck"]["Test"][1:], "--admin", f"127.0.0.1:{node.admin_port}", "--timeout", "30")
+
+
+def test_a_clone_installs_and_quickstart_takes_what_is_there(root: Path) -> None:
+    clone, prefix = root / "clone", root / "my programs"
+    run("git", "clone", "--quiet", f"file://{ROOT}", clone)
+    # Compiling again would take twenty minutes: the clone borrows this checkout's objects.
+    (clone / ".build").mkdir()
+    for name in ("release", "checkouts"):
+        (clone / ".build" / name).symlink_to(ROOT / ".build" / name)
+
+    def quickstart() -> str:
+        """In a network of its own, where the default ports are free."""
+        script = """ip link set lo up; trap '"$0" --down' EXIT; "$0" """
+        return run("env", "-i", f"PATH={prefix}/bin:/usr/sbin:/usr/bin", "unshare", "--net", "bash", "-ec", script, clone / "scripts/quickstart")
+
+    run(clone / "scripts/install", "--no-build", "--prefix", prefix)
+    said = quickstart()
+    assert f"using {prefix}/bin/martlet" in said and "\nhello\n" in said
+
+    run(clone / "scripts/install", "--remove", "--prefix", prefix)
+    assert list(prefix.rglob("*martlet*")) == []
+    assert "is not installed" in run(clone / "scripts/install", "--remove", "--prefix", prefix, status=1)
+    # The same cluster goes on with another program.
+    assert f"using {shutil.which('martlet', path='/usr/bin') or clone / '.build/packages/martlet/bin/martlet'}" in quickstart()
