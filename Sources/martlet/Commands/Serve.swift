@@ -52,6 +52,7 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.queueBroker)) var seaweedmqBroker: String?
     @Option(help: .about(.queueFiler)) var seaweedmqFiler: String?
     @Option(help: .about(.cores)) var cores: String?
+    @Option(help: .about(.featureLevelMax)) var featureLevelMax: String?
     @Option(help: .about(.logLevel)) var logLevel: String?
     @Option(help: .about(.logFormat)) var logFormat: String?
 
@@ -73,7 +74,7 @@ struct Serve: AsyncParsableCommand {
             (.tlsKey, tlsKey), (.tlsCA, tlsCa), (.tlsPrincipal, tlsPrincipal), (.archive, archive), (.archiveEndpoint, archiveEndpoint),
             (.archiveRegion, archiveRegion), (.queueBroker, seaweedmqBroker), (.queueFiler, seaweedmqFiler), (.cores, cores),
             (.logLevel, logLevel),
-            (.logFormat, logFormat),
+            (.logFormat, logFormat), (.featureLevelMax, featureLevelMax),
         ]
         return own.compactMap { key, value in
             value.map { Setting(key: key.rawValue, value: $0, source: .flag(key.flagName)) }

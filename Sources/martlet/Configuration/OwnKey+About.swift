@@ -91,6 +91,10 @@ extension OwnKey {
         case .cores:
             About(
                 "number", "one for each processor that this process may use, at most 8", allowed: "1 to 256", "Event loops, each a thread.")
+        case .featureLevelMax:
+            About(
+                "level", "the newest that this release knows", allowed: "a number, not below the level that the cluster has",
+                "Holds the cluster's feature level at this one or below, so that nodes can go back to an older release.")
         case .logLevel:
             About("level", "info", allowed: "debug, info, warning or error", "The least important lines that are logged.")
         case .logFormat:

@@ -22,6 +22,7 @@ enum OwnKey: String, CaseIterable {
     case queueBroker = "seaweedmq.broker"
     case queueFiler = "seaweedmq.filer"
     case cores
+    case featureLevelMax = "feature-level-max"
     case logLevel = "log-level"
     case logFormat = "log-format"
 

@@ -103,6 +103,13 @@ struct ServeOptions {
         case .cores:
             guard let count = Int(value), (1...256).contains(count) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             cores = count
+        case .featureLevelMax:
+            let known = FeatureLevel.known
+            guard let level = Int16(value), level >= known.lowerBound else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard level < known.upperBound else { break }
+            node.features = known.lowerBound...level
+            warnings.append(
+                "\(key.rawValue): this node acts as if it knew no feature level above \(level); its release knows \(known.upperBound)")
         case .logLevel:
             guard let level = LogLevel(name: value) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             logLevel = level

@@ -32,7 +32,8 @@ extension SettingEntry {
     init(_ key: OwnKey) {
         let about = key.about
         self.init(
-            name: key.rawValue, alsoCalled: key.kafkaNames, type: key == .cores ? "int" : "string", standard: about.standard,
+            name: key.rawValue, alsoCalled: key.kafkaNames, type: [.cores, .featureLevelMax].contains(key) ? "int" : "string",
+            standard: about.standard,
             allowed: about.allowed, changes: .atStart, meaning: about.documentation, environment: key.environmentName, flag: key.flagName)
     }
 
