@@ -19,7 +19,7 @@ let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 // Lowest first: a target may depend only on targets above it (ARCHITECTURE.md, "Rooms").
 let package = Package(
     name: "martlet",
-    products: [.executable(name: "martlet", targets: ["martlet"])],
+    products: [.executable(name: "martlet", targets: ["martlet"]), .library(name: "KafkaClient", targets: ["KafkaClient"])],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
@@ -208,6 +208,10 @@ let package = Package(
             name: "wire-benchmark", dependencies: ["KafkaProtocol", "KafkaMessages", bytes], path: "Sources/WireBenchmark",
             swiftSettings: settings),
 
+        // A package of its own. It is a target here too, so that the tests have it without a second build of the library.
+        .executableTarget(
+            name: "lines-example", dependencies: ["KafkaClient"], path: "Examples/Lines/Sources", swiftSettings: settingsUnoptimised),
+
         // Tests
         .target(
             name: "NodeFixtures",
@@ -281,7 +285,7 @@ let package = Package(
         .testTarget(
             name: "KafkaClientTests",
             dependencies: [
-                "KafkaClient", "KafkaMessages", "KafkaProtocol", bytes, .product(name: "NIOPosix", package: "swift-nio"),
+                "KafkaClient", "KafkaMessages", "KafkaProtocol", "KafkaRecords", bytes, .product(name: "NIOPosix", package: "swift-nio"),
             ],
             swiftSettings: settingsUnoptimised),
         .testTarget(name: "BenchTests", dependencies: ["Bench", "KafkaClient", "KafkaRecords", bytes], swiftSettings: settingsUnoptimised),

@@ -28,6 +28,9 @@ public enum KafkaClientError: Error, Hashable, Sendable {
         }
     }
 
+    /// Whether a group has gone on without this member, or is about to: its offsets were not taken, and its next poll joins again.
+    public var isRebalance: Bool { code == .rebalanceInProgress || code == .illegalGeneration || code == .unknownMemberId }
+
     /// The server's code, if it gave one.
     public var code: ErrorCode? {
         if case .refused(let code, _, _) = self { code } else { nil }

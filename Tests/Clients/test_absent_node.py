@@ -40,10 +40,11 @@ def test_administrators_go_on_without_a_dead_node(new_cluster):
     killed = time.monotonic()
     assert listed(cluster) == 3, "who only restarts is not forgotten"
     alive = [node.address for node in cluster.nodes if node.alive]
-    # It asks every node, and says why that takes a while.
+    # Our own commands wait only until others have taken over what it coordinated.
     groups = subprocess.run([binary(), "groups", "list", "--output", "json", "--bootstrap", alive[0]], capture_output=True, text=True, timeout=40)
     assert names <= {group["group"] for group in json.loads(groups.stdout)}, groups.stderr
-    assert f"cannot connect to {victim.address}" in groups.stderr and "trying again" in groups.stderr
+    cluster.nodes[0].martlet("transactions", "list")
+    assert listed(cluster) == 3, "they have waited until it was no longer listed"
     while listed(cluster) == 3:
         assert time.monotonic() < killed + SESSION + 2, "a dead node is still in the list"
         time.sleep(0.1)

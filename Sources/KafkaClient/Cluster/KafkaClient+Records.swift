@@ -27,34 +27,42 @@ extension KafkaClient {
         _ records: ByteBuffer, to topic: String, partition: Int32, acks: Int16 = -1, timeout: Duration = .seconds(30)
     ) async throws(KafkaClientError) -> ProducedAt {
         try await retryingAdmin { () async throws(KafkaClientError) in
-            let (view, leader) = try await self.leader(of: topic, partition)
-            let request = ProduceRequest.with { request in
-                request.acks = acks
-                request.timeoutMs = Int32(clamping: timeout.wholeMilliseconds)
-                request.topicData = [
-                    .with { data in
-                        data.name = topic
-                        data.topicId = view.id
-                        data.partitionData = [
-                            .with {
-                                $0.index = partition
-                                $0.records = RecordData(records)
-                            }
-                        ]
-                    }
-                ]
-            }
-            if acks == 0 {
-                try await self.connection(to: .node(leader)).sendWithoutAnswer(request)
-                return ProducedAt(partition: partition, baseOffset: -1, logAppendTime: -1)
-            }
-            let response = try await self.send(request, to: .node(leader), timeout: timeout + .seconds(5))
-            guard let answer = response.responses.first?.partitionResponses.first else {
-                throw .badAnswer(from: "node \(leader)", to: .produce, .truncated)
-            }
-            try Self.check(answer.errorCode, "partition \(partition) of \(topic)", answer.errorMessage)
-            return ProducedAt(partition: partition, baseOffset: answer.baseOffset, logAppendTime: answer.logAppendTimeMs)
+            try await self.produceOnce(records, to: topic, partition: partition, acks: acks, timeout: timeout, transactionalID: nil)
         }
+    }
+
+    func produceOnce(
+        _ records: ByteBuffer, to topic: String, partition: Int32, acks: Int16, timeout: Duration, transactionalID: String?
+    ) async throws(KafkaClientError) -> ProducedAt {
+        let (view, leader) = try await self.leader(of: topic, partition)
+        let request = ProduceRequest.with { request in
+            request.transactionalId = transactionalID
+            request.acks = acks
+            request.timeoutMs = Int32(clamping: timeout.wholeMilliseconds)
+            request.topicData = [
+                .with { data in
+                    data.name = topic
+                    data.topicId = view.id
+                    data.partitionData = [
+                        .with {
+                            $0.index = partition
+                            $0.records = RecordData(records)
+                        }
+                    ]
+                }
+            ]
+        }
+        if acks == 0 {
+            try await self.connection(to: .node(leader)).sendWithoutAnswer(request)
+            return ProducedAt(partition: partition, baseOffset: -1, logAppendTime: -1)
+        }
+        let newest = transactionalID == nil ? nil : TransactionVersions.produce
+        let response = try await self.send(request, to: .node(leader), newest: newest, timeout: timeout + .seconds(5))
+        guard let answer = response.responses.first?.partitionResponses.first else {
+            throw .badAnswer(from: "node \(leader)", to: .produce, .truncated)
+        }
+        try Self.check(answer.errorCode, "partition \(partition) of \(topic)", answer.errorMessage)
+        return ProducedAt(partition: partition, baseOffset: answer.baseOffset, logAppendTime: answer.logAppendTimeMs)
     }
 
     /// The offset of a place in a partition; -1 if no record is that young.
@@ -93,7 +101,9 @@ extension KafkaClient {
 
     /// A topic and the leader of one of its partitions, from what is known if that will do.
     func leader(of name: String, _ index: Int32) async throws(KafkaClientError) -> (ClusterView.Topic, Int32) {
-        let topic = try await recentTopic(name)
+        var topic = try await recentTopic(name)
+        // It may have grown since.
+        if index >= topic.partitions.count { topic = try await self.topic(name) }
         guard let partition = topic.partitions.first(where: { $0.index == index }) else {
             throw .refused(
                 .unknownTopicOrPartition, about: "partition \(index) of \(name)",

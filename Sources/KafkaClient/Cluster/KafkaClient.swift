@@ -3,7 +3,7 @@ public import KafkaProtocol
 public import NIOCore
 public import NIOPosix
 
-/// A cluster, for commands: finds the node for each request, connects to it, and tries again what may succeed later.
+/// A cluster: finds the node for each request, connects to it, and tries again what may succeed later.
 ///
 /// Works with any server of Kafka's protocol. Close it when done.
 public actor KafkaClient {
@@ -24,7 +24,15 @@ public actor KafkaClient {
     private let bootstrap: [BrokerAddress]
     private let group: any EventLoopGroup
     private var connections: [BrokerAddress: KafkaConnection] = [:]
+    /// Tasks that need the same node wait for the same attempt: thousands of them must not take a socket each.
+    private var connecting: [BrokerAddress: Task<Result<KafkaConnection, KafkaClientError>, Never>] = [:]
     private var view: ClusterView?
+    /// Topics as they were last described; dropped with the view.
+    private var topics: [String: ClusterView.Topic] = [:]
+    /// Where the nodes were last said to be. It outlives the view: the nodes given at the start may be the ones that have died.
+    private var addresses: [BrokerAddress] = []
+    /// Nodes whose last connection failed. They are asked last, since one that has fallen silent costs a whole timeout.
+    private var suspects: Set<BrokerAddress> = []
     /// As they were last told; dropped whenever an attempt fails.
     var coordinators: [CoordinatorKind: [String: ClusterView.Broker]] = [:]
 
@@ -40,6 +48,21 @@ public actor KafkaClient {
         self.group = group
     }
 
+    /// - Parameter bootstrap: `HOST:PORT`, or several with commas between them.
+    public init(bootstrap: String, options: ClientOptions = ClientOptions()) throws(KafkaClientError) {
+        guard !bootstrap.contains("/"), let addresses = BrokerAddress.list(bootstrap) else {
+            throw .invalid("bootstrap '\(bootstrap)': expected HOST:PORT, or several with commas between them")
+        }
+        self.init(bootstrap: addresses, options: options)
+    }
+
+    /// A client of the same cluster with connections of its own. A node answers in order, so a request that waits there holds up all behind it.
+    nonisolated func sibling(retryTimeout: Duration) -> KafkaClient {
+        var options = options
+        options.retryTimeout = retryTimeout
+        return KafkaClient(bootstrap: bootstrap, options: options, group: group)
+    }
+
     /// Ends all connections.
     public func close() {
         for connection in connections.values { connection.close() }
@@ -52,7 +75,12 @@ public actor KafkaClient {
     public func send<Request: RequestMessage>(
         _ request: Request, to target: Target, newest: Int16? = nil, timeout: Duration? = nil
     ) async throws(KafkaClientError) -> Request.Response {
-        let connection = try await connection(to: target)
+        try await send(request, over: try await connection(to: target), newest: newest, timeout: timeout)
+    }
+
+    func send<Request: RequestMessage>(
+        _ request: Request, over connection: KafkaConnection, newest: Int16?, timeout: Duration?
+    ) async throws(KafkaClientError) -> Request.Response {
         do throws(KafkaClientError) {
             return try await connection.send(request, newest: newest, timeout: timeout)
         } catch {
@@ -83,6 +111,9 @@ public actor KafkaClient {
         do throws(KafkaClientError) {
             let view = ClusterView(try await connection.send(request))
             self.view = view
+            if topics == nil { self.topics = [:] }
+            for topic in view.topics { self.topics[topic.name] = topic.error.isNone ? topic : nil }
+            if !view.brokers.isEmpty { addresses = view.brokers.map(\.address) }
             return view
         } catch {
             forget(connection, after: error)
@@ -131,7 +162,7 @@ public actor KafkaClient {
             } catch {
                 guard error.isRetriable, ContinuousClock.now < deadline else { throw error }
                 // Nobody listens there: waiting half a minute would only hide it.
-                if case .cannotConnect = error, view == nil { throw error }
+                if case .cannotConnect = error, addresses.isEmpty { throw error }
                 if let end = silence, ContinuousClock.now >= end {
                     options.waits(error)
                     silence = nil
@@ -143,10 +174,7 @@ public actor KafkaClient {
     }
 
     /// A topic as it was last described, if that was not yet doubted.
-    func knownTopic(_ name: String) -> ClusterView.Topic? {
-        guard let topic = view?.topic(name), topic.error.isNone else { return nil }
-        return topic
-    }
+    func knownTopic(_ name: String) -> ClusterView.Topic? { topics[name] }
 
     /// As ``knownTopic(_:)``, or asked for now.
     func recentTopic(_ name: String) async throws(KafkaClientError) -> ClusterView.Topic {
@@ -157,6 +185,7 @@ public actor KafkaClient {
     /// Makes the next request ask who leads and who coordinates.
     func doubtView() {
         view = nil
+        topics = [:]
         coordinators = [:]
     }
 
@@ -174,12 +203,11 @@ public actor KafkaClient {
     }
 
     private func anyConnection() async throws(KafkaClientError) -> KafkaConnection {
-        let known = view?.brokers.map(\.address) ?? []
         var candidates = bootstrap
-        for address in known where !candidates.contains(address) { candidates.append(address) }
+        for address in addresses where !candidates.contains(address) { candidates.append(address) }
         if let open = candidates.lazy.compactMap({ self.connections[$0] }).first { return open }
         var failure = KafkaClientError.invalid("no address to connect to was given")
-        for address in candidates {
+        for address in candidates.filter({ !suspects.contains($0) }) + candidates.filter({ suspects.contains($0) }) {
             do throws(KafkaClientError) {
                 return try await open(address)
             } catch {
@@ -189,16 +217,24 @@ public actor KafkaClient {
         throw failure
     }
 
-    private func open(_ address: BrokerAddress) async throws(KafkaClientError) -> KafkaConnection {
+    func open(_ address: BrokerAddress) async throws(KafkaClientError) -> KafkaConnection {
         if let connection = connections[address] { return connection }
-        let connection = try await KafkaConnection.connect(to: address, on: group, options: options)
-        // While this one was made another task may have made one too.
-        if let other = connections[address] {
-            connection.close()
-            return other
+        let attempt = connecting[address] ?? Task { await connect(address) }
+        connecting[address] = attempt
+        return try await attempt.value.get()
+    }
+
+    private func connect(_ address: BrokerAddress) async -> Result<KafkaConnection, KafkaClientError> {
+        defer { connecting[address] = nil }
+        do throws(KafkaClientError) {
+            let connection = try await KafkaConnection.connect(to: address, on: group, options: options)
+            connections[address] = connection
+            suspects.remove(address)
+            return .success(connection)
+        } catch {
+            suspects.insert(address)
+            return .failure(error)
         }
-        connections[address] = connection
-        return connection
     }
 
     private func forget(_ connection: KafkaConnection, after error: KafkaClientError) {
@@ -206,6 +242,7 @@ public actor KafkaClient {
         case .cannotConnect, .closed, .timedOut, .badAnswer:
             if connections[connection.address] === connection { connections[connection.address] = nil }
             connection.close()
+            suspects.insert(connection.address)
             doubtView()
         case .unwritable, .unsupported, .refused, .invalid: break
         }

@@ -30,6 +30,39 @@ extension KafkaClient {
         try await retrying { () async throws(KafkaClientError) in try await self.findCoordinators(of: groups) }
     }
 
+    /// The nodes to ask for a whole list. A dead node stays listed for some seconds; it is left out once others have taken over all that it coordinated.
+    func coordinatingNodes(_ kind: CoordinatorKind) async throws(KafkaClientError) -> [ClusterView.Broker] {
+        var nodes: [ClusterView.Broker] = []
+        for broker in try await known().brokers {
+            do throws(KafkaClientError) {
+                _ = try await open(broker.address)
+                nodes.append(broker)
+            } catch {
+                guard await coordinatesNothing(broker.id, kind) else { throw error }
+            }
+        }
+        return nodes
+    }
+
+    /// Names whose hashes (Java's, of base 31) follow one another, so that each of up to 4,096 shards has one of them.
+    private static let namesOfAllShards = (0..<4096).map { (number: Int) in
+        let digits: [Int] = [number / 961, number / 31 % 31, number % 31]
+        return "martlet-probe-" + String(decoding: digits.map { UInt8(65 + $0) }, as: UTF8.self)
+    }
+
+    /// False also where it cannot be told: during an election, or for a user who may not ask.
+    private func coordinatesNothing(_ node: Int32, _ kind: CoordinatorKind) async -> Bool {
+        coordinators[kind] = nil
+        do throws(KafkaClientError) {
+            // One name first, so that a user without the right is not refused a thousand times.
+            _ = try await coordinator(of: Self.namesOfAllShards[0], kind)
+            let found = try await findCoordinators(of: Self.namesOfAllShards, kind)
+            return Self.namesOfAllShards.allSatisfy { (found[$0]?.id ?? node) != node }
+        } catch {
+            return false
+        }
+    }
+
     func findCoordinators(
         of names: [String], _ kind: CoordinatorKind = .group
     ) async throws(KafkaClientError) -> [String: ClusterView.Broker] {

@@ -7,14 +7,17 @@ private let newestWithNames: Int16 = 9
 extension KafkaClient {
     /// What a group has committed.
     ///
-    /// - Parameter partitions: only these; nil: all.
+    /// - Parameters:
+    ///   - partitions: only these; nil: all.
+    ///   - stable: waits for open transactions that have offsets of them (KIP-447).
     /// - Returns: only those that have a committed offset.
     public func committedOffsets(
-        of group: String, _ partitions: [TopicPartition]? = nil
+        of group: String, _ partitions: [TopicPartition]? = nil, stable: Bool = false
     ) async throws(KafkaClientError) -> [TopicPartition: GroupOffset] {
         let topics = partitions?.byTopic()
         let request = OffsetFetchRequest.with { request in
             request.groupId = group
+            request.requireStable = stable
             request.topics = topics?.map { topic, partitions in
                 .with {
                     $0.name = topic
@@ -75,9 +78,16 @@ extension KafkaClient {
     ///
     /// - Throws: ``KafkaClientError/refused(_:about:detail:)``, with `UNKNOWN_MEMBER_ID` if the group has members; some may be committed then.
     public func commitOffsets(_ offsets: [TopicPartition: GroupOffset], of group: String) async throws(KafkaClientError) {
+        try await commitOffsets(offsets, as: Membership(group: group))
+    }
+
+    func commitOffsets(_ offsets: [TopicPartition: GroupOffset], as member: Membership) async throws(KafkaClientError) {
         if offsets.isEmpty { return }
+        let group = member.group
         let request = OffsetCommitRequest.with { request in
             request.groupId = group
+            request.memberId = member.id
+            request.generationIdOrMemberEpoch = member.generation
             request.topics = offsets.keys.byTopic().map { topic, partitions in
                 .with { data in
                     data.name = topic

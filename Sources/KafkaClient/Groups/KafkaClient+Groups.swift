@@ -14,7 +14,7 @@ extension KafkaClient {
         }
         return try await retrying { () async throws(KafkaClientError) in
             var groups: [GroupListing] = []
-            for broker in try await self.known().brokers {
+            for broker in try await self.coordinatingNodes(.group) {
                 let version = try await self.version(of: ListGroupsRequest.self, at: .node(broker.id)) ?? 0
                 if version < 4, !states.isEmpty { throw .invalid("this server is too old to choose groups by state (KIP-518)") }
                 if version < 5, !types.isEmpty { throw .invalid("this server is too old to choose groups by type (KIP-848)") }

@@ -17,8 +17,8 @@ extension KafkaClient {
         }
         return try await retrying { () async throws(KafkaClientError) in
             var found: [TransactionSummary] = []
-            let everybody = try await self.known().brokers.map(\.id)
-            for node in nodes ?? everybody {
+            let asked = if let nodes { nodes } else { try await self.coordinatingNodes(.transaction).map(\.id) }
+            for node in asked {
                 let response = try await self.send(request, to: .node(node))
                 try Self.check(response.errorCode, "the transactions of node \(node)", nil)
                 if let unknown = response.unknownStateFilters.first { throw .invalid("there is no state '\(unknown)' of transactions") }

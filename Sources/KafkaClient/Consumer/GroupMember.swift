@@ -1,0 +1,211 @@
+import KafkaMessages
+import KafkaProtocol
+
+/// Who commits. Without id and generation it is somebody outside the group.
+struct Membership: Hashable, Sendable {
+    var group: String
+    var id = ""
+    var generation: Int32 = -1
+}
+
+/// A member of a group, by the classic protocol with eager rebalances. It sends heartbeats by itself, but joins only when asked to: so
+/// partitions are not taken away while the application works on their records.
+actor GroupMember {
+    private enum State {
+        case outside
+        case joining
+        case stable
+        /// The group waits for it to join again; its heartbeats go on until then.
+        case awaited
+        /// A heartbeat was refused for good. The next poll is told.
+        case refused(KafkaClientError)
+        case closed
+    }
+
+    private let client: KafkaClient
+    private let topics: [String]
+    private let options: ConsumerOptions
+    private var membership: Membership
+    private var state = State.outside
+    private var heartbeats: Task<Void, Never>?
+    /// Nil during a poll.
+    private var idleSince: ContinuousClock.Instant?
+    private var lastHeard = ContinuousClock.now
+    /// Only in the group's leader: the partitions by topic that it has shared out, and when it last compared them with the cluster's.
+    private var shared: (counts: [String: Int], checked: ContinuousClock.Instant)?
+
+    init(_ client: KafkaClient, group: String, topics: [String], options: ConsumerOptions) {
+        self.client = client
+        self.topics = topics
+        self.options = options
+        membership = Membership(group: group)
+    }
+
+    private var about: String { CoordinatorKind.group.about(membership.group) }
+    private var coordinator: KafkaClient.Target { .coordinator(membership.group) }
+
+    func note(isPolling: Bool) { idleSince = isPolling ? nil : .now }
+
+    /// Whether the partitions of its last join are still its own.
+    func isStable() async throws(KafkaClientError) -> Bool {
+        if case .refused(let error) = state {
+            state = .outside
+            throw error
+        }
+        if let (counts, checked) = shared, ContinuousClock.now - checked > options.metadataAgeMax {
+            guard try await client.partitionCounts(of: counts.keys.sorted()) == counts else { return false }
+            shared?.checked = .now
+        }
+        guard case .stable = state else { return false }
+        return ContinuousClock.now - lastHeard < options.sessionTimeout
+    }
+
+    /// Waits for the group's next generation.
+    func join() async throws(KafkaClientError) -> (Membership, [TopicPartition]) {
+        heartbeats?.cancel()
+        try change(to: .joining)
+        // Names a cluster that is not there, or a topic that may not be read, before the group is disturbed.
+        _ = try await client.partitionCounts(of: topics)
+        var failingSince: ContinuousClock.Instant?
+        while true {
+            try change(to: .joining)
+            do throws(KafkaClientError) {
+                let partitions = try await joinOnce()
+                try change(to: .stable)
+                lastHeard = .now
+                // Weakly, so that a consumer which is dropped without being closed does not keep its partitions.
+                heartbeats = Task { [weak self] in while await self?.beat() ?? false {} }
+                return (membership, partitions)
+            } catch {
+                if error.code == .unknownMemberId { membership.id = "" }
+                let since = failingSince ?? .now
+                failingSince = since
+                guard error.isRebalance || (error.isRetriable && ContinuousClock.now - since < options.retryTimeout) else { throw error }
+                await client.doubtView()
+                try await client.pause(client.options.retryBackoff)
+            }
+        }
+    }
+
+    /// Leaves for good.
+    func close() async {
+        let former = state
+        state = .closed
+        heartbeats?.cancel()
+        // The leave would wait behind the join.
+        if case .joining = former { await client.close() }
+        await leave()
+    }
+
+    private func change(to next: State) throws(KafkaClientError) {
+        if case .closed = state { throw KafkaConsumer.closedError }
+        state = next
+    }
+
+    private func joinOnce() async throws(KafkaClientError) -> [TopicPartition] {
+        var request = JoinGroupRequest()
+        (request.groupId, request.memberId, request.protocolType) = (membership.group, membership.id, "consumer")
+        request.sessionTimeoutMs = Int32(clamping: options.sessionTimeout.wholeMilliseconds)
+        request.rebalanceTimeoutMs = Int32(clamping: options.pollIntervalMax.wholeMilliseconds)
+        do throws(ProtocolError) {
+            let subscription = try ConsumerProtocol.subscription(to: topics)
+            request.protocols = options.assignors.map { assignor in .with { ($0.name, $0.metadata) = (assignor.rawValue, subscription) } }
+        } catch {
+            throw .unwritable(.joinGroup, error)
+        }
+        let patience = options.pollIntervalMax + client.options.requestTimeout
+        var joined = try await client.send(request, to: coordinator, timeout: patience)
+        if joined.errorCode == .memberIdRequired {
+            (membership.id, request.memberId) = (joined.memberId, joined.memberId)
+            joined = try await client.send(request, to: coordinator, timeout: patience)
+        }
+        try KafkaClient.check(joined.errorCode, about, nil)
+        (membership.id, membership.generation) = (joined.memberId, joined.generationId)
+        var sync = SyncGroupRequest()
+        (sync.groupId, sync.memberId, sync.generationId) = (membership.group, membership.id, membership.generation)
+        (sync.protocolType, sync.protocolName) = (request.protocolType, joined.protocolName)
+        shared = nil
+        if joined.leader == joined.memberId { sync.assignments = try await assignments(for: joined) }
+        let synced = try await client.send(sync, to: coordinator)
+        try KafkaClient.check(synced.errorCode, about, nil)
+        guard let partitions = ConsumerProtocol.partitions(in: synced.assignment) else {
+            throw .invalid("\(about): the assignment that its leader \(joined.leader) has made cannot be read")
+        }
+        return partitions
+    }
+
+    private func assignments(for joined: JoinGroupResponse) async throws(KafkaClientError) -> [SyncGroupRequest.SyncGroupRequestAssignment]
+    {
+        guard let assignor = joined.protocolName.flatMap(PartitionAssignor.init) else {
+            throw .invalid("\(about) has chosen the assignor '\(joined.protocolName ?? "")', which this member did not offer")
+        }
+        var subscriptions: [String: Set<String>] = [:]
+        for member in joined.members {
+            guard let topics = ConsumerProtocol.topics(in: member.metadata) else {
+                throw .invalid("\(about): the subscription of member \(member.memberId) cannot be read")
+            }
+            subscriptions[member.memberId] = Set(topics)
+        }
+        let counts = try await client.partitionCounts(of: Set(subscriptions.values.joined()).sorted())
+        shared = (counts, .now)
+        var assignments: [SyncGroupRequest.SyncGroupRequestAssignment] = []
+        do throws(ProtocolError) {
+            for (member, partitions) in assignor.assign(subscriptions, counts).sorted(by: { $0.key < $1.key }) {
+                let bytes = try ConsumerProtocol.assignment(of: partitions)
+                assignments.append(.with { ($0.memberId, $0.assignment) = (member, bytes) })
+            }
+        } catch {
+            throw .unwritable(.syncGroup, error)
+        }
+        return assignments
+    }
+
+    /// Waits for the next heartbeat's time, and sends it. Once its task is cancelled it changes nothing: the state is of another generation then.
+    ///
+    /// - Returns: whether another shall follow.
+    private func beat() async -> Bool {
+        do throws(KafkaClientError) {
+            try await client.pause(options.heartbeatInterval)
+            if Task.isCancelled { return false }
+            if let idleSince, ContinuousClock.now - idleSince > options.pollIntervalMax {
+                state = .outside
+                await leave()
+                return false
+            }
+            var request = HeartbeatRequest()
+            (request.groupId, request.memberId, request.generationId) = (membership.group, membership.id, membership.generation)
+            // Soon enough to find the next coordinator within the session, should this one have fallen silent.
+            let timeout = min(client.options.requestTimeout, options.sessionTimeout / 3)
+            try KafkaClient.check(try await client.send(request, to: coordinator, timeout: timeout).errorCode, about, nil)
+            lastHeard = .now
+        } catch {
+            if Task.isCancelled { return false }
+            if error.code == .rebalanceInProgress {
+                state = .awaited
+            } else if error.isRetriable {
+                await client.doubtView()
+            } else {
+                state = error.isRebalance ? .outside : .refused(error)
+                return false
+            }
+        }
+        return true
+    }
+
+    private func leave() async {
+        let id = membership.id
+        if id.isEmpty { return }
+        membership.id = ""
+        var request = LeaveGroupRequest()
+        (request.groupId, request.memberId, request.members) = (membership.group, id, [.with { $0.memberId = id }])
+        // Twice, since the coordinator may have moved. If that fails too, the end of the session does the same.
+        for _ in 0..<2 {
+            do throws(KafkaClientError) {
+                let response = try await client.send(request, to: coordinator, timeout: client.options.connectTimeout)
+                return try KafkaClient.check(response.errorCode, about, nil)
+            } catch {
+                await client.doubtView()
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+import KafkaMessages
+import KafkaProtocol
+import NIOCore
+
+extension KafkaConsumer {
+    /// Asks each leader that has no fetch of ours, once all that was fetched is taken: so one answer of each node is in memory at most.
+    func beginFetches() async throws(KafkaClientError) {
+        if assignment.isEmpty { return }
+        let leaders = try await client.leaders(of: Set(assignment.map(\.topic)).sorted())
+        guard !isClosed, !hasRecords else { return }
+        var wanted: [BrokerAddress: [TopicPartition: Int64]] = [:]
+        for partition in assignment {
+            if let leader = leaders[partition] {
+                wanted[leader, default: [:]][partition] = readers[partition]?.fetchOffset
+            } else {
+                note(
+                    .refused(.leaderNotAvailable, about: "partition \(partition)", detail: "it has no leader, or is deleted"), of: partition
+                )
+            }
+        }
+        for (leader, offsets) in wanted where fetches[leader] == nil {
+            fetches[leader] = Task { await fetch(offsets, at: leader) }
+        }
+        if assignment.contains(where: { leaders[$0] == nil }) { await client.doubtView() }
+    }
+
+    private func fetch(_ offsets: [TopicPartition: Int64], at leader: BrokerAddress) async {
+        defer {
+            fetches[leader] = nil
+            nap?.cancel()
+        }
+        let answers: Result<[TopicPartition: FetchResponse.PartitionData], KafkaClientError>
+        do throws(KafkaClientError) {
+            answers = .success(try await fetcher.fetch(offsets, at: leader, options))
+        } catch {
+            answers = .failure(error)
+        }
+        // Its connection may have come about after the others were closed.
+        if isClosed { return await fetcher.close() }
+        var hasFailed = false
+        // After a seek or a rebalance the answer may be for another place.
+        for (partition, offset) in offsets.sorted(by: { $0.key < $1.key }) where readers[partition]?.fetchOffset == offset {
+            do throws(KafkaClientError) {
+                guard let answer = try answers.get()[partition] else { continue }
+                try KafkaClient.check(answer.errorCode, "offset \(offset) of \(partition)", nil)
+                let aborted = options.readsCommitted ? answer.abortedTransactions ?? [] : []
+                try readers[partition]?.read(answer.records?.buffer ?? ByteBuffer(), aborted: aborted)
+            } catch {
+                hasFailed = true
+                note(error, of: partition)
+            }
+        }
+        guard hasFailed else { return }
+        // The pause fails only when the consumer is closed.
+        do throws(KafkaClientError) { try await client.pause(client.options.retryBackoff) } catch { return }
+        await client.doubtView()
+    }
+
+    private func note(_ error: KafkaClientError, of partition: TopicPartition) {
+        let since = readers[partition]?.failingSince ?? .now
+        if error.code == .offsetOutOfRange, options.start != nil {
+            readers[partition] = nil
+            outOfRange.insert(partition)
+        } else if error.isRetriable, ContinuousClock.now - since < options.retryTimeout {
+            readers[partition]?.failingSince = since
+        } else {
+            readers[partition]?.failingSince = nil
+            failure = failure ?? error
+        }
+    }
+}

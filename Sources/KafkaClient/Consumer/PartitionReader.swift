@@ -1,0 +1,64 @@
+import KafkaMessages
+import KafkaProtocol
+import KafkaRecords
+import NIOCore
+
+/// Where a consumer stands in one partition, and what it has fetched beyond that.
+struct PartitionReader {
+    /// Bytes that a batch may become when it is decompressed; a larger one is an error.
+    private static let batchBytesMax = 128 << 20
+    /// Bytes of records from which on the rest of an answer is dropped, and fetched again later.
+    private static let readyBytesMax = 16 << 20
+
+    let partition: TopicPartition
+    /// Where the next fetch begins.
+    private(set) var fetchOffset: Int64
+    private(set) var ready: ArraySlice<ConsumerRecord> = []
+    /// Since when no fetch has succeeded; nil: the last one has.
+    var failingSince: ContinuousClock.Instant?
+
+    init(_ partition: TopicPartition, at offset: Int64) {
+        self.partition = partition
+        fetchOffset = offset
+    }
+
+    /// Behind the last record that was taken.
+    var position: Int64 { ready.first?.offset ?? fetchOffset }
+
+    mutating func take(_ count: Int) -> ArraySlice<ConsumerRecord> {
+        defer { ready = count < ready.count ? ready.dropFirst(count) : [] }
+        return ready.prefix(count)
+    }
+
+    /// Takes in the answer to a fetch from ``fetchOffset``, without markers and without the transactions that it names as aborted.
+    ///
+    /// - Throws: for a damaged batch. The reader stays before it.
+    mutating func read(_ bytes: ByteBuffer, aborted: [FetchResponse.AbortedTransaction]) throws(KafkaClientError) {
+        var coming = aborted.sorted { $0.firstOffset < $1.firstOffset }[...]
+        var aborting: Set<Int64> = []
+        var readyBytes = 0
+        do throws(RecordsError) {
+            for batch in try RecordBatch.all(in: bytes) where readyBytes < Self.readyBytesMax {
+                let header = batch.header
+                guard batch.hasValidChecksum else { throw .invalid("the batch fails its checksum") }
+                while let next = coming.first, next.firstOffset <= header.lastOffset { aborting.insert(coming.removeFirst().producerId) }
+                if header.isControl {
+                    // Compaction may leave a marker's batch without its record.
+                    if header.recordCount > 0, case .abort = try batch.controlMarker() { aborting.remove(header.producerID) }
+                } else if !(header.isTransactional && aborting.contains(header.producerID)) {
+                    for record in try batch.records(limit: Self.batchBytesMax) where record.offset >= fetchOffset {
+                        readyBytes += recordBytes(key: record.key, value: record.value, headers: record.headers)
+                        ready.append(
+                            ConsumerRecord(
+                                partition: partition, offset: record.offset, timestamp: record.timestamp, key: record.key,
+                                value: record.value, headers: record.headers))
+                    }
+                }
+                fetchOffset = max(fetchOffset, header.nextOffset)
+            }
+        } catch {
+            throw .invalid("partition \(partition) cannot be read at offset \(fetchOffset): \(error)")
+        }
+        failingSince = nil
+    }
+}
