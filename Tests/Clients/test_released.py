@@ -1,5 +1,6 @@
 """Whoever runs the released version can go on with this one: with its data, its clients, its scripts, and node by node."""
 
+import contextlib
 import shutil
 import time
 
@@ -7,9 +8,10 @@ import pytest
 
 from harness import released
 from harness.cluster import Cluster
-from harness.load import ConfluentLoad, KafkaPythonLoad, Load
+from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
 from harness.members import Group
 from harness.node import Node
+from harness.upgrading import Upgrade
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
@@ -77,43 +79,50 @@ class Commits:
             time.sleep(0.1)
 
 
-def change_program(cluster: Cluster, node: Node, program: str | None, loads: list[Load], commits: Commits, *, anew: bool = False) -> None:
-    """A node goes on with another program, as at an upgrade; with `anew` it gets all that it has from the others."""
-    assert node.stop() == 0
-    if anew:
-        shutil.rmtree(node.directory / "data")
-    node.program = program
-    node.start()
-    cluster.wait_whole()
-    time.sleep(0.5)
-    wait_for_progress(loads)
-    commits.check()
-
-
-@pytest.mark.timeout(290)
+@pytest.mark.timeout(400)
 def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_cluster, tmp_path):
     old = released.unpack_program(tmp_path)
     cluster = new_cluster(start=False)
     for node in cluster.nodes:
         node.program = old
     cluster.start()
-    first, second, third = cluster.nodes
-    loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad])
-    with Group(cluster, "confluent", partitions=6, commit="count", every=0.05) as confluent:
-        with Group(cluster, "kafka-python", partitions=3, commit="count", every=0.05) as python:
-            groups = [Commits(cluster, confluent), Commits(cluster, python)]
+    first, _, third = cluster.nodes
+    upgrade = Upgrade(cluster)
+    loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad, JavaLoad])
+    with contextlib.ExitStack() as stack:
+        groups = [
+            Commits(cluster, stack.enter_context(Group(cluster, library, partitions=4, commit="count", every=0.05)))
+            for library in ("confluent", "kafka-python", "java")
+        ]
+        members = [member for commits in groups for member in commits.members]
+        generations = [member.generation() for member in members]
 
-            def change(node: Node, program: str | None, *, anew: bool = False) -> None:
-                change_program(cluster, node, program, loads, groups[0], anew=anew)
-                groups[1].check()
+        def change(program: str | None, *, anew: Node | None = None) -> str:
+            """All nodes go on with another program; one may have to get all that it has from the others."""
 
-            change(first, None)
-            change(second, None)
-            # As long as one node is of the release, each can go back: with what this version wrote, or with snapshots that it sends.
-            change(first, old)
-            change(first, None)
-            change(third, old, anew=True)
-            change(second, old)
-            change(second, None)
-            change(third, None)
+            def restart(node: Node) -> None:
+                wait_for_progress(loads)
+                assert node.stop() == 0
+                if node is anew:
+                    shutil.rmtree(node.directory / "data")
+                node.program = program
+                node.launch()
+
+            said = upgrade.run(how=restart)
+            assert upgrade.asked == [1, 2, 3]
+            for commits in groups:
+                commits.check()
+            return said
+
+        # While one node holds the level, each can go back: with what this version wrote, or with snapshots that it sends.
+        third.environment = {"MARTLET_FEATURE_LEVEL_MAX": "1"}
+        assert "the feature level is 1, as before" in change(None)
+        assert "the feature level is 1, as before" in change(old, anew=first)
+        third.environment = {}
+        assert "the feature level has risen from 1" in change(None)
+        for member in members:
+            assert not member.all("refused", "error", "lost"), member.library
+            print(f"{member.library}: {len(member.all('ack'))} commits, the slowest in {max(e['took'] for e in member.all('ack')):.2f} s")
+        assert [member.generation() for member in members] == generations
     finish(cluster, loads)
+    print({load.name: load.sent for load in loads})

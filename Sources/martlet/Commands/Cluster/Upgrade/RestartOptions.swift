@@ -1,0 +1,76 @@
+import ArgumentParser
+import KafkaClient
+
+/// How a node is restarted. Each way comes to a line for the shell.
+struct RestartOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("Restart by systemd over ssh, for instance root@{host} or kafka-{id}.", valueName: "destination"))
+    var ssh: String?
+
+    @Option(help: ArgumentHelp("With --ssh: the systemd unit. Default: martlet.", valueName: "name")) var unit: String?
+
+    @Option(help: ArgumentHelp("With --ssh: what to run there before the restart, to install the release.", valueName: "line"))
+    var install: String?
+
+    @Flag(help: "With --ssh: run both through sudo, which must not ask for a password.") var sudo = false
+
+    @Option(
+        help: ArgumentHelp("Restart by Docker Compose with this file; may stand more than once.", valueName: "file"), completion: .file())
+    var compose: [String] = []
+
+    @Option(help: ArgumentHelp("With --compose: a node's service. Default: martlet-{id}.", valueName: "name")) var service: String?
+
+    @Option(help: ArgumentHelp("Restart by this line, which sh runs here.", valueName: "line")) var command: String?
+
+    func validate() throws {
+        guard [ssh, compose.first, command].count(where: { $0 != nil }) == 1 else {
+            throw ValidationError("say how a node is restarted, by exactly one of --ssh, --compose and --command")
+        }
+        if [ssh, unit, install, service, command].contains("") {
+            throw ValidationError("--ssh, --unit, --install, --service and --command cannot be empty")
+        }
+        if ssh == nil, unit != nil || install != nil || sudo { throw ValidationError("--unit, --install and --sudo go with --ssh") }
+        if compose.isEmpty, service != nil { throw ValidationError("--service goes with --compose") }
+        for file in compose {
+            if let problem = FileProblem(file) { throw ValidationError("--compose \(file): \(problem)") }
+        }
+    }
+
+    /// With `{id}` and `{host}` still in it.
+    var template: String {
+        if let command { return command }
+        guard let ssh else {
+            // Without --force-recreate a container whose image and settings are the same would stay as it is.
+            let up = ["up", "--detach", "--no-deps", "--force-recreate", service ?? "martlet-{id}"]
+            return Self.line(["docker", "compose"] + compose.flatMap { ["--file", $0] } + up)
+        }
+        let steps = (install.map { [["sh", "-c", $0]] } ?? []) + [["systemctl", "restart", unit ?? "martlet"]]
+        let remote = steps.map { Self.line((sudo ? ["sudo", "-n"] : []) + $0) }.joined(separator: " && ")
+        return Self.line(["ssh", "-o", "BatchMode=yes", "--", ssh, remote])
+    }
+
+    /// The line for each node.
+    func lines(for nodes: [ClusterView.Broker]) throws(KafkaClientError) -> [Int32: String] {
+        var lines: [Int32: String] = [:]
+        for node in nodes {
+            let host = node.address.host
+            // It comes from the network, and goes to a shell.
+            guard !template.contains("{host}") || (Self.isPlain(host, besides: ".-_:") && !host.hasPrefix("-")) else {
+                throw .invalid("node \(node.id) advertises '\(host)', which is no host name to put in the place of {host}")
+            }
+            let line = template.replacing("{id}", with: "\(node.id)").replacing("{host}", with: host)
+            if let other = lines.first(where: { $0.value == line })?.key {
+                throw .invalid("nodes \(other) and \(node.id) would be restarted by the same line; tell them apart with {id}: \(line)")
+            }
+            lines[node.id] = line
+        }
+        return lines
+    }
+
+    private static func line(_ words: [String]) -> String {
+        words.map { isPlain($0, besides: ".-_:/@={}") ? $0 : "'" + $0.replacing("'", with: #"'\''"#) + "'" }.joined(separator: " ")
+    }
+
+    private static func isPlain(_ word: String, besides marks: String) -> Bool {
+        !word.isEmpty && word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) }
+    }
+}

@@ -1,0 +1,157 @@
+/// What is kept of an upgrade, so that it can be ended and begun again.
+struct UpgradeProgress: Codable, Equatable {
+    /// The node whose turn has begun and not ended.
+    struct Turn: Codable, Equatable {
+        var node: Int32
+        /// False if somebody else had drained it: then it stays so.
+        var activates: Bool
+    }
+
+    var done: [Int32] = []
+    var turn: Turn?
+}
+
+/// Decides what an upgrade does next, from one look at the cluster after the other. Its host stores ``progress`` before it carries out a step.
+struct UpgradeCourse {
+    struct Rules {
+        /// For each thing that is waited for.
+        var patience: Duration
+        /// How long a node must stay up, and lead again, before the next is touched.
+        var settleTime: Duration
+        /// Whether a node may go although some clients have to wait for it.
+        var allowsOutage = false
+    }
+
+    enum Step: Equatable {
+        case wait(String)
+        case drain(Int32)
+        case restart(Int32)
+        case activate(Int32)
+        case done(Int32)
+        case finish
+        case stop(doubt: String)
+    }
+
+    /// Of the last restart command.
+    enum CommandState: Equatable {
+        case running
+        case succeeded
+        case failed(String)
+    }
+
+    private enum Phase {
+        case choosing
+        /// An earlier run ended in this turn. How far its command came is not known, so the node is restarted once more.
+        case resuming(UpgradeProgress.Turn)
+        case draining(UpgradeProgress.Turn, isResumed: Bool)
+        case restarting(UpgradeProgress.Turn, wasAway: Bool)
+        case settling(Int32)
+    }
+
+    private(set) var progress: UpgradeProgress
+    private let nodes: [Int32]
+    private let rules: Rules
+    private var phase: Phase
+    private var phaseBegan = Duration.zero
+    private var now = Duration.zero
+
+    /// - Parameter nodes: those to restart, in order.
+    init(nodes: [Int32], progress: UpgradeProgress, rules: Rules) {
+        self.nodes = nodes
+        self.progress = progress
+        self.rules = rules
+        phase = progress.turn.map { .resuming($0) } ?? .choosing
+    }
+
+    /// The nodes that are not done, in the order of their turns.
+    var left: [Int32] {
+        let current = progress.turn.map { [$0.node] } ?? []
+        return current + nodes.filter { !progress.done.contains($0) && !current.contains($0) }
+    }
+
+    /// - Parameters:
+    ///   - command: as it was before the look began, so that a command which has ended is judged by what came after it.
+    ///   - now: since this run began.
+    mutating func next(_ sight: UpgradeSight, command: CommandState, at now: Duration) -> Step {
+        self.now = now
+        if let doubt = doubt(sight) { return .stop(doubt: doubt) }
+        switch phase {
+        case .choosing:
+            guard let node = left.first else { return .finish }
+            if let lack = sight.lacks.first { return wait("the cluster is not whole: \(lack.text)") }
+            return begin(.init(node: node, activates: sight.active.contains(node)), isResumed: false, sight)
+        case .resuming(let turn):
+            return begin(.init(node: turn.node, activates: turn.activates || sight.active.contains(turn.node)), isResumed: true, sight)
+        case .draining(let turn, let isResumed): return restartIfSafe(turn, isResumed: isResumed, sight)
+        case .restarting(let turn, let wasAway):
+            return awaitReturn(turn, wasAway: wasAway || sight.silent[turn.node] != nil, command, sight)
+        case .settling(let node):
+            if now - phaseBegan < rules.settleTime { return .wait("watching node \(node) for \(Self.text(rules.settleTime))") }
+            if let lack = sight.lacks.first { return wait("the cluster is not whole: \(lack.text)", after: rules.settleTime) }
+            progress = UpgradeProgress(done: progress.done + [node])
+            enter(.choosing)
+            return .done(node)
+        }
+    }
+
+    /// What no waiting makes good.
+    func doubt(_ sight: UpgradeSight) -> String? {
+        if let change = sight.change { return change }
+        let excused: Int32? =
+            switch phase {
+            case .resuming(let turn), .draining(let turn, isResumed: true), .restarting(let turn, _): turn.node
+            case .choosing, .draining, .settling: nil
+            }
+        // Of two nodes, the one that is left is without a majority and may hang up.
+        let mayHangUp = excused != nil && sight.nodeCount < 3
+        if !mayHangUp, let (node, why) = sight.silent.filter({ $0.key != excused }).min(by: { $0.key < $1.key }) {
+            return "node \(node) does not answer, and is not being restarted: \(why)"
+        }
+        switch phase {
+        case .restarting, .settling: return nil
+        case .choosing, .resuming, .draining:
+            guard !rules.allowsOutage, let outage = left.compactMap({ sight.outages[$0] }).first else { return nil }
+            return "\(outage), so clients would have to wait while a node restarts; --allow-outage accepts that"
+        }
+    }
+
+    private mutating func begin(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeSight) -> Step {
+        progress.turn = turn
+        enter(.draining(turn, isResumed: isResumed))
+        return sight.active.contains(turn.node) ? .drain(turn.node) : restartIfSafe(turn, isResumed: isResumed, sight)
+    }
+
+    private mutating func restartIfSafe(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeSight) -> Step {
+        // A node that an earlier run left broken may need this very restart, for instance into the release before.
+        let isAloneAtFault = isResumed && Set(sight.lacks.compactMap(\.node)) == [turn.node]
+        if !isAloneAtFault {
+            if let lack = sight.lacks.first { return wait("the cluster is not whole: \(lack.text)") }
+            if let count = sight.leaderships[turn.node], count > 0 { return wait("node \(turn.node) still leads \(count) partitions") }
+        }
+        enter(.restarting(turn, wasAway: sight.silent[turn.node] != nil))
+        return .restart(turn.node)
+    }
+
+    private mutating func awaitReturn(_ turn: UpgradeProgress.Turn, wasAway: Bool, _ command: CommandState, _ sight: UpgradeSight) -> Step {
+        let node = turn.node
+        phase = .restarting(turn, wasAway: wasAway)
+        switch command {
+        case .running: return wait("the command for node \(node) still runs")
+        case .failed(let how): return .stop(doubt: "the command for node \(node) \(how)")
+        case .succeeded: break
+        }
+        guard wasAway else { return wait("node \(node) has not restarted, though its command has succeeded") }
+        if let why = sight.silent[node] { return wait("node \(node) has not come back: \(why)") }
+        if let lack = sight.lacks.first { return wait("node \(node) is back, and the cluster is not whole: \(lack.text)") }
+        enter(.settling(node))
+        return turn.activates ? .activate(node) : .wait("node \(node) is back, and stays drained as it was before")
+    }
+
+    private mutating func enter(_ next: Phase) { (phase, phaseBegan) = (next, now) }
+
+    private func wait(_ why: String, after grace: Duration = .zero) -> Step {
+        now - phaseBegan > grace + rules.patience ? .stop(doubt: "after \(Self.text(rules.patience)) (--patience), \(why)") : .wait(why)
+    }
+
+    private static func text(_ duration: Duration) -> String { "\(duration.components.seconds) s" }
+}

@@ -1,0 +1,68 @@
+import Foundation
+import KafkaClient
+
+/// The file in which an upgrade keeps its progress, locked while it runs. A line of JSON is appended for each change, and the last one counts.
+struct UpgradeFile {
+    struct Entry: Codable, Equatable {
+        var clusterID: String?
+        /// How nodes are restarted, with the placeholders still in it.
+        var command: String
+        var progress = UpgradeProgress()
+
+        /// Takes over what still holds of an earlier run.
+        ///
+        /// - Parameters:
+        ///   - chosen: the nodes to restart.
+        ///   - all: those of the cluster.
+        mutating func resume(_ earlier: Entry, chosen: [Int32], all: [Int32], fromStart: Bool) throws(KafkaClientError) {
+            guard earlier.clusterID == clusterID else {
+                throw .invalid("the state file is of another cluster, \(earlier.clusterID ?? "-"): name another with --state-file")
+            }
+            // Another command may bring another release, which no node has yet.
+            if earlier.command == command, !fromStart { progress.done = earlier.progress.done }
+            guard let turn = earlier.progress.turn, all.contains(turn.node) else { return }
+            guard chosen.contains(turn.node) else {
+                throw .invalid("an earlier upgrade has left node \(turn.node) unfinished: add --node \(turn.node)")
+            }
+            progress.turn = turn
+        }
+    }
+
+    let path: String
+    let handle: FileHandle
+
+    init(locking path: String) throws(KafkaClientError) {
+        let descriptor = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { throw .invalid("cannot write \(path) (--state-file): \(FileProblem.system(errno))") }
+        self.path = path
+        handle = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+        var facts = stat()
+        guard fstat(descriptor, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else {
+            throw .invalid("\(path) (--state-file) is no regular file")
+        }
+        guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
+            guard errno == EWOULDBLOCK else { throw .invalid("cannot lock \(path) (--state-file): \(FileProblem.system(errno))") }
+            throw .invalid("\(path) is in use: another upgrade still runs, or the restart command that one has begun")
+        }
+    }
+
+    /// Nil if no upgrade is unfinished.
+    static func read(_ path: String) throws(KafkaClientError) -> Entry? {
+        guard FileManager.default.fileExists(atPath: path) else { return nil }
+        do {
+            return try TextFile.read(path).split(separator: "\n").last.map { try JSONDecoder().decode(Entry.self, from: Data($0.utf8)) }
+        } catch let problem as FileProblem {
+            throw .invalid("cannot read \(path) (--state-file): \(problem)")
+        } catch {
+            throw .invalid(
+                "the last line of \(path) is not the state of an upgrade: name another file with --state-file, or remove the line")
+        }
+    }
+
+    func append(_ entry: Entry) throws {
+        try handle.write(contentsOf: JSONEncoder().encode(entry) + Data("\n".utf8))
+        try handle.synchronize()
+    }
+
+    func remove() throws { try FileManager.default.removeItem(atPath: path) }
+}

@@ -1,0 +1,95 @@
+import ClusterMetadata
+import KafkaClient
+
+/// Does what ``UpgradeCourse`` decides, and tells of it.
+struct UpgradeRun {
+    private static let lookInterval: Duration = .milliseconds(200)
+
+    let client: KafkaClient
+    /// What restarts each node.
+    let lines: [Int32: String]
+    var entry: UpgradeFile.Entry
+    var course: UpgradeCourse
+    var watch: UpgradeWatch
+    var process: RestartProcess?
+
+    static func list(_ nodes: [Int32]) -> String { nodes.isEmpty ? "none" : nodes.map(String.init).joined(separator: ", ") }
+
+    /// - Returns: whether nothing stands in the way now.
+    mutating func preview() async -> Bool {
+        for node in course.left { Console.line("node \(node): \(lines[node, default: ""])") }
+        let sight = await watch.look()
+        guard let obstacle = course.doubt(sight) ?? sight.lacks.first?.text else { return true }
+        Console.note("in the way: \(obstacle)")
+        return false
+    }
+
+    /// - Returns: false if it has stopped at a doubt.
+    mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
+        let before = try await client.report().featureLevel
+        do {
+            try file.append(entry)
+            try await takeSteps(file)
+        } catch {
+            tell(doubt: "\(error)", file)
+            if course.progress == UpgradeProgress() { try file.remove() }
+            return false
+        }
+        try file.remove()
+        Console.line("restarted nodes \(Self.list(course.progress.done)); the cluster is whole")
+        // Its connections are to processes that have ended.
+        await client.close()
+        let report = try await client.report()
+        if let before, let told = report.featureLevel {
+            // The controller may take another moment to raise it, and nobody is to count on a way back then.
+            let level = max(told, report.nodes.compactMap(\.knowsFeatureLevel).min() ?? told)
+            Console.line(
+                level == before
+                    ? "the feature level is \(level), as before"
+                    : "the feature level has risen from \(before) to \(level): no node can go back to a release that does not know it")
+        }
+        return true
+    }
+
+    private mutating func takeSteps(_ file: UpgradeFile) async throws {
+        let began = ContinuousClock.now
+        var last: UpgradeCourse.Step?
+        while true {
+            let command = process?.state() ?? .succeeded
+            let sight = await watch.look()
+            let step = course.next(sight, command: command, at: ContinuousClock.now - began)
+            if entry.progress != course.progress {
+                entry.progress = course.progress
+                try file.append(entry)
+            }
+            switch step {
+            case .wait(let why):
+                if step != last { Console.note("  \(why)") }
+                try await Task.sleep(for: Self.lookInterval)
+            case .drain(let node):
+                Console.line("node \(node): draining")
+                try await client.alterNodeConfigs(node, [ConfigChange(key: NodeState.setting, value: NodeState.drained.rawValue)])
+            case .restart(let node):
+                Console.line("node \(node): restarting: \(lines[node, default: ""])")
+                process = try RestartProcess(lines[node, default: ""], holding: file)
+            case .activate(let node):
+                Console.line("node \(node): back and in sync; activating")
+                try await client.alterNodeConfigs(node, [ConfigChange(key: NodeState.setting, value: nil)])
+            case .done(let node): Console.line("node \(node): done")
+            case .finish: return
+            case .stop(let doubt): throw KafkaClientError.invalid(doubt)
+            }
+            last = step
+        }
+    }
+
+    private func tell(doubt: String, _ file: UpgradeFile) {
+        let turn = course.progress.turn
+        Console.note("stopped: \(doubt)")
+        Console.note("nodes done: \(Self.list(course.progress.done)); not touched: \(Self.list(course.left.filter { $0 != turn?.node }))")
+        guard let turn else { return }
+        Console.note("node \(turn.node) is unfinished: when the cause is mended, the same command restarts it and goes on")
+        if let reminder = process?.reminder { Console.note(reminder) }
+        Console.note("to give up instead: \(turn.activates ? "martlet cluster activate \(turn.node), and " : "")remove \(file.path)")
+    }
+}

@@ -1,0 +1,101 @@
+import ClusterMetadata
+import KafkaClient
+
+/// One look at all nodes of a cluster, as far as an upgrade cares.
+struct UpgradeSight {
+    /// What one node has told.
+    struct Answer {
+        var view: ClusterView
+        var account: NodeAccount
+        var state: NodeState
+    }
+
+    /// Something that keeps the cluster from being whole.
+    struct Lack: Equatable {
+        /// The node that is at fault; nil: it cannot be told.
+        var node: Int32?
+        var text: String
+    }
+
+    var nodeCount: Int
+    /// Nodes that did not answer, or whose connection has ended since the look before, and why.
+    var silent: [Int32: String] = [:]
+    /// The first of each node, and the first that is nobody's.
+    var lacks: [Lack] = []
+    /// Nodes that answered, and are not drained.
+    var active: Set<Int32> = []
+    /// By node: how many partitions it leads that another could lead.
+    var leaderships: [Int32: Int] = [:]
+    /// By node: something that has no majority without it.
+    var outages: [Int32: String] = [:]
+    /// In what the cluster is no longer the one that the upgrade was planned for.
+    var change: String?
+}
+
+extension UpgradeSight {
+    /// Every node counts: one that has just started takes all replicas for complete until it hears otherwise.
+    init(clusterID: String?, _ answers: [(node: Int32, answer: Result<Answer, KafkaClientError>)]) {
+        self.init(nodeCount: answers.count)
+        let nodes = answers.map(\.node)
+        var told: [(node: Int32, answer: Answer)] = []
+        for (node, result) in answers {
+            if nodeCount < 3 { outages[node] = "the cluster has fewer than three nodes" }
+            switch result {
+            case .success(let answer):
+                told.append((node, answer))
+                if answer.state == .active { active.insert(node) }
+            case .failure(let error):
+                silent[node] = "\(error)"
+                lack(node, "node \(node) does not answer")
+            }
+        }
+        for (node, answer) in told {
+            noteChange(answer, of: node, among: nodes, clusterID)
+            for other in nodes where other != node && answer.account.hears?.contains(other) != true {
+                lack(other, "node \(node) does not hear node \(other)")
+            }
+            notePartitions(answer.view)
+            if answer.view.controller == nil { lack(nil, "node \(node) knows no controller") }
+            if answer.account.shardsLacking > 0 { lack(nil, "coordinator shards have replicas that are behind") }
+        }
+    }
+
+    private mutating func noteChange(_ answer: Answer, of node: Int32, among nodes: [Int32], _ clusterID: String?) {
+        if answer.account.node == nil {
+            change = "node \(node) does not tell of itself: it is no Martlet, or this user lacks Describe on the cluster"
+        } else if answer.account.node != node || answer.view.clusterID != clusterID {
+            change = "at the address of node \(node) another node answers, or one of another cluster"
+        } else if answer.state == .leaving {
+            change = "node \(node) is leaving the cluster"
+        } else if let newcomer = answer.view.brokers.first(where: { !nodes.contains($0.id) }) {
+            change = "node \(newcomer.id) has joined the cluster"
+        }
+    }
+
+    private mutating func notePartitions(_ view: ClusterView) {
+        var led: [Int32: Int] = [:]
+        for topic in view.topics {
+            for partition in topic.partitions {
+                let place = TopicPartition(topic.name, partition.index)
+                for replica in partition.replicas where partition.replicas.count < 3 && outages[replica] == nil {
+                    outages[replica] = "topic \(topic.name) has fewer than three replicas"
+                }
+                guard partition.leader >= 0 else {
+                    lack(nil, "\(place) has no leader")
+                    continue
+                }
+                for replica in partition.replicas where !partition.inSync.contains(replica) {
+                    lack(replica, "\(place) is behind on node \(replica)")
+                }
+                if partition.replicas.contains(where: { $0 != partition.leader && active.contains($0) }) {
+                    led[partition.leader, default: 0] += 1
+                }
+            }
+        }
+        leaderships.merge(led, uniquingKeysWith: max)
+    }
+
+    private mutating func lack(_ node: Int32?, _ text: @autoclosure () -> String) {
+        if !lacks.contains(where: { $0.node == node }) { lacks.append(Lack(node: node, text: text())) }
+    }
+}

@@ -1,0 +1,43 @@
+import ClusterMetadata
+import KafkaClient
+
+/// Looks at every node over a connection that stays open from look to look. So no restart goes unseen, however quick it is, and of whichever release.
+struct UpgradeWatch {
+    private let clusterID: String?
+    private let options: ClientOptions
+    private var nodes: [ClusterView.Broker]
+    private var clients: [Int32: KafkaClient] = [:]
+
+    init(_ view: ClusterView, options: ClientOptions) {
+        clusterID = view.clusterID
+        nodes = view.brokers
+        self.options = options
+    }
+
+    mutating func look() async -> UpgradeSight {
+        var once = options
+        once.retryTimeout = .zero
+        var answers: [(node: Int32, answer: Result<UpgradeSight.Answer, KafkaClientError>)] = []
+        for node in nodes {
+            let client = clients[node.id] ?? KafkaClient(bootstrap: [node.address], options: once)
+            clients[node.id] = client
+            do throws(KafkaClientError) {
+                let account = try await client.connection(to: .any).account()
+                let view = try await client.wholeCluster()
+                let state = try await client.nodeFacts(node.id)[NodeState.setting].flatMap(NodeState.init) ?? .active
+                answers.append((node.id, .success(.init(view: view, account: account, state: state))))
+                // A node may come back at another address.
+                nodes = nodes.map { view.broker($0.id) ?? $0 }
+            } catch {
+                // This client would turn to another node now.
+                await clients.removeValue(forKey: node.id)?.close()
+                answers.append((node.id, .failure(error)))
+            }
+        }
+        return UpgradeSight(clusterID: clusterID, answers)
+    }
+
+    func close() async {
+        for client in clients.values { await client.close() }
+    }
+}

@@ -1,0 +1,78 @@
+"""`martlet cluster upgrade` with nodes of this version; `test_released.py` has it between two."""
+
+import contextlib
+import fcntl
+import signal
+import time
+from collections.abc import Callable
+
+import pytest
+
+from harness.cluster import Cluster
+from harness.node import Node
+from harness.transforming import Transformation
+from harness.upgrading import Upgrade, restart
+
+
+def wait_for_transactions(transformations: list[Transformation]) -> None:
+    before = [each.done() for each in transformations]
+    end = time.monotonic() + 60
+    while not all(each.done() > count for each, count in zip(transformations, before)):
+        assert time.monotonic() < end, [each.troubles() for each in transformations]
+        time.sleep(0.05)
+
+
+@pytest.mark.timeout(290)
+def test_no_transaction_fails_in_an_upgrade_that_is_ended_and_meets_a_node_that_stays_away(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster()
+    first, second, _ = cluster.nodes
+    upgrade = Upgrade(cluster)
+    state = upgrade.directory / "martlet-upgrade.state"
+    # Stand-ins: like the real one, this ssh gives its last word to a shell.
+    upgrade.program("ssh", 'for word; do node=$line; line=$word; done; NODE=${node#kafka-} exec sh -c "$line"')
+    upgrade.program("systemctl", '[ "$*" = "restart martlet" ] && restart-node "$NODE"')
+    ssh = ["--ssh", "kafka-{id}", "--install", "echo 'on node' {id} >>installed"]
+    with contextlib.ExitStack() as stack:
+        transformations = [Transformation(cluster, library, programs=1) for library in ("java", "confluent")]
+        for each in transformations:
+            stack.callback(each.end)
+        wait_for_transactions(transformations)
+
+        def end_at_the_second(node: Node) -> None:
+            assert all(cluster.leader(transformations[0].sink, p) is not node for p in range(Transformation.partitions))
+            if node is not second:
+                return restart(node)
+            upgrade.process.kill()
+            upgrade.process.wait()
+            assert "is in use" in first.martlet("cluster", "upgrade", "--command", "true {id}", "--state-file", str(state), status=1)
+            assert node.stop() == 0
+
+        upgrade.run(*ssh, how=end_at_the_second, status=-signal.SIGKILL)
+        assert upgrade.asked == [1, 2]
+        with state.open() as file:
+            fcntl.flock(file, fcntl.LOCK_EX)  # until the orphaned command has ended
+
+        said = upgrade.run(*ssh, "--patience", "3", how=lambda node: None, status=1)
+        assert upgrade.asked == [2] and "node 2 has not come back" in said and "nodes done: 1; not touched: 3" in said, said
+        assert "node 2 does not answer" in upgrade.run("--state-file", "other", status=1) and not upgrade.asked
+        wait_for_transactions(transformations)
+
+        assert "restarted nodes 1, 2, 3" in upgrade.run(*ssh)
+        assert upgrade.asked == [2, 3] and not state.exists()
+        assert (upgrade.directory / "installed").read_text().splitlines() == [f"on node {n}" for n in (1, 2, 2, 2, 3)]
+        wait_for_transactions(transformations)
+        for each in transformations:
+            each.finish()
+            assert not each.troubles()
+            print(f"{each.library}: {len(each.programs[0].all('done'))} transactions, none failed")
+
+
+def test_what_cannot_be_done_unnoticed_or_was_not_done_is_said(new_cluster: Callable[..., Cluster]) -> None:
+    upgrade = Upgrade(new_cluster(1))
+    assert "fewer than three nodes" in upgrade.run(status=1) and not upgrade.asked
+    assert "node 1: restart-node 1" in upgrade.run("--allow-outage", "--dry-run") and not upgrade.asked
+    assert "has ended with status 7" in upgrade.run("--allow-outage", "--command", "exit 7", status=1)
+    assert "has not restarted" in upgrade.run("--allow-outage", "--command", "true", "--patience", "2", status=1)
+    (upgrade.directory / "my compose.yaml").touch()
+    upgrade.program("docker", '[ "$1 $2 $4" = "compose --file up" ] && [ -f "$3" ] && restart-node "${8#martlet-}"')
+    assert "activating" in upgrade.run("--allow-outage", "--compose", "my compose.yaml") and upgrade.asked == [1]

@@ -1,0 +1,71 @@
+import KafkaMessages
+import Testing
+
+@testable import KafkaClient
+@testable import martlet
+
+struct UpgradeCommandTests {
+    private func lines(_ words: [String], hosts: [String] = ["a", "b"]) throws -> [Int32: String] {
+        let nodes = hosts.enumerated().map { ClusterView.Broker(id: Int32($0 + 1), address: BrokerAddress(host: $1, port: 1), rack: nil) }
+        return try RestartOptions.parse(words).lines(for: nodes)
+    }
+
+    @Test func eachNodeHasALineOfItsOwn() throws {
+        let ssh = try lines(["--ssh", "me@{host}", "--sudo", "--unit", "martlet@{id}"])
+        #expect(ssh[2] == "ssh -o BatchMode=yes -- me@b 'sudo -n systemctl restart martlet@2'")
+        #expect(throws: KafkaClientError.self) { try lines(["--command", "restart"]) }
+        #expect(throws: KafkaClientError.self) { try lines(["--ssh", "{host}"], hosts: ["a", "a"]) }
+        #expect(throws: KafkaClientError.self) { try lines(["--ssh", "{host}"], hosts: ["a", "b; true"]) }
+    }
+
+    @Test(arguments: [
+        [], ["--ssh", "a", "--command", "b"], ["--command", "a", "--sudo"], ["--command", ""], ["--ssh", "a", "--settle", "0"],
+    ])
+    func whatCannotBeMeantIsRefused(words: [String]) {
+        #expect(throws: (any Error).self) { _ = try UpgradeCluster.parse(words) }
+    }
+
+    @Test func nodesCountAsDoneOnlyForTheSameCommand() throws {
+        let turn = UpgradeProgress.Turn(node: 2, activates: true)
+        let earlier = UpgradeFile.Entry(clusterID: "c", command: "up", progress: UpgradeProgress(done: [1], turn: turn))
+        func resumed(_ command: String, of cluster: String = "c", chosen: [Int32] = [1, 2], fromStart: Bool = false) throws
+            -> UpgradeProgress
+        {
+            var entry = UpgradeFile.Entry(clusterID: cluster, command: command)
+            try entry.resume(earlier, chosen: chosen, all: [1, 2, 3], fromStart: fromStart)
+            return entry.progress
+        }
+        #expect(try resumed("up") == earlier.progress)
+        #expect(try resumed("back") == UpgradeProgress(turn: turn))
+        #expect(try resumed("up", fromStart: true) == UpgradeProgress(turn: turn))
+        #expect(throws: KafkaClientError.self) { try resumed("up", of: "other") }
+        #expect(throws: KafkaClientError.self) { try resumed("up", chosen: [3]) }
+    }
+
+    /// Of three nodes, of which the last one's answer is changed.
+    private func sight(_ change: (inout UpgradeSight.Answer) -> Void) -> UpgradeSight {
+        let all: [Int32] = [1, 2, 3]
+        var response = MetadataResponse()
+        response.controllerId = 1
+        response.topics = [.with { $0.partitions = [.with { ($0.leaderId, $0.replicaNodes, $0.isrNodes) = (1, all, all) }] }]
+        var answers: [(node: Int32, answer: Result<UpgradeSight.Answer, KafkaClientError>)] = []
+        for node in all {
+            var answer = UpgradeSight.Answer(view: ClusterView(response), account: NodeAccount(), state: .active)
+            (answer.account.node, answer.account.hears) = (node, all.filter { $0 != node })
+            if node == 3 { change(&answer) }
+            answers.append((node, .success(answer)))
+        }
+        return UpgradeSight(clusterID: response.clusterId, answers)
+    }
+
+    @Test func theWordOfOneNodeIsEnoughToHoldItUp() {
+        let whole = sight { _ in }
+        #expect(whole.lacks.isEmpty && whole.outages.isEmpty && whole.change == nil)
+        #expect(whole.leaderships == [1: 1])
+        #expect(sight { $0.view.topics[0].partitions[0].inSync = [1, 3] }.lacks.map(\.node) == [2])
+        #expect(sight { $0.account.hears = [2] }.lacks.map(\.node) == [1])
+        #expect(sight { $0.account.shardsLacking = 1 }.lacks.count == 1)
+        #expect(sight { $0.view.topics[0].partitions[0].replicas = [1, 2] }.outages.keys.sorted() == [1, 2])
+        #expect(sight { $0.account.node = 1 }.change != nil)
+    }
+}
