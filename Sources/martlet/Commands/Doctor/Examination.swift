@@ -53,7 +53,8 @@ struct Examination: Sendable {
             _ = try await client.coordinators(of: [Self.group])
             return nil
         } catch {
-            return "\(error)"
+            // That this user may not ask for the group is no fault of the cluster.
+            return error.code == .groupAuthorizationFailed ? nil : "\(error)"
         }
     }
 
