@@ -35,6 +35,7 @@ let package = Package(
     targets: [
         // C
         .target(name: "CChecksums", cSettings: [.unsafeFlags(["-O2"])]),
+        .target(name: "CConsoleFiles", exclude: ["web", "tsconfig.json"], cSettings: [.headerSearchPath("web")]),
         .systemLibrary(name: "CLinuxFiles"),
         .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CSnappy", providers: [.apt(["libsnappy-dev"])]),
@@ -159,7 +160,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
                 "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "Platform", logging, bytes,
                 .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "Metrics", package: "swift-metrics"),
+                .product(name: "Metrics", package: "swift-metrics"), "CConsoleFiles",
             ],
             swiftSettings: settings),
         .target(
@@ -185,12 +186,15 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
             ],
             swiftSettings: settings),
+        .target(
+            name: "Browsing", dependencies: ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes],
+            swiftSettings: settings),
         .executableTarget(
             name: "martlet",
             dependencies: [
                 "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway", "Node", "Platform",
                 "Simulator", "KafkaClient",
-                "KafkaProtocol", "ObjectStorage", "SeaweedMQ",
+                "KafkaProtocol", "ObjectStorage", "SeaweedMQ", "Browsing",
                 "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
                 "TransportSecurity", logging, bytes,
                 .product(name: "Yams", package: "Yams"),

@@ -11,7 +11,7 @@ public struct AdminAccess: Sendable {
         self.takesCertificates = takesCertificates
     }
 
-    func admits(authorization: String?, hasCertificate: Bool) -> Bool {
+    public func admits(authorization: String?, hasCertificate: Bool) -> Bool {
         if token == nil && !takesCertificates || takesCertificates && hasCertificate { return true }
         guard let token, let authorization else { return false }
         let parts = authorization.split(separator: " ", maxSplits: 1)

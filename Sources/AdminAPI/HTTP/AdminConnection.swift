@@ -30,6 +30,9 @@ final class AdminConnection: ChannelDuplexHandler {
     /// Whether the answer that is under way is the last one, or has been given.
     private var isEnding = false
     private var deadline: Scheduled<Void>?
+    /// Makes the next event, while the answer is a stream of them.
+    private var nextEvent: Task<Void, Never>?
+    private var isOfConsole = false
 
     init(_ desk: AdminDesk, hasCertificate: Bool) {
         self.desk = desk
@@ -40,6 +43,7 @@ final class AdminConnection: ChannelDuplexHandler {
 
     func channelInactive(context: ChannelHandlerContext) {
         deadline?.cancel()
+        nextEvent?.cancel()
         context.fireChannelInactive()
     }
 
@@ -52,10 +56,15 @@ final class AdminConnection: ChannelDuplexHandler {
             var request = AdminRequest(
                 head.method, head.uri, isLocal: context.remoteAddress?.isLoopback ?? false, hasCertificate: hasCertificate)
             request.authorization = head.headers.first(name: "Authorization")
+            request.headers = head.headers
+            // The short patience is for a browser that asks nothing more, not for a body that takes its time.
+            if isOfConsole, !isAnswering { close(context, in: desk.limits.idleMax) }
+            isOfConsole = request.isForConsole
             partial = (request, head)
         case .body(var bytes):
             // One byte too many tells that it was too long; the rest is of no interest.
-            let room = desk.limits.bodyBytesMax + 1 - (partial?.request.body.readableBytes ?? 0)
+            let bytesMax = isOfConsole ? desk.limits.consoleBodyBytesMax : desk.limits.bodyBytesMax
+            let room = bytesMax + 1 - (partial?.request.body.readableBytes ?? 0)
             if var taken = bytes.readSlice(length: min(room, bytes.readableBytes)) { partial?.request.body.writeBuffer(&taken) }
         case .end:
             guard let (request, head) = partial else { violated("a request begins with its head") }
@@ -78,7 +87,7 @@ final class AdminConnection: ChannelDuplexHandler {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         guard event is ChannelShouldQuiesceEvent else { return context.fireUserInboundEventTriggered(event) }
-        if isAnswering { isEnding = true } else { context.close(promise: nil) }
+        if isAnswering, nextEvent == nil { isEnding = true } else { context.close(promise: nil) }
     }
 
     // MARK: - Answers
@@ -103,8 +112,9 @@ final class AdminConnection: ChannelDuplexHandler {
         // Whoever does not take an answer is closed, too.
         close(context, in: desk.limits.idleMax)
         var head = HTTPResponseHead(version: request.version, status: response.status, headers: response.headers)
-        head.headers.add(name: "Content-Length", value: "\(response.body.readableBytes)")
         head.headers.add(name: "Date", value: Self.date())
+        if let events = response.events { return stream(events, head, to: request, context) }
+        head.headers.add(name: "Content-Length", value: "\(response.body.readableBytes)")
         head.headers.add(name: "Connection", value: isEnding ? "close" : "keep-alive")
         context.write(wrapOutboundOut(.head(head)), promise: nil)
         if request.method != .HEAD { context.write(wrapOutboundOut(.body(.byteBuffer(response.body))), promise: nil) }
@@ -112,6 +122,37 @@ final class AdminConnection: ChannelDuplexHandler {
         // If it fails the connection is closed, or about to be.
         sent.futureResult.assumeIsolated().whenSuccess { self.goOn(context) }
         context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: sent)
+    }
+
+    private func stream(
+        _ events: @escaping ConsoleAnswer.Events, _ head: HTTPResponseHead, to request: HTTPRequestHead, _ context: ChannelHandlerContext
+    ) {
+        guard desk.streams.value < desk.limits.streamsMax else {
+            let cause = "\(desk.limits.streamsMax) pages of this node's console are open already: close one, or use another node's"
+            return send(.text(.serviceUnavailable, cause), to: request, context)
+        }
+        desk.streams.value += 1
+        context.channel.closeFuture.whenComplete { [desk] _ in desk.streams.value -= 1 }
+        isEnding = true
+        var head = head
+        head.headers.add(name: "Connection", value: "close")
+        context.writeAndFlush(wrapOutboundOut(.head(head)), promise: nil)
+        sendNext(of: events, context)
+    }
+
+    /// An event is made only when the one before it is written: nothing piles up for a browser that does not read.
+    private func sendNext(of events: @escaping ConsoleAnswer.Events, _ context: ChannelHandlerContext) {
+        guard context.channel.isActive else { return }
+        close(context, in: desk.limits.idleMax)
+        let made = context.eventLoop.makePromise(of: ByteBuffer?.self)
+        nextEvent = made.completeWithTask { await events() }
+        made.futureResult.assumeIsolated().whenSuccess { event in
+            guard context.channel.isActive else { return }
+            let part: HTTPServerResponsePart = event.map { .body(.byteBuffer($0)) } ?? .end(nil)
+            context.writeAndFlush(self.wrapOutboundOut(part)).assumeIsolated().whenSuccess {
+                if event == nil { self.goOn(context) } else { self.sendNext(of: events, context) }
+            }
+        }
     }
 
     private func goOn(_ context: ChannelHandlerContext) {
@@ -122,7 +163,7 @@ final class AdminConnection: ChannelDuplexHandler {
             close(context, in: Self.farewellMax)
             waiting.removeAll()
         } else {
-            close(context, in: desk.limits.idleMax)
+            close(context, in: isOfConsole ? desk.limits.consoleIdleMax : desk.limits.idleMax)
         }
         // Thousands of requests may have come at once: the next begins on a new stack.
         guard waiting.isEmpty else { return context.eventLoop.assumeIsolated().execute { self.answerNext(context) } }

@@ -10,6 +10,12 @@ public struct AdminLimits: Sendable {
     public var headersMax = 64
     /// Bytes of a request's body where one is read. A longer one is answered with 413.
     public var bodyBytesMax = 1 << 10
+    /// The same for the console, which sends records and the offsets of whole groups.
+    public var consoleBodyBytesMax = 1 << 20
+    /// Pages of the console that are live at a time; each takes a connection. One more is answered with 503.
+    public var streamsMax = 24
+    /// How long a connection stays after an answer of the console. A browser opens six, which would else keep probes and Prometheus waiting.
+    public var consoleIdleMax: Duration = .seconds(3)
     /// A connection that brings no whole request for this long, or does not take its answer, is closed. Longer than Prometheus' default interval of a
     /// minute.
     public var idleMax: Duration = .seconds(90)

@@ -8,12 +8,15 @@ struct AdminRequest: Sendable {
     var path: String
     var query: String?
     var authorization: String?
+    var headers = HTTPHeaders()
     /// No longer than one byte more than is taken.
     var body = ByteBuffer()
     /// Whether the request comes from this machine.
     var isLocal: Bool
     /// Whether who asks has shown a certificate, which was verified then.
     var hasCertificate: Bool
+
+    var isForConsole: Bool { path.hasPrefix(AdminPage.console) }
 
     init(_ method: HTTPMethod, _ target: String, isLocal: Bool, hasCertificate: Bool = false) {
         self.method = method

@@ -9,8 +9,10 @@ struct AdminResponse: Sendable {
     /// Without those of the connection.
     var headers: HTTPHeaders
     var body: ByteBuffer
+    /// What follows in place of a body, until either side ends the connection.
+    var events: ConsoleAnswer.Events?
 
-    private init(_ status: HTTPResponseStatus, _ type: String, _ body: ByteBuffer) {
+    init(_ status: HTTPResponseStatus, _ type: String, _ body: ByteBuffer) {
         self.status = status
         headers = ["Content-Type": type, "Cache-Control": "no-store"]
         self.body = body
@@ -19,6 +21,14 @@ struct AdminResponse: Sendable {
     /// A line for people and probes.
     static func text(_ status: HTTPResponseStatus, _ line: String) -> AdminResponse {
         AdminResponse(status, "text/plain; charset=utf-8", ByteBuffer(string: line + "\n"))
+    }
+
+    /// That a page is there and takes something else is no "not found" (RFC 9110, 15.5.6).
+    static func takesOnly(_ methods: [HTTPMethod]) -> AdminResponse {
+        let allowed = methods.map(\.rawValue).joined(separator: ", ")
+        var refusal = text(.methodNotAllowed, "this page takes \(allowed)")
+        refusal.headers.add(name: "Allow", value: allowed)
+        return refusal
     }
 
     /// A page in the text format of Prometheus.

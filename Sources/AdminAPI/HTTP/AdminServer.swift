@@ -21,6 +21,8 @@ public final class AdminServer: Sendable {
         public var access = AdminAccess()
         /// Makes what puts TLS on connections, given the loops that they live on; nil: nothing does.
         public var secure: (@Sendable (any EventLoopGroup) throws -> Secure)?
+        /// Nil: the web console is switched off.
+        public var console: (any ConsoleBackend)?
         public var limits = AdminLimits()
         /// What swift-metrics was told: on the page of metrics beside what the node knows.
         public var reported: MetricRegistry

@@ -16,13 +16,16 @@ extension AdminDesk {
         respond(to: request, page) { answered.succeed($0) }
         return answered.futureResult.map { response in
             patience.cancel()
-            let dimensions = [("page", page?.rawValue ?? "unknown"), ("status", "\(response.status.code)")]
+            let name = request.isForConsole ? AdminPage.console : page?.rawValue ?? "unknown"
+            let dimensions = [("page", name), ("status", "\(response.status.code)")]
             Counter(label: "martlet_admin_requests_total", dimensions: dimensions).increment()
             return response
         }
     }
 
     private func respond(to request: AdminRequest, _ page: AdminPage?, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
+        if request.isForConsole { return serveConsole(request, reply) }
+        if leadsToConsole(request) { return reply(.toConsole) }
         guard page?.isForEverybody == true || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
         else {
             var refusal = AdminResponse.text(
@@ -34,13 +37,7 @@ extension AdminDesk {
             let asked = "\(request.method.rawValue) \(request.path)"
             return reply(.text(.notFound, "\(asked): there is no such page; there are:\n\(AdminPage.list)"))
         }
-        guard page.methods.contains(request.method) else {
-            // That it is there and takes something else is no "not found" (RFC 9110, 15.5.6).
-            let allowed = page.methods.map(\.rawValue).joined(separator: ", ")
-            var refusal = AdminResponse.text(.methodNotAllowed, "this page takes \(allowed)")
-            refusal.headers.add(name: "Allow", value: allowed)
-            return reply(refusal)
-        }
+        guard page.methods.contains(request.method) else { return reply(.takesOnly(page.methods)) }
         switch page {
         case .overview: reply(.text(.ok, AdminPage.list))
         case .live: checkLife(reply)

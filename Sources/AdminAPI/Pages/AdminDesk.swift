@@ -30,6 +30,9 @@ final class AdminDesk: Sendable {
     let access: AdminAccess
     let reported: MetricRegistry
     let scrapes: NIOLoopBoundBox<Scrapes>
+    let console: (any ConsoleBackend)?
+    /// How many connections are being sent events.
+    let streams: NIOLoopBoundBox<Int>
     private let state = Mutex(Stage.starting)
 
     init(_ configuration: AdminServer.Configuration, loop: any EventLoop) {
@@ -38,7 +41,9 @@ final class AdminDesk: Sendable {
         logLevel = configuration.logLevel
         access = configuration.access
         reported = configuration.reported
+        console = configuration.console
         self.loop = loop
+        streams = NIOLoopBoundBox.makeBoxSendingValue(0, eventLoop: loop)
         scrapes = NIOLoopBoundBox.makeBoxSendingValue(Scrapes(), eventLoop: loop)
     }
 

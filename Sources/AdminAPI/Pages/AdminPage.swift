@@ -12,8 +12,12 @@ enum AdminPage: String {
     case raft = "/debug/raft"
     case logLevel = "/log-level"
 
+    /// Everything of the web console is below this path.
+    static let console = "/console/"
+
     /// For people who look around.
     static let list = """
+        /console/            the web console, for a browser
         /live                200 while the process serves its event loops
         /ready               200 while clients may come; else 503, and why not
         /metrics             for Prometheus

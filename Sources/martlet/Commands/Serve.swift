@@ -38,6 +38,8 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.adminToken)) var adminToken: String?
     @Option(help: .about(.adminTokenFile), completion: .file()) var adminTokenFile: String?
     @Option(help: .about(.adminSecurity)) var adminSecurity: String?
+    @Option(help: .about(.consoleListener)) var consoleListener: String?
+    @Option(help: .about(.consoleCA), completion: .file()) var consoleCa: String?
     @Option(help: .about(.peers)) var peers: String?
     @Option(help: .about(.peerListen)) var peerListen: String?
     @Option(help: .about(.peerAdvertised)) var peerAdvertised: String?
@@ -74,7 +76,7 @@ struct Serve: AsyncParsableCommand {
             (.tlsKey, tlsKey), (.tlsCA, tlsCa), (.tlsPrincipal, tlsPrincipal), (.archive, archive), (.archiveEndpoint, archiveEndpoint),
             (.archiveRegion, archiveRegion), (.queueBroker, seaweedmqBroker), (.queueFiler, seaweedmqFiler), (.cores, cores),
             (.logLevel, logLevel),
-            (.logFormat, logFormat), (.featureLevelMax, featureLevelMax),
+            (.logFormat, logFormat), (.featureLevelMax, featureLevelMax), (.consoleListener, consoleListener), (.consoleCA, consoleCa),
         ]
         return own.compactMap { key, value in
             value.map { Setting(key: key.rawValue, value: $0, source: .flag(key.flagName)) }

@@ -45,6 +45,15 @@ extension OwnKey {
             )
         case .adminSecurity:
             About("how", nil, allowed: "open, or nothing", "With `open` others may reach the admin HTTP without a token or a certificate.")
+        case .consoleListener:
+            About(
+                "name", "one where clients log in, or else one that is no more closed than the admin HTTP",
+                allowed: "the name of a listener, or off",
+                "The listener through which the web console asks the cluster, as a client does. With `off` there is no console.")
+        case .consoleCA:
+            About(
+                "file", "tls.ca, or else what the system trusts", allowed: "the path of a PEM file",
+                "The CAs that issue the certificates of the web console's listener.")
         case .peers:
             About(
                 "id@host:port,...", "this node alone",

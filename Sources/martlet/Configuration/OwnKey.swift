@@ -7,6 +7,8 @@ enum OwnKey: String, CaseIterable {
     case adminToken = "admin.token"
     case adminTokenFile = "admin.token-file"
     case adminSecurity = "admin.security"
+    case consoleListener = "console.listener"
+    case consoleCA = "console.ca"
     case advertised
     case peers
     case peerListen = "peer-listen"

@@ -11,6 +11,8 @@ struct ServeOptions {
     /// Where clients connect; at least one.
     var listeners = [ListenerOptions(name: "PLAINTEXT", address: HostPort(host: "127.0.0.1", port: 9092))]
     var admin = AdminOptions()
+    /// Nil: it is switched off.
+    var console: ConsoleOptions?
     /// The nodes that found the cluster, this one among them or not; empty: this one alone.
     var peers = PeerList()
     /// Where other nodes connect; nil: see ``peerAddress``.
@@ -64,6 +66,7 @@ struct ServeOptions {
             peerTLS = try settings.peers(areLocal: isLocal)
         }
         admin = try settings.admin()
+        console = try ConsoleOptions(effective, listeners, admin: admin.listen, peerHosts: peers.peers.map(\.address.host))
         warnings += settings.warnings
         files = settings.files
         let idle = (node.settings.keys.filter { BrokerConfigs.definition($0)?.effect == .stored } + kafkaOnly).sorted()
@@ -95,6 +98,7 @@ struct ServeOptions {
         case .tlsCA: node.settings["ssl.truststore.location"] = value
         case .tlsKey, .tlsPrincipal, .peerSecurity: break  // ListenerSettings reads all of these together.
         case .adminListen, .adminToken, .adminTokenFile, .adminSecurity: break  // So does AdminOptions.
+        case .consoleListener, .consoleCA: break  // And ConsoleOptions.
         case .peers: peers = try PeerList(setting)
         case .peerListen: peerListen = try ListenAddress.read(setting, portNeeded: true)
         case .peerAdvertised: peerAdvertised = try ListenAddress.read(setting, portNeeded: true)

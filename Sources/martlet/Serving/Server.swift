@@ -52,7 +52,10 @@ struct Server {
         let adminTLS = try options.admin.tls.map {
             try AdminTLS($0, patience: options.node.limits.connections.handshakeMax, environment: environment)
         }
-        let admin = try await AdminServer.start(options.admin(logLevel: logLevel, reported, adminTLS, environment), logger: quietLogger)
+        var adminConfiguration = options.admin(logLevel: logLevel, reported, adminTLS, environment)
+        let console = options.console.map { WebConsole($0, of: options, access: adminConfiguration.access, logger: logger) }
+        adminConfiguration.console = console
+        let admin = try await AdminServer.start(adminConfiguration, logger: quietLogger)
         for setting in options.given { logger.debug("\(setting.key)=\(setting.shownValue), says \(setting.source)") }
         if filesMax < Self.filesWanted {
             logger.warning(
@@ -89,15 +92,18 @@ struct Server {
             guard let body = cores.body(of: core) as? NodeCore else { violated("a core's body is a node's core") }
             return body.gateway.door
         }
+        await console?.open(node)
         admin.letsClientsIn()
         MemoryTuning.giveBack()
         logger.info("node \(configuration.id) serves clients on \(doors), data in \(options.dataDirectory)")
+        if console != nil { logger.info("the console is at \(adminTLS == nil ? "http" : "https")://\(options.admin.listen)/console/") }
         let check = entry.mesh.map { _ in AddressCheck.begin(node, doors.openAddresses, certificate: options.peerTLS?.files) }
         let returning = Task { await returnMemory(of: node) }
         await Signals.termination()
         for task in [returning] + updates { task.cancel() }
         check?.cancel()
         admin.stops()
+        await console?.close()
         logger.info("stopping: leaders are handed over, connections drain, then everything is checkpointed")
         if await handOver(node, cores: cores) { await letClientsMove(cores) }
         try await doors.close()

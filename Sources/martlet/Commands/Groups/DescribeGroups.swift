@@ -77,13 +77,7 @@ struct DescribeGroups: AsyncParsableCommand {
     }
 
     private func lags(of group: GroupDescription, _ client: KafkaClient) async throws -> [PartitionLag] {
-        let owners = group.owners
-        // Offsets first: an end that is read later is never before them.
-        let committed = try await client.committedOffsets(of: group.id)
-        let places = Set(committed.keys).union(owners.keys).sorted()
-        let starts = try await client.offsets(of: .earliest, in: places)
-        let ends = try await client.offsets(of: .latest, in: places)
-        let rows = PartitionLag.rows(committed: committed, starts: starts, ends: ends, owners: owners)
+        let rows = try await client.partitionLags(of: group)
         return age ? try await client.addAges(to: rows) : rows
     }
 

@@ -49,3 +49,15 @@ struct PartitionLag: Encodable, Equatable {
         return known.isEmpty ? nil : known.reduce(0, +)
     }
 }
+
+extension KafkaClient {
+    func partitionLags(of group: GroupDescription) async throws(KafkaClientError) -> [PartitionLag] {
+        let owners = group.owners
+        // Offsets first: an end that is read later is never before them.
+        let committed = try await committedOffsets(of: group.id)
+        let places = Set(committed.keys).union(owners.keys).sorted()
+        let starts = try await offsets(of: .earliest, in: places)
+        let ends = try await offsets(of: .latest, in: places)
+        return PartitionLag.rows(committed: committed, starts: starts, ends: ends, owners: owners)
+    }
+}

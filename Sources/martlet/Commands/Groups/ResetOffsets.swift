@@ -76,11 +76,7 @@ struct ResetOffsets: AsyncParsableCommand {
             let committed = try await client.committedOffsets(of: group)
             let places = try await places(target, committed, client)
             if places.isEmpty { throw KafkaClientError.invalid("group \(group) has committed nothing: name topics by --topic") }
-            let starts = try await client.offsets(of: .earliest, in: places)
-            let ends = try await client.offsets(of: .latest, in: places)
-            var times: [TopicPartition: Int64] = [:]
-            if case .time(let time) = target { times = try await client.offsets(of: .timestamp(time), in: places) }
-            let plan = try PlannedOffset.plan(places, to: target, committed: committed, starts: starts, ends: ends, times: times)
+            let plan = try await client.planReset(of: places, to: target, committed: committed)
             if execute {
                 let offsets = plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }
                 try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: group)

@@ -13,7 +13,7 @@ enum ResetTarget: Equatable {
 }
 
 /// What becomes of one partition's committed offset.
-struct PlannedOffset: Encodable, Equatable {
+struct PlannedOffset: Codable, Equatable {
     var topic: String
     var partition: Int32
     /// Nil: nothing was.
@@ -58,5 +58,18 @@ struct PlannedOffset: Encodable, Equatable {
             plan.append(PlannedOffset(topic: place.topic, partition: place.partition, committed: before, new: new, note: note))
         }
         return plan
+    }
+}
+
+extension KafkaClient {
+    /// Changes nothing.
+    func planReset(of places: [TopicPartition], to target: ResetTarget, committed: [TopicPartition: GroupOffset])
+        async throws(KafkaClientError) -> [PlannedOffset]
+    {
+        let starts = try await offsets(of: .earliest, in: places)
+        let ends = try await offsets(of: .latest, in: places)
+        var times: [TopicPartition: Int64] = [:]
+        if case .time(let time) = target { times = try await offsets(of: .timestamp(time), in: places) }
+        return try PlannedOffset.plan(places, to: target, committed: committed, starts: starts, ends: ends, times: times)
     }
 }

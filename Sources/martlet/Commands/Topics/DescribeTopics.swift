@@ -1,4 +1,5 @@
 import ArgumentParser
+import Browsing
 import KafkaClient
 import KafkaMessages
 
@@ -52,11 +53,12 @@ struct DescribeTopics: AsyncParsableCommand {
             for name in names {
                 let topic = try await client.retrying { () async throws(KafkaClientError) in try await client.topic(name) }
                 let configs = try await configs(of: name, client)
-                let contents = await contents(of: topic, client)
+                let contents = await TopicContents(of: [topic], client)
+                for problem in contents.problems { Console.note("\(name): \(problem)") }
                 let description = Description(
                     topic: name, id: topic.id.isZero ? nil : "\(topic.id)", internal: topic.isInternal,
                     partitions: topic.partitions.map {
-                        let held = contents[TopicPartition(name, $0.index)]
+                        let held = contents.partitions[name]?[$0.index]
                         return Partition(
                             partition: $0.index, leader: $0.leader >= 0 ? $0.leader : nil,
                             leaderEpoch: $0.leaderEpoch >= 0 ? $0.leaderEpoch : nil,
@@ -69,20 +71,6 @@ struct DescribeTopics: AsyncParsableCommand {
                 }
             }
         }
-    }
-
-    /// A leader that does not answer hides its own partitions' only.
-    private func contents(of topic: ClusterView.Topic, _ client: KafkaClient) async -> [TopicPartition: PartitionContents] {
-        var contents: [TopicPartition: PartitionContents] = [:]
-        let byLeader = Dictionary(grouping: topic.partitions.filter { $0.leader >= 0 }, by: \.leader)
-        for (leader, partitions) in byLeader.sorted(by: { $0.key < $1.key }) {
-            do throws(KafkaClientError) {
-                contents.merge(try await client.contents(of: partitions.map { TopicPartition(topic.name, $0.index) }, ledBy: leader)) { $1 }
-            } catch {
-                Console.note("what node \(leader) holds of \(topic.name) is not known: \(error)")
-            }
-        }
-        return contents
     }
 
     private func configs(of name: String, _ client: KafkaClient) async throws -> [String: String?]? {

@@ -1,0 +1,139 @@
+public import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+
+/// Many groups with their lag, found by a few large requests. A node that does not answer hides only its own.
+public struct GroupCensus: Sendable {
+    public struct Group: Sendable, Encodable {
+        public var name: String
+        public var state: String
+        public var coordinator: Int32
+        /// Those that it has committed offsets of; nil: they were not told.
+        public var topics: [String]?
+        /// Records that are there and not read; nil if nothing is committed, or the end of one of its partitions is not known.
+        public var lag: Int64?
+        /// Nil: they were not counted.
+        public var members: Int?
+    }
+
+    /// Groups in one OffsetFetch: the core that answers it is soon free for others again.
+    private static let batch = 500
+
+    public private(set) var groups: [Group] = []
+    /// How many groups are in each state.
+    public private(set) var states: [String: Int] = [:]
+    /// Committed offsets of all groups together.
+    public private(set) var offsetCount = 0
+    /// Why something is missing.
+    public private(set) var problems: Set<String> = []
+
+    /// All groups that the client may see, by name.
+    public init(_ client: KafkaClient) async throws(KafkaClientError) {
+        let view = try await client.cluster()
+        // Nobody lists the groups that have no coordinator, and nobody reports an error for them.
+        if view.controller == nil { problems.insert("groups may be missing: a majority of the nodes must run to coordinate them") }
+        for node in view.brokers.map(\.id) {
+            do throws(KafkaClientError) {
+                let response = try await client.send(ListGroupsRequest(), to: .node(node))
+                guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "its list", detail: nil) }
+                groups += response.groups.map { Group(name: $0.groupId, state: $0.groupState, coordinator: node) }
+            } catch {
+                problems.insert("groups of node \(node) may be missing: \(error)")
+            }
+        }
+        groups.sort { $0.name < $1.name }
+        for group in groups { states[group.state, default: 0] += 1 }
+        await measureLags(client)
+    }
+
+    /// Some groups of an earlier census as they are now, in the same order, with their members counted.
+    public init(again earlier: [Group], _ client: KafkaClient) async {
+        groups = earlier.map { Group(name: $0.name, state: $0.state, coordinator: $0.coordinator) }
+        await measureLags(client)
+        // Who may describe the cluster is told the names also of groups that they may not describe.
+        let allowed = groups.indices.filter { groups[$0].topics != nil }
+        do throws(KafkaClientError) {
+            for (index, described) in zip(allowed, try await client.describeGroups(allowed.map { groups[$0].name })) {
+                groups[index].state = described.state
+                groups[index].members = described.members.count
+            }
+        } catch {
+            problems.insert("members are not counted: \(error)")
+        }
+    }
+
+    /// - Parameters:
+    ///   - text: a part of the name, in any case.
+    ///   - byLag: the largest lag first, instead of by name.
+    public func matching(_ text: String?, state: String?, topic: String?, byLag: Bool) -> [Group] {
+        let wanted = text.map { Needle($0) }
+        var found = groups.indices.filter { index in
+            if let state, groups[index].state != state { return false }
+            if let topic, groups[index].topics?.contains(topic) != true { return false }
+            return wanted?.isIn(groups[index].name) ?? true
+        }
+        if byLag {
+            let lags = groups.map { $0.lag ?? -1 }
+            found.sort { lags[$0] > lags[$1] }
+        }
+        return found.map { groups[$0] }
+    }
+
+    private typealias Committed = [OffsetFetchResponse.OffsetFetchResponseTopics]
+
+    private mutating func measureLags(_ client: KafkaClient) async {
+        // Offsets first: an end that is read later is never before them.
+        let committed = await committed(client)
+        let extents = await extents(of: Set(committed.lazy.flatMap { $0 ?? [] }.map(\.name)).sorted(), client)
+        for case (let index, let topics?) in committed.enumerated() {
+            groups[index].topics = topics.map(\.name)
+            var lag: Int64? = topics.isEmpty ? nil : 0
+            for topic in topics {
+                offsetCount += topic.partitions.count
+                let known = extents[topic.name]
+                for partition in topic.partitions where partition.committedOffset >= 0 {
+                    lag = known?[partition.partitionIndex].flatMap { extent in
+                        lag.map { $0 + max(0, extent.end - max(partition.committedOffset, extent.start)) }
+                    }
+                }
+            }
+            groups[index].lag = lag
+        }
+    }
+
+    /// For each of the groups; nil where it is not told.
+    private mutating func committed(_ client: KafkaClient) async -> [Committed?] {
+        var committed = [Committed?](repeating: nil, count: groups.count)
+        for (node, indices) in Dictionary(grouping: groups.indices, by: { groups[$0].coordinator }).sorted(by: { $0.key < $1.key }) {
+            do throws(KafkaClientError) {
+                for first in stride(from: 0, to: indices.count, by: Self.batch) {
+                    let asked = indices[first...].prefix(Self.batch)
+                    var request = OffsetFetchRequest()
+                    request.groups = asked.map { index in .with { ($0.groupId, $0.topics) = (groups[index].name, nil) } }
+                    // Later versions have ids in place of the names of topics.
+                    for (index, answer) in zip(asked, try await client.send(request, to: .node(node), newest: 9).groups) {
+                        if answer.errorCode.isNone {
+                            committed[index] = answer.topics
+                        } else if answer.errorCode != .groupAuthorizationFailed {
+                            problems.insert("node \(node) does not tell the offsets of some groups: \(answer.errorCode.message)")
+                        }
+                    }
+                }
+            } catch {
+                problems.insert("node \(node) does not tell committed offsets: \(error)")
+            }
+        }
+        return committed
+    }
+
+    private mutating func extents(of topics: [String], _ client: KafkaClient) async -> [String: [Int32: PartitionContents]] {
+        do throws(KafkaClientError) {
+            let contents = await TopicContents(of: try await client.cluster(topics: topics).topics, client)
+            problems.formUnion(contents.problems)
+            return contents.partitions
+        } catch {
+            problems.insert("the ends of partitions are not known: \(error)")
+            return [:]
+        }
+    }
+}

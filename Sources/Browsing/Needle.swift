@@ -1,0 +1,39 @@
+import NIOCore
+
+/// Text that is looked for in names and records. Letters of ASCII match in either case.
+///
+/// The search is that of Knuth, Morris and Pratt: its time does not depend on what somebody looks for.
+public struct Needle: Sendable {
+    private let bytes: [UInt8]
+    /// For each length of a match, how much of it still counts when the next byte differs.
+    private var fallback = [0, 0]
+
+    public init(_ text: String) {
+        bytes = text.utf8.map(Self.folded)
+        for byte in bytes.dropFirst() { fallback.append(step(fallback[fallback.count - 1], byte)) }
+    }
+
+    public func isIn(_ text: String) -> Bool {
+        var text = text
+        return text.withUTF8 { isIn(bytes: UnsafeRawBufferPointer($0)) }
+    }
+
+    func isIn(_ buffer: ByteBuffer?) -> Bool { buffer?.withUnsafeReadableBytes { isIn(bytes: $0) } ?? false }
+
+    private func isIn(bytes text: UnsafeRawBufferPointer) -> Bool {
+        var matched = 0
+        for byte in text {
+            if matched == bytes.count { break }
+            matched = step(matched, Self.folded(byte))
+        }
+        return matched == bytes.count
+    }
+
+    private func step(_ matched: Int, _ byte: UInt8) -> Int {
+        var matched = matched
+        while matched > 0, bytes[matched] != byte { matched = fallback[matched] }
+        return bytes[matched] == byte ? matched + 1 : 0
+    }
+
+    private static func folded(_ byte: UInt8) -> UInt8 { byte >= UInt8(ascii: "A") && byte <= UInt8(ascii: "Z") ? byte | 0x20 : byte }
+}

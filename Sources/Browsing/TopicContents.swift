@@ -1,0 +1,27 @@
+public import KafkaClient
+
+/// What the partitions of many topics hold. Each leader is asked once; one that does not answer hides only its own.
+public struct TopicContents: Sendable {
+    /// By topic and index.
+    public private(set) var partitions: [String: [Int32: PartitionContents]] = [:]
+    /// Why some are missing.
+    public private(set) var problems: [String] = []
+
+    public init(of topics: [ClusterView.Topic], _ client: KafkaClient) async {
+        var byLeader: [Int32: [TopicPartition]] = [:]
+        for topic in topics {
+            for partition in topic.partitions where partition.leader >= 0 {
+                byLeader[partition.leader, default: []].append(TopicPartition(topic.name, partition.index))
+            }
+        }
+        for (leader, places) in byLeader.sorted(by: { $0.key < $1.key }) {
+            do throws(KafkaClientError) {
+                for (place, held) in try await client.contents(of: places, ledBy: leader) {
+                    partitions[place.topic, default: [:]][place.partition] = held
+                }
+            } catch {
+                problems.append("what node \(leader) holds is not known: \(error)")
+            }
+        }
+    }
+}

@@ -1,0 +1,64 @@
+// The first page: whether all is well, the nodes, and what lacks.
+
+import { address } from "./api.js";
+import { h } from "./dom.js";
+import { count, counted, sentence, size, sum } from "./format.js";
+import { badge, card, figures, heading, link, muted, notice, pager, replicas, table } from "./widgets.js";
+
+/** @param {string} label @param {number} value @param {number} max @param {(value: number) => string} format */
+function gauge(label, value, max, format, isBudget = true) {
+  const isFull = isBudget && max > 0 && value > max * 0.9;
+  return h("div.gauge", {}, muted(label), h("span", {}, isFull && badge("warn", "nearly full"), `${format(value)} of ${format(max)}`),
+    h("progress", { max: max || 1, value, "aria-hidden": "true" }));
+}
+
+/** @param {ClusterNode} node @param {ClusterPage} page */
+function nodeCard(node, { disks, report }) {
+  const disk = disks.find((disk) => disk.node === node.id);
+  const { memory, certificates } = node;
+  return h("section.card", { key: `${node.id}`, "aria-label": `Node ${node.id}` },
+    h("div.row", {}, h("h2", {}, h("a", { href: address("node", { name: node.id }) }, `Node ${node.id}`)),
+      node.problem ? badge("bad", "Does not answer") : badge("good", "Up"), node.isController && badge("plain", "Controller")),
+    h("p.muted", {}, node.address, node.rack && ` · rack ${node.rack}`, certificates[0] && ` · certificate until ${certificates[0].endsOn}`),
+    gauge("Partitions led", node.leads, report.partitions, count, false),
+    gauge("Replicas in sync", node.inSync, node.replicas, count, false),
+    disk && gauge("Disk", disk.totalBytes - disk.freeBytes, disk.totalBytes, size),
+    memory.length > 0 && [
+      gauge("Records in memory", sum(memory.map((share) => share.bytes)), sum(memory.map((share) => share.bytesMax)), size),
+      h("details", {}, h("summary", {}, "Memory by kind"), memory.map((share) => gauge(share.kind, share.bytes, share.bytesMax, size))),
+    ],
+    node.problem && h("p.muted", {}, sentence(node.problem)));
+}
+
+/** @param {ClusterPage} page */
+function verdict({ isWell, findings, report, paging }) {
+  if (isWell) return notice("good", h("strong", {}, "All is well."), " Every node answers, and every partition has its leader and its replicas.");
+  if (findings.length) return findings.map(({ what, advice }) => notice("bad", h("strong", {}, sentence(what)), h("p", {}, sentence(advice))));
+  return notice("warn", h("strong", {}, "The cluster is not whole."),
+    ` Replicas are missing in ${counted(paging.total, "partition")} and ${counted(report.shardsLacking, "coordinator shard")}.`);
+}
+
+/** @param {ClusterPage} page */
+export function view(page) {
+  const { report, disks, lacking, paging } = page;
+  return [
+    heading("Cluster", [report.clusterID, report.featureLevel !== undefined && ` · feature level ${report.featureLevel}`]),
+    h("div.stack", { role: "status" }, verdict(page)),
+    figures({
+      "Nodes up": `${report.nodes.filter((node) => !node.problem).length} of ${report.nodes.length}`,
+      Topics: count(report.topics),
+      Partitions: count(report.partitions),
+      "Records on all disks": size(disks.length ? sum(disks.map((disk) => disk.recordBytes)) : undefined),
+    }),
+    h("div.columns", {}, report.nodes.map((node) => nodeCard(node, page))),
+    lacking.length > 0 && card("Partitions that lack something",
+      table("Partitions that lack something", lacking, ({ place }) => `${place.topic} ${place.partition}`, [
+        { head: "Topic", cell: ({ place }) => link("topic", place.topic) },
+        { head: "Partition", cell: ({ place }) => place.partition },
+        { head: "Lacks", cell: ({ what }) => what },
+        { head: "Leader", cell: ({ place }) => place.leader ?? "none" },
+        { head: "Replicas", cell: ({ place }) => replicas(place) },
+      ]),
+      pager(paging)),
+  ];
+}

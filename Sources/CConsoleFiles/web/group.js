@@ -1,0 +1,86 @@
+// One consumer group: who reads what, how far behind, and why it has rebalanced.
+
+import { address, post } from "./api.js";
+import { h } from "./dom.js";
+import { count, counted, sentence, span, time, visible } from "./format.js";
+import { stateBadge } from "./groups.js";
+import { chart, record, series } from "./history.js";
+import { lagMark, picture } from "./picture.js";
+import { resetOffsets } from "./reset.js";
+import { heldBackCard } from "./transactions.js";
+import { ask, badge, button, card, heading, link, muted, named, notice, paged, table } from "./widgets.js";
+
+/** @param {string} group */
+const remove = (group) => ask("Delete the group", h("p", {}, "The committed offsets of ", named(group), " are deleted for good."), "Delete", async () => {
+  const done = await post("delete-group", { group });
+  location.assign(address("groups"));
+  return done;
+});
+
+/** @param {Rebalance} rebalance */
+function course({ waitsFor, members, joinMilliseconds, syncMilliseconds, lastToJoin }) {
+  if (waitsFor) return `it goes on for ${span(joinMilliseconds)}, and waits for ${waitsFor.join(", ") || "others that may come"}`;
+  if (!members) return "the group was left without members";
+  const assigned = syncMilliseconds === undefined ? "not assigned" : `assigned after another ${span(syncMilliseconds)}`;
+  const last = members > 1 && lastToJoin ? `; last to join was ${lastToJoin}` : "";
+  return `formed after ${span(joinMilliseconds)} with ${counted(members, "member")}, ${assigned}${last}`;
+}
+
+/** With the ids of members as short as in the picture.
+ * @param {string} text */
+const brief = (text) => sentence(text.replace(/-[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{6}/g, "…"));
+
+/** @param {GroupPage} group */
+function story({ rebalances, advice }) {
+  if (!rebalances.length) return h("p.empty", {}, "No rebalance is on record.");
+  return [
+    advice.map((text) => notice("warn", sentence(text))),
+    h("ol.story", { tabindex: 0, "aria-label": "Rebalances, the newest first" }, rebalances.map((rebalance) => h("li", {},
+      h("strong", {}, rebalance.waitsFor ? "Going on " : `Generation ${rebalance.generation} `),
+      muted(time(rebalance.begunAtMilliseconds)),
+      rebalance.causes.map((cause, index) => h("p", {}, brief(`${index ? "then" : "because"} ${cause.words}`))),
+      h("p.muted", {}, brief(course(rebalance)))))),
+  ];
+}
+
+/** @param {GroupPage} group */
+function offsets({ partitions }) {
+  const { rows, pager } = paged(partitions, "page");
+  return [
+    table("Offsets", rows, (row) => `${row.topic} ${row.partition}`, [
+      { head: "Topic", cell: (row) => link("topic", row.topic) },
+      { head: "Partition", cell: (row) => row.partition },
+      { head: "Lag", isNumber: true, cell: (row) => [row.lost && badge("bad", `${count(row.lost)} deleted unread`), lagMark(row.lag)] },
+      { head: "Committed", isNumber: true, cell: (row) => count(row.committed) },
+      { head: "End", isNumber: true, cell: (row) => count(row.logEnd) },
+      { head: "Member", cell: (row) => muted(row.member ? named(row.member) : "nobody") },
+    ]),
+    pager,
+  ];
+}
+
+/** @param {GroupPage} group @param {Fields} query */
+export const note = (group, query) => record(`lag ${query.name}`, group.lag);
+
+/** @param {GroupPage} group @param {Fields} query */
+export function view(group, { name }) {
+  const facts = [
+    counted(group.members.length, "member"),
+    group.protocolType && group.protocolType !== "consumer" && `protocol ${group.protocolType}`,
+    group.assignor && `assignor ${group.assignor}`,
+    group.generation && `generation ${group.generation}`,
+    `coordinated by node ${group.coordinator}`,
+  ];
+  return [
+    heading(named(name), [stateBadge(group.state), " ", visible(facts.filter(Boolean).join(" · "))],
+      group.may.includes("Read") && button("Reset offsets", () => resetOffsets(name, group)),
+      group.may.includes("Delete") && button("Delete group", () => remove(name), { class: "danger" })),
+    heldBackCard(group.heldBack),
+    h("div.split", {},
+      card("Who reads what", picture(group)),
+      h("div.stack", {},
+        card("Lag over time", h("p", {}, h("span.figure", {}, count(group.lag)), muted(" records behind")), chart("Lag", series(`lag ${name}`))),
+        card("Rebalances", story(group)))),
+    card("Offsets", offsets(group)),
+  ];
+}

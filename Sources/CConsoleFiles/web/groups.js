@@ -1,0 +1,50 @@
+// The list of consumer groups. The node searches and sorts it, and sends one page.
+
+import { h } from "./dom.js";
+import { count, counted, span, sum } from "./format.js";
+import { record, series, sparkline } from "./history.js";
+import { lagMark } from "./picture.js";
+import { badge, choice, filter, heading, link, muted, pager, table } from "./widgets.js";
+
+/** @type {Fields} */
+const states = { Stable: "Stable", PreparingRebalance: "Preparing a rebalance", CompletingRebalance: "Completing a rebalance", Empty: "Empty" };
+
+/** @param {string} state */
+export const stateBadge = (state) => badge(state === "Stable" ? "good" : state.endsWith("Rebalance") ? "warn" : "plain", states[state] ?? state);
+
+/** @param {GroupRow} group */
+const someTopics = ({ topics = [] }) =>
+  [topics.slice(0, 3).map((topic, index) => [index > 0 && ", ", link("topic", topic)]), topics.length > 3 && muted(` and ${topics.length - 3} more`)];
+
+/** @param {GroupsPage} page @param {string} empty */
+export const groupsTable = ({ groups, paging, ageMs }, empty) => [
+  table("Groups", groups, (group) => group.name, [
+    { head: "Group", cell: (group) => link("group", group.name) },
+    { head: "Lag", isNumber: true, cell: (group) => [lagMark(group.lag), sparkline(series(`lag ${group.name}`))] },
+    { head: "State", cell: (group) => stateBadge(group.state) },
+    { head: "Members", isNumber: true, cell: (group) => count(group.members) },
+    { head: "Topics", cell: someTopics },
+  ], empty),
+  pager(paging),
+  ageMs > 5000 && h("p.muted", {}, `The rows are live. Which groups there are, and their order, is ${span(ageMs)} old.`),
+];
+
+/** @param {GroupsPage} page */
+export function note({ groups }) {
+  for (const group of groups) record(`lag ${group.name}`, group.lag);
+}
+
+/** @param {GroupsPage} page */
+export function view(page) {
+  const total = sum(Object.values(page.states));
+  const options = Object.entries(states).map(([state, label]) => [state, `${label} (${count(page.states[state] ?? 0)})`]);
+  return [
+    heading("Groups", counted(total, "consumer group")),
+    h("div.card", {},
+      h("div.filters", {},
+        filter("Find a group"),
+        choice("State", "state", { "": "Any", ...Object.fromEntries(options) }),
+        choice("Order", "sort", { "": "Most lag first", name: "By name" })),
+      groupsTable(page, total ? "No group matches." : "There is no consumer group yet that you may see.")),
+  ];
+}

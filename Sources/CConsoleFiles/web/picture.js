@@ -1,0 +1,71 @@
+// Who reads which partitions: each member beside its partitions, which are coloured by their lag.
+// The colours differ in lightness, and each tile has its number, so nothing depends on telling hues apart. To a screen reader it is a list.
+
+import { address } from "./api.js";
+import { h } from "./dom.js";
+import { count, counted, short, sum, visible } from "./format.js";
+import { link, muted, named, paged } from "./widgets.js";
+
+/** The lags at which the next colour begins. */
+const steps = [1, 100, 1000, 10_000];
+/** Of a member that has more, those with the most lag are drawn. */
+const tilesMax = 120;
+
+/** @param {number | undefined} lag */
+const level = (lag) => `lag-${lag === undefined ? "unknown" : steps.filter((step) => lag >= step).length}`;
+
+/** @param {number | undefined} lag */
+export const lagMark = (lag) => h(`span.lag.${level(lag)}`, {}, count(lag));
+
+/** @template Key @param {PartitionLag[]} rows @param {(row: PartitionLag) => Key} key */
+function grouped(rows, key) {
+  /** @type {Map<Key, PartitionLag[]>} */
+  const groups = new Map(rows.map((row) => [key(row), []]));
+  for (const row of rows) groups.get(key(row))?.push(row);
+  return groups;
+}
+
+/** Leads to the record that the group reads next.
+ * @param {PartitionLag} row */
+function tile({ topic, partition, lag, committed }) {
+  const words = `${visible(topic)} partition ${partition}, lag ${lag === undefined ? "not known" : count(lag)}`;
+  const href = address("topic", { name: topic, partition, ...(lag ? { from: "offset", at: committed } : {}) });
+  return h(`a.tile.${level(lag)}`, { key: `${partition}`, href, "aria-label": words, title: words }, h("small", {}, `#${partition}`), short(lag));
+}
+
+/** @param {Member | undefined} member Undefined for the partitions that nobody has.
+ * @param {PartitionLag[]} rows */
+function lane(member, rows) {
+  const worst = new Set([...rows].sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0)).slice(0, tilesMax));
+  const topics = [...grouped(rows.filter((row) => worst.has(row)), (row) => row.topic)];
+  const isKnown = rows.some((row) => row.lag !== undefined);
+  return h(member ? "li" : "li.unread", { key: member?.id ?? "" },
+    h("div.member", { title: member && visible(member.id) },
+      h("strong", {}, member ? named(member.instance ?? (member.client || member.id)) : "Nobody reads these"),
+      member && muted(member.host.replace(/^\//, ""), " · …", named(member.id.slice(-6))),
+      muted(counted(rows.length, "partition"), isKnown && ` · lag ${count(sum(rows.map((row) => row.lag)))}`)),
+    h("div.owned", {},
+      topics.map(([topic, partitions]) => h("div", { key: topic }, link("topic", topic), h("div.tiles", {}, partitions.map(tile)))),
+      !rows.length && muted("No partition is assigned to it."),
+      rows.length > tilesMax && muted(`and ${count(rows.length - tilesMax)} more, with no greater lag`)));
+}
+
+function legend() {
+  const labels = ["0", ...steps.slice(1).map((step) => `< ${short(step)}`), `≥ ${short(steps.at(-1))}`];
+  return h("div.row.legend", {}, muted("Records behind"),
+    labels.map((label, index) => h(`span.lag.lag-${index}`, {}, label)), h("span.lag.lag-unknown", {}, "not known"));
+}
+
+/** @param {GroupPage} group */
+export function picture({ members, partitions }) {
+  if (!members.length && !partitions.length) return h("p.empty", {}, "The group has no members and no committed offsets.");
+  const owned = grouped(partitions, (row) => row.member);
+  const unread = owned.get(undefined);
+  const { rows, pager } = paged(members, "members", 25);
+  return [
+    h("ul.picture", { "aria-label": "Members and their partitions" },
+      rows.map((member) => lane(member, owned.get(member.id) ?? [])), unread && lane(undefined, unread)),
+    pager,
+    legend(),
+  ];
+}

@@ -1,0 +1,64 @@
+// Moves a group's offsets in two steps: a preview, and then exactly what it has shown.
+
+import { get, post } from "./api.js";
+import { h } from "./dom.js";
+import { count, counted } from "./format.js";
+import { ask, field, muted, named, notice, select, table, valueOf } from "./widgets.js";
+
+const targets = { earliest: "The oldest record", latest: "The end", time: "A time", offset: "An offset", shift: "So many records on or back" };
+
+/** What a target needs beside its name.
+ * @type {Record<string, [string, Attributes] | undefined>} */
+const amounts = {
+  time: ["Local time", { type: "datetime-local", step: 1 }],
+  offset: ["Offset", { type: "number", min: 0 }],
+  shift: ["Records; negative is back", { type: "number" }],
+};
+
+/** @param {PlannedOffset} row */
+function effect(row) {
+  if (row.committed === undefined) return "begins there";
+  const distance = row.new - row.committed;
+  return distance > 0 ? `skips ${counted(distance, "record")}` : distance < 0 ? `reads ${counted(-distance, "record")} again` : "stays";
+}
+
+/** @param {PlannedOffset[]} plan */
+const preview = (plan) => table("Preview", plan, (row) => `${row.topic} ${row.partition}`, [
+  { head: "Partition", cell: (row) => named(`${row.topic}-${row.partition}`) },
+  { head: "Committed", isNumber: true, cell: (row) => count(row.committed) },
+  { head: "New", isNumber: true, cell: (row) => count(row.new) },
+  { head: "The group", cell: (row) => [effect(row), row.note && muted(` (${row.note})`)] },
+]);
+
+/** @param {string} name @param {GroupPage} group */
+export function resetOffsets(name, group) {
+  const topics = [...new Set(group.partitions.map((row) => row.topic))];
+  let target = "earliest";
+  let edits = 0;
+
+  /** Any change of the form takes the preview away, also one that is still on its way. */
+  function oninput() {
+    edits++;
+    show();
+  }
+
+  /** @param {PlannedOffset[]} [plan] */
+  function show(plan) {
+    const amount = amounts[target];
+    const content = h("div.stack", { oninput },
+      group.members.length > 0 && notice("warn", "The group has members. Stop its consumers first."),
+      select("Move to", { name: "to", oninput: (event) => (target = valueOf(event)) }, targets),
+      amount && field(amount[0], { name: "at", required: true, ...amount[1] }),
+      field("Topic, or topic:0,1 for some of its partitions", { name: "topic", list: "topics", placeholder: "all that the group has committed" }),
+      h("datalist", { id: "topics" }, topics.map((value) => h("option", { value }))),
+      h("div", { role: "status" }, plan && preview(plan)));
+    ask("Reset offsets", content, plan ? `Reset ${counted(plan.length, "offset")}` : "Preview", async ({ to, at, topic }) => {
+      if (plan) return post("reset-offsets", { group: name, plan });
+      const before = edits;
+      /** @type {PlannedOffset[]} */
+      const planned = await get("reset-preview", { name, to, topic, at: to === "time" ? new Date(at).toJSON() : at });
+      return edits === before ? show(planned) : undefined;
+    });
+  }
+  show();
+}

@@ -1,0 +1,90 @@
+// One topic: its records, partitions, groups and settings, and what can be done to it.
+
+import { Problem, address, post } from "./api.js";
+import { h } from "./dom.js";
+import { count, counted, size } from "./format.js";
+import { groupsTable, note as noteGroups } from "./groups.js";
+import { record } from "./history.js";
+import { recordsTab } from "./records.js";
+import { settingsTable } from "./settings.js";
+import { health, optionalNumber, pairs, rate } from "./topics.js";
+import { ask, badge, button, field, figures, heading, named, pager, replicas, select, table, tabs } from "./widgets.js";
+
+/** @param {TopicRow} topic */
+function produce({ name, partitions }) {
+  const fields = [
+    field("Key", { name: "key", placeholder: "none" }),
+    field("Value", { name: "value", rows: 6 }, "textarea"),
+    select("If that is empty", { name: "empty" }, { "": "Write an empty text", none: "Write null (a tombstone)" }),
+    field("Headers, one on a line", { name: "headers", placeholder: "name=text" }, "textarea"),
+    field("Partition", { name: "partition", type: "number", min: 0, max: partitions - 1, placeholder: "by the key" }),
+  ];
+  ask("Produce a record", fields, "Produce", ({ key, value, empty, headers, partition }) => post("produce", {
+    topic: name, key: key || undefined, value: value || (empty ? undefined : ""), headers: pairs(headers), partition: optionalNumber(partition),
+  }));
+}
+
+/** @param {TopicRow} topic */
+function grow({ name, partitions }) {
+  const fields = [
+    h("p", {}, "Keys then lead to other partitions than before, and partitions cannot be taken away again."),
+    field("Partitions in all", { name: "total", type: "number", min: partitions + 1, max: 2 ** 31 - 1, value: partitions + 1, required: true }),
+  ];
+  ask("Add partitions", fields, "Add", ({ total }) => post("add-partitions", { topic: name, partitions: Number(total) }));
+}
+
+/** @param {string} topic */
+function remove(topic) {
+  const fields = [h("p", {}, `All records of ${topic} are deleted for good.`), field("Type the topic's name", { name: "typed", autocomplete: "off" })];
+  ask("Delete the topic", fields, "Delete", async ({ typed }) => {
+    if (typed !== topic) throw new Problem(400, `that is not ${topic}: nothing was deleted`);
+    const done = await post("delete-topic", { topic });
+    location.assign(address("topics"));
+    return done;
+  });
+}
+
+/** @param {string} topic @param {Setting} setting */
+const configure = (topic, { name, value }) => ask(name, field("Value, or nothing for the default", { name: "value", value }), "Save",
+  (fields) => post("configure-topic", { topic, name, value: fields.value || undefined }));
+
+/** @param {string} name @param {TopicPartition[]} partitions */
+const partitionsTable = (name, partitions) => table("Partitions", partitions, (row) => `${row.partition}`, [
+  { head: "Partition", cell: ({ partition }) => h("a", { href: address("topic", { name, partition }) }, partition) },
+  { head: "Leader", cell: ({ leader }) => (leader === undefined ? badge("bad", "none") : `Node ${leader}`) },
+  { head: "Replicas", cell: replicas },
+  { head: "First offset", isNumber: true, cell: (row) => count(row.start) },
+  { head: "Next offset", isNumber: true, cell: (row) => count(row.end) },
+  { head: "Size", isNumber: true, cell: (row) => size(row.bytes) },
+  { head: "Records/s", isNumber: true, cell: (row) => rate(`${name} ${row.partition}`) },
+]);
+
+/** @param {TopicPage} page @param {Fields} query */
+function openTab(page, query) {
+  const { topic, may, partitions, paging, groups, settings } = page;
+  if (partitions && paging) return [partitionsTable(topic.name, partitions), pager(paging)];
+  if (groups) return groupsTable(groups, "No group has committed offsets of this topic.");
+  if (query.tab !== "settings") return recordsTab(page, query);
+  return settingsTable(settings ?? [], query, may.includes("AlterConfigs") ? (setting) => configure(topic.name, setting) : undefined);
+}
+
+/** @param {TopicPage} page */
+export function note({ topic, partitions = [], groups }) {
+  record(`end ${topic.name}`, topic.end);
+  for (const { partition, end } of partitions) record(`end ${topic.name} ${partition}`, end);
+  if (groups) noteGroups(groups);
+}
+
+/** @param {TopicPage} page @param {Fields} query */
+export function view(page, query) {
+  const { topic, may } = page;
+  return [
+    heading(named(topic.name), [health(topic), ` ${counted(topic.replicas, "replica")} of each partition`],
+      may.includes("Write") && button("Produce a record", () => produce(topic), { class: "primary" }),
+      may.includes("Alter") && button("Add partitions", () => grow(topic)),
+      may.includes("Delete") && button("Delete topic", () => remove(topic.name), { class: "danger" })),
+    figures({ Records: count(topic.records), "Records/s": rate(topic.name), "Size of a replica": size(topic.bytes), Partitions: count(topic.partitions) }),
+    tabs({ records: "Records", partitions: "Partitions", groups: "Read by", settings: "Settings" }),
+    h("div.card", { key: query.tab ?? "records" }, openTab(page, query)),
+  ];
+}

@@ -1,0 +1,72 @@
+// What the node sends, as Sources/martlet/WebConsole makes it. Only the check of types reads this file.
+
+type Query = Record<string, string | number | undefined>;
+type Fields = Record<string, string>;
+type Attributes = Record<string, string | number | boolean | undefined | ((event: Event) => unknown)>;
+interface Shape { tag: string; attributes: Attributes; children: (Shape | string)[] }
+type Content = Shape | string | number | false | undefined | Content[];
+interface Column<Row> { head: string; cell: (row: Row) => Content; isNumber?: boolean }
+interface Sample { at: number; value: number }
+
+/** A module that shows a page. `note` hears each new state once; `view` may be called at any time. */
+interface PageModule {
+  view(data: never, query: Fields, welcome: Welcome): Content;
+  note?(data: never, query: Fields): void;
+}
+
+interface Welcome {
+  isAdmitted: boolean; isLoggedIn: boolean; asksForToken: boolean; mechanisms: string[];
+  user?: string; readOnly?: string; node?: number; version?: string; hasRights?: boolean;
+}
+interface Paging { size: number; total: number; page: number }
+interface Setting { name: string; value?: string; source: number }
+interface Place { topic: string; partition: number }
+interface Replicas { leader?: number; replicas: number[]; missing: number[] }
+
+interface ClusterNode {
+  id: number; address: string; rack?: string; isController: boolean; leads: number; replicas: number; inSync: number; problem?: string;
+  certificates: { endsOn: string }[]; memory: { kind: string; bytes: number; bytesMax: number }[];
+}
+interface Disk { node: number; totalBytes: number; freeBytes: number; recordBytes: number }
+interface ClusterPage {
+  report: { clusterID?: string; nodes: ClusterNode[]; topics: number; partitions: number; shardsLacking: number; featureLevel?: number };
+  isWell: boolean; findings: { what: string; advice: string }[]; disks: Disk[];
+  lacking: { what: string; place: Place & Replicas }[]; paging: Paging;
+}
+interface NodePage { leads: { topic: string; partitions: number[] }[]; paging: Paging; settings?: Setting[] }
+
+interface TopicRow { name: string; partitions: number; replicas: number; lacking: number; records?: number; end?: number; bytes?: number }
+interface TopicsPage { topics: TopicRow[]; paging: Paging }
+interface TopicPartition extends Replicas { partition: number; start?: number; end?: number; bytes?: number }
+interface TopicPage {
+  topic: TopicRow; may: string[]; partitions?: TopicPartition[]; paging?: Paging; settings?: Setting[]; groups?: GroupsPage; records?: RecordsPage;
+}
+interface Bytes { size: number; base64: string }
+interface FoundRecord {
+  partition: number; offset: number; timestamp: number; key?: Bytes; value?: Bytes;
+  headers: { name: Bytes; value?: Bytes }[]; headerCount: number; isTransactional: boolean;
+}
+interface RecordsPage { records: FoundRecord[]; next?: number[]; searched: number }
+
+interface GroupRow { name: string; state: string; topics?: string[]; lag?: number; members?: number }
+interface GroupsPage { groups: GroupRow[]; paging: Paging; states: Record<string, number>; ageMs: number }
+interface Member { id: string; instance?: string; client: string; host: string }
+interface PartitionLag extends Place { committed?: number; logEnd?: number; lag?: number; lost?: number; member?: string }
+interface HeldBack extends Place { offset: number; producer: number; transaction?: string; openForMs?: number }
+interface Rebalance {
+  generation?: number; begunAtMilliseconds: number; causes: { words: string }[]; joinMilliseconds: number; lastToJoin?: string;
+  syncMilliseconds?: number; members: number; waitsFor?: string[];
+}
+interface GroupPage {
+  state: string; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
+  partitions: PartitionLag[]; lag?: number; heldBack: HeldBack[]; rebalances: Rebalance[]; advice: string[]; may: string[];
+}
+interface PlannedOffset extends Place { committed?: number; new: number; note?: string }
+
+interface Transaction { id: string; state: string; producer: number; timeoutMs: number; startedAtMs?: number; openForMs?: number; partitions: string[] }
+interface TransactionsPage { open: Transaction[]; paging: Paging; heldBack: HeldBack[] }
+interface AccessPage {
+  users?: { name: string; mechanisms: string[] }[];
+  rules?: { principal: string; allows: boolean; operation: string; resource: string; host: string }[];
+  paging: Paging;
+}

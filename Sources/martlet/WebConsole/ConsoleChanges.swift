@@ -1,0 +1,140 @@
+import Foundation
+import KafkaClient
+import KafkaRecords
+import NIOCore
+
+/// Something that the console does to the cluster, as the JSON of its request says it.
+protocol ConsoleChange: Decodable, Sendable {
+    /// - Returns: what was done, for whoever asked and for the log.
+    func make(_ client: KafkaClient) async throws -> String
+}
+
+enum ConsoleChanges {
+    static func read(_ name: String, _ body: Data) throws -> any ConsoleChange {
+        let kind: any ConsoleChange.Type =
+            switch name {
+            case "create-topic": CreateTopic.self
+            case "delete-topic": DeleteTopic.self
+            case "add-partitions": AddPartitions.self
+            case "configure-topic": ConfigureTopic.self
+            case "produce": ProduceRecord.self
+            case "reset-offsets": CommitPlan.self
+            case "delete-group": DeleteGroup.self
+            case "abort-transaction": AbortTransaction.self
+            default: throw ConsoleProblem(.notFound, "the console knows no change \(name)")
+            }
+        return try JSONDecoder().decode(kind, from: body)
+    }
+
+    private struct Pair: Decodable {
+        var name: String
+        var value: String
+    }
+
+    private struct CreateTopic: ConsoleChange {
+        var topic: String
+        var partitions: Int32?
+        var replicas: Int16?
+        var settings: [Pair]?
+
+        func make(_ client: KafkaClient) async throws -> String {
+            let configs = (settings ?? []).map { ConfigChange(key: $0.name, value: $0.value) }
+            try await client.createTopics([NewTopic(name: topic, partitions: partitions, replicationFactor: replicas, configs: configs)])
+            return "created topic \(topic)"
+        }
+    }
+
+    private struct DeleteTopic: ConsoleChange {
+        var topic: String
+
+        func make(_ client: KafkaClient) async throws -> String {
+            try await client.deleteTopics([topic])
+            return "deleted topic \(topic)"
+        }
+    }
+
+    private struct AddPartitions: ConsoleChange {
+        var topic: String
+        var partitions: Int32
+
+        func make(_ client: KafkaClient) async throws -> String {
+            try await client.createPartitions(topic, count: partitions)
+            return "raised topic \(topic) to \(partitions) partitions"
+        }
+    }
+
+    private struct ConfigureTopic: ConsoleChange {
+        var topic: String
+        var name: String
+        var value: String?
+
+        func make(_ client: KafkaClient) async throws -> String {
+            try await client.alterTopicConfigs(topic, [ConfigChange(key: name, value: value)])
+            return "set \(name) of topic \(topic) to \(value ?? "its default")"
+        }
+    }
+
+    private struct ProduceRecord: ConsoleChange {
+        var topic: String
+        var partition: Int32?
+        var key: String?
+        var value: String?
+        var headers: [Pair]?
+
+        func make(_ client: KafkaClient) async throws -> String {
+            let count = Int32(max(1, try await client.topic(topic).partitions.count))
+            let partition = partition ?? key.map { Partitioner.partition(of: $0.utf8, count: count) } ?? Int32.random(in: 0..<count)
+            var batch = RecordBatchBuilder()
+            try batch.append(
+                key: key.map { ByteBuffer(string: $0) }, value: value.map { ByteBuffer(string: $0) },
+                timestamp: Int64(Date().timeIntervalSince1970 * 1000), headers: (headers ?? []).map { RecordHeader($0.name, $0.value) })
+            let place = try await client.produce(try batch.finish(), to: topic, partition: partition, timeout: .seconds(10))
+            return "wrote a record to \(topic)-\(partition) at offset \(place.baseOffset)"
+        }
+    }
+
+    /// Commits the very offsets that the preview has shown, if the group still stands where it did then.
+    private struct CommitPlan: ConsoleChange {
+        var group: String
+        var plan: [PlannedOffset]
+
+        func make(_ client: KafkaClient) async throws -> String {
+            try GroupMessages.requireNoMembers(try await client.existingGroup(group), to: "to move offsets")
+            let committed = try await client.committedOffsets(of: group)
+            var offsets: [TopicPartition: GroupOffset] = [:]
+            for planned in plan {
+                let place = TopicPartition(planned.topic, planned.partition)
+                guard planned.new >= 0 else { throw ConsoleProblem(.badRequest, "the offset for \(place) must not be negative") }
+                guard committed[place]?.offset == planned.committed else {
+                    throw ConsoleProblem(
+                        .badRequest, "the group has committed another offset of \(place) since the preview: make a new one")
+                }
+                offsets[place] = GroupOffset(offset: planned.new)
+            }
+            try await client.commitOffsets(offsets, of: group)
+            return "reset \(offsets.count == 1 ? "an offset" : "\(offsets.count) offsets") of group \(group)"
+        }
+    }
+
+    private struct DeleteGroup: ConsoleChange {
+        var group: String
+
+        func make(_ client: KafkaClient) async throws -> String {
+            try await client.deleteGroup(group)
+            return "deleted group \(group)"
+        }
+    }
+
+    private struct AbortTransaction: ConsoleChange {
+        var id: String
+        /// Tells the transaction that was shown from a later one of the same producer.
+        var startedAtMs: Int64
+
+        func make(_ client: KafkaClient) async throws -> String {
+            guard case let open?? = try await client.describeTransactions([id]).first, open.summary.isOpen, open.startedAtMs == startedAtMs
+            else { throw ConsoleProblem(.badRequest, "that transaction of \(id) has ended already") }
+            try await client.abortTransaction(of: id, timeoutMs: open.timeoutMs)
+            return "aborted transaction \(id)"
+        }
+    }
+}

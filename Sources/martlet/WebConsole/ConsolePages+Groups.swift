@@ -1,0 +1,112 @@
+import Browsing
+import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+
+// Consumer groups: all of them, one of them, and what a reset of its offsets would do.
+
+extension ConsolePages {
+    struct GroupsPage: Encodable {
+        /// As they are now.
+        var groups: [GroupCensus.Group]
+        var paging: Paging
+        var states: [String: Int]
+        /// How long ago it was decided which groups there are, and in which order.
+        var ageMs: Int
+        var notes: [String]
+    }
+
+    func groups(reading topic: String? = nil) async throws -> GroupsPage {
+        let byLag = try query.choice("sort", of: "lag", "name") == "lag"
+        let (census, age) = try await guest.viewer.groups(client)
+        let found = census.matching(query["search"], state: query["state"], topic: topic, byLag: byLag)
+        let paging = try Paging(query, total: found.count)
+        let shown = await GroupCensus(again: paging.rows(of: found), client)
+        if !shown.problems.isEmpty { await guest.viewer.doubtGroups() }
+        return GroupsPage(
+            groups: shown.groups, paging: paging, states: census.states, ageMs: Int(age / .milliseconds(1)),
+            notes: census.problems.union(shown.problems).sorted())
+    }
+
+    struct GroupPage: Encodable {
+        struct Member: Encodable {
+            var id: String
+            var instance: String?
+            var client: String
+            var host: String
+        }
+
+        var state: String
+        var protocolType: String
+        var assignor: String
+        var generation: Int32?
+        var coordinator: Int32
+        var members: [Member]
+        var partitions: [PartitionLag]
+        var lag: Int64?
+        var heldBack: [HeldBack]
+        /// The newest first.
+        var rebalances: [RebalanceStory]
+        var advice: [String]
+        var may: [String]
+        var notes: [String]
+    }
+
+    func group() async throws -> GroupPage {
+        let group = try await client.existingGroup(query.text("name"))
+        var notes: [String] = []
+        var rows =
+            await part("lag is not known", &notes) { try await client.partitionLags(of: group) }
+            ?? PartitionLag.rows(committed: [:], starts: [:], ends: [:], owners: group.owners)
+        // Each member is told once, and what clients note with a commit may be long.
+        for index in rows.indices { (rows[index].client, rows[index].host, rows[index].metadata) = (nil, nil, nil) }
+        let ends = rows.compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }
+        let held = await part("whether transactions hold it back is not known", &notes) {
+            try await client.heldBack(in: Dictionary(ends, uniquingKeysWith: { $1 }))
+        }
+        let may = try await allowed {
+            let request = DescribeGroupsRequest.with { ($0.groups, $0.includeAuthorizedOperations) = ([group.id], true) }
+            return try await client.send(request, to: .coordinator(group.id)).groups.first?.authorizedOperations
+        }
+        let stories = (group.rebalances ?? []).map(RebalanceStory.init)
+        return GroupPage(
+            state: group.state, protocolType: group.protocolType, assignor: group.assignor, generation: group.generation,
+            coordinator: group.coordinator,
+            members: group.members.map { GroupPage.Member(id: $0.id, instance: $0.instanceID, client: $0.clientID, host: $0.host) },
+            partitions: rows, lag: PartitionLag.sum(rows), heldBack: held ?? [], rebalances: stories.reversed(),
+            advice: RebalanceStory.advice(for: stories), may: may, notes: notes)
+    }
+
+    func resetPreview() async throws -> [PlannedOffset] {
+        let target: ResetTarget =
+            switch try query.choice("to", of: "earliest", "latest", "offset", "time", "shift") {
+            case "earliest": .earliest
+            case "latest": .latest
+            case "offset": .offset(try query.number("at"))
+            case "time": .time(try query.time("at"))
+            default: .shift(try query.number("at"))
+            }
+        let group = try await client.existingGroup(query.text("name"))
+        try GroupMessages.requireNoMembers(group, to: "to move offsets")
+        let committed = try await client.committedOffsets(of: group.id)
+        var places = committed.keys.sorted()
+        if let topic = query["topic"] {
+            guard let selection = TopicSelection(argument: topic) else {
+                throw ConsoleProblem(.badRequest, "\(topic): expected TOPIC, or TOPIC:PARTITION,PARTITION")
+            }
+            places = try await selection.places(client)
+        }
+        if places.isEmpty { throw ConsoleProblem(.badRequest, "group \(group.id) has committed nothing: name a topic") }
+        return try await client.planReset(of: places, to: target, committed: committed)
+    }
+}
+
+extension KafkaClient {
+    /// With the story of its rebalances.
+    func existingGroup(_ name: String) async throws(KafkaClientError) -> GroupDescription {
+        guard let group = try await describeGroups([name], explaining: true).first, group.exists else {
+            throw .refused(.groupIdNotFound, about: "group \(name)", detail: "there is no such group")
+        }
+        return group
+    }
+}

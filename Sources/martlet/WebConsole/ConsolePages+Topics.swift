@@ -1,0 +1,154 @@
+import Browsing
+import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+
+// Topics, their partitions and their records.
+
+extension ConsolePages {
+    struct TopicRow: Encodable {
+        var name: String
+        var partitions: Int
+        var replicas: Int
+        /// Partitions without a leader, or with a replica that is behind.
+        var lacking: Int
+        /// Sums of all partitions; nil if one of them is not known. Rates are the growth of `end`.
+        var records: Int64?
+        var end: Int64?
+        var bytes: Int64?
+
+        init(_ topic: ClusterView.Topic, _ contents: TopicContents) {
+            (name, partitions, replicas) = (topic.name, topic.partitions.count, topic.partitions.first?.replicas.count ?? 0)
+            lacking = topic.partitions.count { $0.leader < 0 || $0.inSync.count < $0.replicas.count }
+            guard let held = contents.partitions[name]?.values, held.count == partitions else { return }
+            records = held.reduce(Int64(0)) { $0 + $1.end - $1.start }
+            end = held.reduce(Int64(0)) { $0 + $1.end }
+            let sizes = held.compactMap(\.bytes)
+            if sizes.count == partitions { bytes = sizes.reduce(0, +) }
+        }
+    }
+
+    struct TopicsPage: Encodable {
+        var topics: [TopicRow]
+        var paging: Paging
+        var notes: [String]
+    }
+
+    func topics() async throws -> TopicsPage {
+        let needle = Needle(query["search"] ?? "")
+        let bySize = try query.choice("sort", of: "name", "size") == "size"
+        let all = try await client.cluster(topics: nil).topics.filter { needle.isIn($0.name) }
+        let paging = try Paging(query, total: all.count)
+        let measured = bySize ? all : paging.rows(of: all)
+        let contents = await TopicContents(of: measured, client)
+        let rows = measured.map { TopicRow($0, contents) }
+        let shown = bySize ? paging.rows(of: rows.sorted { $0.bytes ?? -1 > $1.bytes ?? -1 }) : rows
+        return TopicsPage(topics: shown, paging: paging, notes: contents.problems)
+    }
+
+    struct TopicPage: Encodable {
+        struct Partition: Encodable {
+            var partition: Int32
+            var leader: Int32?
+            var replicas: [Int32]
+            var missing: [Int32]
+            var start: Int64?
+            var end: Int64?
+            var bytes: Int64?
+        }
+
+        var topic: TopicRow
+        var may: [String]
+        var notes: [String]
+        /// What follows is there if its tab is open.
+        var partitions: [Partition]?
+        var paging: Paging?
+        var settings: [SettingRow]?
+        var groups: GroupsPage?
+        /// The newest, for who follows them.
+        var records: RecordSearch.Page?
+    }
+
+    func topic() async throws -> TopicPage {
+        let topic = try await client.topic(query.text("name"))
+        let contents = await TopicContents(of: [topic], client)
+        let may = try await allowed {
+            var request = MetadataRequest()
+            request.topics = [.with { $0.name = topic.name }]
+            (request.allowAutoTopicCreation, request.includeTopicAuthorizedOperations) = (false, true)
+            return try await client.send(request, to: .any).topics.first?.topicAuthorizedOperations
+        }
+        var page = TopicPage(topic: TopicRow(topic, contents), may: may, notes: contents.problems)
+        switch try query.choice("tab", of: "records", "partitions", "groups", "settings") {
+        case "partitions":
+            let paging = try Paging(query, total: topic.partitions.count)
+            page.paging = paging
+            page.partitions = paging.rows(of: topic.partitions).map { partition in
+                let held = contents.partitions[topic.name]?[partition.index]
+                return TopicPage.Partition(
+                    partition: partition.index, leader: partition.leader >= 0 ? partition.leader : nil, replicas: partition.replicas,
+                    missing: partition.replicas.filter { !partition.inSync.contains($0) }, start: held?.start, end: held?.end,
+                    bytes: held?.bytes)
+            }
+        case "groups":
+            let readers = try await groups(reading: topic.name)
+            page.groups = readers
+            page.notes += readers.notes
+        case "settings":
+            page.settings = await part("settings are not shown", &page.notes) {
+                try await client.topicConfigs(topic.name).map(SettingRow.init)
+            }
+        default: if query["from"] == "live" { page.records = await part("records are not shown", &page.notes) { try await records() } }
+        }
+        return page
+    }
+
+    /// Partitions that are read together: the place in each must fit into the address of the next page.
+    private static let partitionsMax = 500
+    /// Of a key or a value that is asked for whole; a longer one is cut all the same.
+    private static let wholeBytesMax = 8 << 20
+
+    func records() async throws -> RecordSearch.Page {
+        if let cause = guest.noRecords { throw ConsoleProblem(.forbidden, cause) }
+        let topic = try await client.topic(query.text("name"))
+        let places = (try query.index("partition").map { [$0] } ?? topic.partitions.map(\.index)).map { TopicPartition(topic.name, $0) }
+        guard places.count <= Self.partitionsMax else {
+            throw ConsoleProblem(.badRequest, "at most \(Self.partitionsMax) partitions are read together: choose one")
+        }
+        let from = try query.choice("from", of: "newest", "live", "oldest", "offset", "time")
+        var search = RecordSearch(topic.name, client)
+        search.isBackwards = from == "newest" || from == "live"
+        search.needle = query["search"].map { Needle($0) }
+        if query["whole"] != nil { (search.count, search.shownBytesMax) = (1, Self.wholeBytesMax) }
+        let starts = try await client.offsets(of: .earliest, in: places)
+        let ends = try await client.offsets(of: .latest, in: places)
+        let ranges = try zip(places, await positions(from, in: places)).map { place, position in
+            guard let start = starts[place], let end = ends[place], start <= end else {
+                throw ConsoleProblem(.notFound, "there is no partition \(place): the topic has \(topic.partitions.count)")
+            }
+            let edge = min(max(position, start), end)
+            return (partition: place.partition, offsets: search.isBackwards ? start..<edge : edge..<end)
+        }
+        return try await search.page(of: ranges)
+    }
+
+    /// Where the search begins in each partition; that may be outside of it.
+    private func positions(_ from: String, in places: [TopicPartition]) async throws -> [Int64] {
+        if let next = query["next"] {
+            let offsets = next.split(separator: "_").compactMap { Int64($0) }
+            guard offsets.count == places.count else {
+                throw ConsoleProblem(
+                    .badRequest, "next: expected an offset for each of \(places.count) partitions; begin with the first page")
+            }
+            return offsets
+        }
+        switch from {
+        case "oldest": return places.map { _ in 0 }
+        case "offset": return Array(repeating: try query.number("at"), count: places.count)
+        case "time":
+            let found = try await client.offsets(of: .timestamp(query.time("at")), in: places)
+            return places.map { place in found[place].flatMap { $0 >= 0 ? $0 : nil } ?? .max }
+        default: return places.map { _ in .max }
+        }
+    }
+}

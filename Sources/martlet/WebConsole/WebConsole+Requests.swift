@@ -1,0 +1,87 @@
+import AdminAPI
+import Foundation
+import KafkaClient
+import Logging
+import NIOCore
+import Synchronization
+
+// Leads each request of the console to its page or its change.
+
+extension WebConsole: ConsoleBackend {
+    nonisolated func answer(_ request: ConsoleRequest) async -> ConsoleAnswer {
+        do {
+            if let body = request.body { return .json(try await limited { try await self.post(Data(body.readableBytesView), request) }) }
+            if request.name == "session" { return .json(try Self.json(await welcome(request))) }
+            guard request.wantsEvents else { return .json(try await page(request)) }
+            _ = try await admit(request)
+            return .events(events(request))
+        } catch {
+            let problem = await problem(error, request)
+            return .refusal(status: problem.status.rawValue, cause: problem.cause)
+        }
+    }
+
+    private func problem(_ error: any Error, _ request: ConsoleRequest) -> ConsoleProblem {
+        let problem = ConsoleProblem(error)
+        // The cluster no longer takes the session's password.
+        if problem.status == .needsLogin { logOut(request) }
+        return problem
+    }
+
+    private static func json(_ value: some Encodable) throws -> ByteBuffer {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .withoutEscapingSlashes
+        return ByteBuffer(bytes: try encoder.encode(value))
+    }
+
+    private nonisolated func page(_ request: ConsoleRequest) async throws -> ByteBuffer {
+        let guest = try await admit(request)
+        return try await limited {
+            try await guest.viewer.withClient { client in
+                try Self.json(
+                    await ConsolePages(client: client, guest: guest, query: ConsoleQuery(values: request.query)).page(request.name))
+            }
+        }
+    }
+
+    /// The page again and again. Each time its viewer is admitted anew: a stream does not outlive a session or a token.
+    private nonisolated func events(_ request: ConsoleRequest) -> ConsoleAnswer.Events {
+        // Nil: the stream is over.
+        let pause = Mutex<Duration?>(.zero)
+        return {
+            guard let wait = pause.withLock({ $0 }) else { return nil }
+            do { try await Task.sleep(for: wait) } catch { return nil }
+            let began = ContinuousClock.now
+            var event = ByteBuffer()
+            do {
+                let page = try await self.page(request)
+                event.writeString("event: page\ndata: ")
+                event.writeImmutableBuffer(page)
+                // A page that takes long to make is made more seldom.
+                pause.withLock { $0 = min(max(.seconds(2), (.now - began) * 20), .seconds(6)) }
+            } catch {
+                let problem = await self.problem(error, request)
+                event.writeString("event: problem\ndata: \(problem.status.rawValue) \(problem.cause.plain())")
+                pause.withLock { $0 = problem.status == .needsLogin ? nil : .seconds(2) }
+            }
+            event.writeString("\n\n")
+            return event
+        }
+    }
+
+    private nonisolated func post(_ body: Data, _ request: ConsoleRequest) async throws -> ByteBuffer {
+        switch request.name {
+        case "login": return try Self.json(await logIn(JSONDecoder().decode(Credentials.self, from: body), request))
+        case "logout":
+            await logOut(request)
+            return try Self.json("logged out")
+        default:
+            let guest = try await admit(request)
+            if let cause = guest.readOnly { throw ConsoleProblem(.forbidden, cause) }
+            let change = try ConsoleChanges.read(request.name, body)
+            let done = try await guest.viewer.change { try await change.make($0) }
+            logger.info("console: \((guest.viewer.login?.user ?? "somebody with the admin token").plain()) \(done.plain())")
+            return try Self.json(done)
+        }
+    }
+}

@@ -1,0 +1,211 @@
+import AdminAPI
+import Authentication
+import Authorization
+import ClusterMetadata
+import Environment
+import Foundation
+import Gateway
+import KafkaClient
+import KafkaProtocol
+import Logging
+import NIOCore
+import Node
+
+/// Who may use the web console, and as whom. What they then see and do is up to the cluster, which is asked with their own login.
+actor WebConsole {
+    /// Somebody who is let in.
+    struct Guest: Sendable {
+        var viewer: Viewer
+        /// Why they may change nothing; nil: they may what the cluster allows them.
+        var readOnly: String?
+        /// Why they get no records; nil: they get what the cluster allows them.
+        var noRecords: String?
+    }
+
+    /// What a page must know before it shows anything.
+    struct Welcome: Encodable {
+        var isAdmitted: Bool
+        var isLoggedIn: Bool
+        /// What a login must bring.
+        var asksForToken: Bool
+        var mechanisms: [String]
+        /// What follows is told only to who is admitted.
+        var user: String?
+        var readOnly: String?
+        var node: Int32?
+        var version: String?
+        var hasRights: Bool?
+    }
+
+    struct Credentials: Decodable {
+        var token: String?
+        var user: String?
+        var password: String?
+        var mechanism: String?
+    }
+
+    private struct Session {
+        var viewer: Viewer
+        /// The admin token that it was begun with: it ends when that is replaced.
+        var authorization: String?
+        var end: ContinuousClock.Instant
+    }
+
+    private static let sessionAgeMax: Duration = .seconds(12 * 3600)
+    /// At the limit the oldest ends.
+    private static let sessionsMax = 256
+    /// Requests that are worked on at a time; more are refused. Who hangs up leaves work behind, so the number of connections is no limit.
+    private static let requestsMax = 32
+
+    let logger: Logger
+    private let access: AdminAccess
+    private let door: Viewer.Door?
+    /// Empty if nobody logs in at the console's listener.
+    private let mechanisms: [LoginMechanism]
+    private let anonymous: Viewer?
+    /// The names that the node may be dialled by; nil: any, since a token or TLS keeps other sites out.
+    private let hosts: Set<String>?
+    private var node: Node?
+    private var sessions: [String: Session] = [:]
+    private var requests = 0
+
+    init(_ console: ConsoleOptions, of options: ServeOptions, access: AdminAccess, logger: Logger) {
+        self.access = access
+        self.logger = logger
+        func advertised(_ listener: ListenerOptions) -> HostPort {
+            listener.advertisedAddress(hostName: ProcessInfo.processInfo.hostName).address
+        }
+        let door = console.listener.map { listener in
+            let told = advertised(listener)
+            return Viewer.Door(
+                address: BrokerAddress(host: told.host, port: Int(told.port)), speaksTLS: listener.security != .plaintext,
+                authorities: console.authorities)
+        }
+        self.door = door
+        mechanisms = console.listener?.login?.mechanisms ?? []
+        anonymous = console.listener?.login == nil ? door.map { Viewer($0, login: nil) } : nil
+        let names = ["localhost", options.admin.listen.host] + options.listeners.map { advertised($0).host }
+        hosts = access.token == nil && options.admin.tls == nil ? Set(names.map { $0.lowercased() }) : nil
+    }
+
+    /// The node lets clients in from now on.
+    func open(_ node: Node) { self.node = node }
+
+    /// Ends its connections, which a node that stops would wait for.
+    func close() async {
+        node = nil
+        await anonymous?.close()
+        for session in sessions.values { await session.viewer.close() }
+    }
+
+    /// Runs `work` unless too much is under way.
+    func limited<Value: Sendable>(_ work: @Sendable () async throws -> Value) async throws -> Value {
+        guard requests < Self.requestsMax else {
+            throw ConsoleProblem(.unavailable, "the console works on \(Self.requestsMax) requests already")
+        }
+        requests += 1
+        defer { requests -= 1 }
+        return try await work()
+    }
+
+    // MARK: Who is let in
+
+    func admit(_ request: ConsoleRequest) throws -> Guest {
+        guard let guest = guest(request, try serving(request).node) else { throw ConsoleProblem(.needsLogin, "log in first") }
+        return guest
+    }
+
+    func welcome(_ request: ConsoleRequest) throws -> Welcome {
+        let node = try serving(request).node
+        let isAtPort = access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
+        var welcome = Welcome(
+            isAdmitted: false, isLoggedIn: session(of: request) != nil,
+            asksForToken: access.token != nil && (!isAtPort || mechanisms.isEmpty), mechanisms: mechanisms.map(\.name))
+        guard let guest = guest(request, node) else { return welcome }
+        (welcome.isAdmitted, welcome.user, welcome.readOnly) = (true, guest.viewer.login?.user, guest.readOnly)
+        (welcome.node, welcome.version) = (node.configuration.id.rawValue, Martlet.version)
+        welcome.hasRights = node.configuration.authorization != nil || !node.configuration.logins.isEmpty
+        return welcome
+    }
+
+    private func serving(_ request: ConsoleRequest) throws -> (node: Node, door: Viewer.Door) {
+        // Any site can have its own name lead to this address, and is then the same origin to a browser (DNS rebinding).
+        if let hosts, !hosts.contains(request.host), IPAddress(request.host) == nil {
+            throw ConsoleProblem(
+                .forbidden, "this node is not known as \(request.host): use its address or its advertised name, or set admin.token")
+        }
+        guard let door else {
+            throw ConsoleProblem(
+                .forbidden,
+                "the console has no listener to ask the cluster through: it has no client certificate, and takes no listener that is more closed "
+                    + "than the admin HTTP. Add one where users log in (SASL_SSL), or name one in console.listener")
+        }
+        guard let node else { throw ConsoleProblem(.unavailable, "the node is starting or stopping") }
+        return (node, door)
+    }
+
+    private func session(of request: ConsoleRequest) -> Session? {
+        guard let id = request.session, let session = sessions[id], session.end > .now else { return nil }
+        if let token = session.authorization { return access.admits(authorization: token, hasCertificate: false) ? session : nil }
+        return access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) ? session : nil
+    }
+
+    private func guest(_ request: ConsoleRequest, _ node: Node) -> Guest? {
+        if let session = session(of: request) {
+            let bound = Self.addressBinding(of: session.viewer.login, node)
+            return Guest(viewer: session.viewer, readOnly: bound, noRecords: bound)
+        }
+        guard let anonymous, access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) else { return nil }
+        let how = access.token == nil ? "start the node with admin.token, and log in with that" : "log in with the admin token"
+        return Guest(viewer: anonymous, readOnly: "to change something here, \(how)", noRecords: Self.addressBinding(of: nil, node))
+    }
+
+    /// The cluster sees the node's address and not the browser's, so a rule that names addresses would be applied to the wrong one.
+    private static func addressBinding(of login: ClientLogin?, _ node: Node) -> String? {
+        guard let settings = node.configuration.authorization, !settings.isTrial else { return nil }
+        let all = node.gateway.metadata.current.rules
+        let principal = Name("User:\(login?.user ?? "ANONYMOUS")")
+        // Whom a provider's token stands for, only the listener knows.
+        let isKnown = login?.mechanism != .oauthBearer
+        if isKnown, settings.superUsers.contains(principal) { return nil }
+        let rules = isKnown ? Array(all.rules(of: principal)) + Array(all.rules(of: AccessRule.everybody)) : all.inOrder
+        guard rules.contains(where: { $0.host.text != "*" }) else { return nil }
+        return "rules for this user depend on the client's address, and the console has the node's: it shows no records and changes nothing"
+    }
+
+    // MARK: Sessions
+
+    /// - Returns: the id of the session.
+    func logIn(_ credentials: Credentials, _ request: ConsoleRequest) async throws -> String {
+        let door = try serving(request).door
+        let token = access.token == nil ? nil : credentials.token.map { "Bearer \($0)" }
+        guard access.admits(authorization: token ?? request.authorization, hasCertificate: token == nil && request.hasCertificate) else {
+            throw ConsoleProblem(.needsLogin, access.token == nil ? "this port asks for a client certificate" : "the admin token is wrong")
+        }
+        let viewer: Viewer
+        if let anonymous {
+            guard token != nil else { throw ConsoleProblem(.needsLogin, "no users log in here: it takes the token of admin.token") }
+            viewer = anonymous
+        } else {
+            viewer = Viewer(door, login: try login(credentials))
+            _ = try await viewer.change { try await $0.cluster() }
+        }
+        sessions = sessions.filter { $0.value.end > .now }
+        if sessions.count >= Self.sessionsMax, let oldest = sessions.min(by: { $0.value.end < $1.value.end }) { sessions[oldest.key] = nil }
+        let id = Data((0..<32).map { _ in UInt8.random(in: 0...255) }).base64EncodedString()
+        sessions[id] = Session(viewer: viewer, authorization: token, end: .now + Self.sessionAgeMax)
+        return id
+    }
+
+    func logOut(_ request: ConsoleRequest) { if let id = request.session { sessions[id] = nil } }
+
+    private func login(_ credentials: Credentials) throws -> ClientLogin {
+        guard let mechanism = mechanisms.first(where: { $0.name == credentials.mechanism ?? $0.name }) else {
+            throw ConsoleProblem(.badRequest, "users log in by \(mechanisms.map(\.name).joined(separator: ", "))")
+        }
+        guard let user = mechanism == .oauthBearer ? "a token's user" : credentials.user, let password = credentials.password,
+            !user.isEmpty, !password.isEmpty, !(user + password).utf8.contains(0)
+        else { throw ConsoleProblem(.needsLogin, "a user and a password are needed") }
+        return ClientLogin(user: user, password: password, mechanism: mechanism)
+    }
+}
