@@ -1,0 +1,359 @@
+"""The web console in a real browser, on three nodes with real clients. MARTLET_SCREENSHOTS=FOLDER keeps a picture of each page."""
+
+import json
+import re
+from collections.abc import Callable, Iterator
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+from confluent_kafka import Consumer, Producer, TopicPartition
+from playwright.sync_api import Browser, Locator, Page, Response, expect
+
+from harness.cluster import Cluster
+from harness.console import TOKEN, Api, address, chromium, log_in, photograph, press, until
+from harness.flow import Flow
+from harness.node import NODES, Node
+
+HOSTILE = "<img src=x onerror=alert(1)>\"'</script>&amp; ?#/+%41"
+ORDERS = 600
+"""Records in each of the six partitions."""
+BEGIN_MS = 1_893_456_000_000
+"""2030-01-01T00:00:00Z, which retention will not reach soon. Each offset of `orders` is a second later."""
+
+
+@pytest.fixture(scope="module")
+def browser() -> Iterator[Browser]:
+    with chromium() as browser:
+        yield browser
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    config = {"admin.token": TOKEN, "group.initial.rebalance.delay.ms": 0, "log.message.timestamp.after.max.ms": 2**63 - 1}
+    cluster = Cluster(tmp_path_factory.mktemp("console"), 3, config)
+    try:
+        cluster.start()
+        cluster.nodes[0].martlet("topics", "create", "orders", "--partitions", "6")
+        cluster.nodes[0].martlet("topics", "create", "ledger", "odd", "--partitions", "1")
+        producer = Producer({"bootstrap.servers": cluster.address, "enable.idempotence": True})
+        for number in range(6 * ORDERS):
+            value = json.dumps({"order": number, "customer": 2**63 - 1, "items": ["tea", "milk"]})
+            producer.produce("orders", value, f"order-{number}", number % 6, timestamp=BEGIN_MS + number // 6 * 1000 + number % 6)
+        assert producer.flush(30) == 0
+        commit(cluster, "audit", dict.fromkeys(range(6), 100))
+        yield cluster
+    finally:
+        cluster.end()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def stuck(cluster: Cluster) -> Producer:
+    """A transaction that stays open. It begins early, since it counts as holding readers back only after ten seconds."""
+    producer = Producer({"bootstrap.servers": cluster.address, "transactional.id": HOSTILE, "transaction.timeout.ms": 800_000})
+    producer.init_transactions(30)
+    producer.begin_transaction()
+    producer.produce("ledger", b"open")
+    assert producer.flush(30) == 0
+    return producer
+
+
+@pytest.fixture
+def page(request: pytest.FixtureRequest, browser: Browser, cluster: Cluster) -> Iterator[Page]:
+    """No script may fail in it, and the policy for content may have nothing to refuse."""
+    request.node.stash[NODES] = cluster.nodes
+    faults: list[str] = []
+    with browser.new_context(viewport={"width": 1280, "height": 800}, timezone_id="UTC") as context:
+        page = context.new_page()
+        page.on("pageerror", lambda error: faults.append(str(error)))
+        page.on("console", lambda message: faults.append(message.text) if message.type == "error" else None)
+        yield page
+    assert [fault for fault in faults if "Failed to load resource" not in fault] == []
+
+
+def visit(page: Page, cluster: Cluster, view: str, node: Node | None = None, **query: object) -> None:
+    is_first = page.url == "about:blank"
+    page.goto(address(node or cluster.nodes[0], view, **query))
+    if is_first:
+        log_in(page, {"Admin token": TOKEN})
+
+
+def commit(cluster: Cluster, group: str, offsets: dict[int, int], topic: str = "orders") -> None:
+    with Consumer({"bootstrap.servers": cluster.address, "group.id": group}) as consumer:
+        consumer.commit(offsets=[TopicPartition(topic, *place) for place in offsets.items()], asynchronous=False)
+
+
+def member(cluster: Cluster, group: str, name: str) -> Consumer:
+    consumer = Consumer({"bootstrap.servers": cluster.address, "group.id": group, "client.id": name, "enable.auto.commit": False})
+    consumer.subscribe(["orders"])
+    return consumer
+
+
+def share(*members: Consumer) -> None:
+    def is_shared() -> bool:
+        for consumer in members:
+            consumer.consume(10_000, 0.05)
+        return all(len(consumer.assignment()) == 6 // len(members) for consumer in members)
+
+    until("the members share the partitions", is_shared)
+
+
+def rows(page: Page, table: str) -> Locator:
+    return page.get_by_role("table", name=table, exact=True).locator("tbody tr")
+
+
+def check_access(page: Page, name: str) -> None:
+    """axe finds nothing on a desk in the light, nor on a telephone in the dark, where nothing is wider than the screen."""
+    for scheme, width in (("dark", 375), ("light", 1280)):
+        page.emulate_media(color_scheme=scheme)
+        page.set_viewport_size({"width": width, "height": 800})
+        photograph(page, f"{name}-{scheme}")
+        found = Axe().run(page, options={"preload": False, "resultTypes": ["violations"]})
+        assert found.violations_count == 0, found.generate_report()
+        assert page.evaluate("document.documentElement.scrollWidth") <= width
+
+
+def test_a_browser_is_led_to_the_console_whose_first_page_is_small(page: Page, cluster: Cluster) -> None:
+    origin = f"http://127.0.0.1:{cluster.nodes[0].admin_port}/"
+    page.goto(origin)
+    log_in(page, {"Admin token": "wrong"})
+    expect(page.get_by_text("The admin token is wrong.")).to_be_visible()
+    photograph(page, "login")
+    answers: list[Response] = []
+    page.on("response", lambda answer: answers.append(answer))
+    log_in(page, {"Admin token": TOKEN})
+    expect(page.get_by_text("All is well.")).to_be_visible()
+    for number in (1, 2, 3):
+        expect(page.get_by_role("region", name=f"Node {number}")).to_contain_text(re.compile(r"Up.*Disk.* of .*iB.*Records in memory.* of .*iB"))
+    assert all(answer.url.startswith(origin) and "default-src 'none'" in answer.headers["content-security-policy"] for answer in answers)
+    assert 10_000 < sum(int(answer.headers.get("content-length", 0)) for answer in answers) < 80_000
+    check_access(page, "cluster")
+    page.get_by_role("link", name="Node 2").click()
+    expect(rows(page, "Settings").filter(has_text="node.id")).to_contain_text("2")
+
+
+def test_the_picture_shows_what_members_own_and_follows_them(page: Page, cluster: Cluster) -> None:
+    lags = {0: 0, 1: 7, 2: 450, 3: 0, 4: 99, 5: 100}
+    commit(cluster, "billing", {partition: ORDERS - lag for partition, lag in lags.items()})
+    visit(page, cluster, "group", name="billing")
+    lanes = page.get_by_role("list", name="Members and their partitions").get_by_role("listitem")
+    expect(lanes).to_contain_text(["Nobody reads these"])
+    with member(cluster, "billing", "anna") as anna:
+        with member(cluster, "billing", "bert") as bert:
+            share(anna, bert)
+            for name, consumer in (("anna", anna), ("bert", bert)):
+                owned = sorted(place.partition for place in consumer.assignment())
+                expect(lanes.filter(has_text=name).locator(".tile")).to_have_text([f"#{p}{lags[p]}" for p in owned])
+            expect(lanes.locator(".tile")).to_have_class([f"tile lag-{level}" for level in (0, 1, 2, 0, 1, 2)])
+            check_access(page, "group")
+            press(page, "Reset offsets")
+            press(page, "Preview")
+            expect(page.get_by_role("dialog").get_by_role("alert")).to_contain_text("needs a group without members")
+            page.keyboard.press("Escape")
+        share(anna)
+        anna.commit(offsets=[TopicPartition("orders", 2, ORDERS)], asynchronous=False)
+        expect(lanes).to_contain_text(["6 partitions · lag 206"])
+        expect(page.get_by_role("img", name="Lag went from 656 to 206")).to_be_visible()
+        expect(page.get_by_role("list", name="Rebalances")).to_contain_text("(client bert) left")
+        page.get_by_role("link", name="orders partition 1, lag 7").click()
+        expect(rows(page, "Records").get_by_role("button")).to_have_text([str(offset) for offset in range(ORDERS - 7, ORDERS)])
+
+
+def test_offsets_are_reset_to_what_the_preview_has_shown(page: Page, cluster: Cluster) -> None:
+    commit(cluster, "replay", {0: 500, 1: 10})
+    visit(page, cluster, "group", name="replay")
+    press(page, "Reset offsets")
+    press(page, "Preview")
+    expect(rows(page, "Preview")).to_contain_text(["reads 500 records again", "reads 10 records again"])
+    page.get_by_label("Move to").select_option("time")
+    expect(rows(page, "Preview")).to_have_count(0)
+    page.get_by_label("Local time").fill("2030-01-01T00:00:30")
+    press(page, "Preview")
+    expect(rows(page, "Preview")).to_contain_text(["reads 470 records again", "skips 20 records"])
+    check_access(page, "reset")
+    assert cluster.committed("replay", "orders", [0, 1]) == {0: 500, 1: 10}
+    press(page, "Reset 2 offsets")
+    expect(page.get_by_text("Reset 2 offsets of group replay.")).to_be_visible()
+    assert cluster.committed("replay", "orders", [0, 1]) == {0: 30, 1: 30}
+    assert cluster.nodes[0].says("console: somebody with the admin token reset 2 offsets of group replay")
+    press(page, "Delete group")
+    press(page, "Delete")
+    expect(page.get_by_role("heading", name="Groups")).to_be_visible()
+    assert "replay" not in cluster.nodes[0].martlet("groups", "list")
+
+
+def test_records_are_found_and_shown_as_json_text_and_hex(page: Page, cluster: Cluster) -> None:
+    visit(page, cluster, "topic", name="orders")
+    keys = page.locator(".record-key")
+    expect(keys).to_have_text([f"order-{number}" for number in range(3599, 3549, -1)])
+    photograph(page, "records")
+    press(page, "Older")
+    expect(keys.first).to_have_text("order-3549")
+    page.get_by_label("Begin with").select_option("time")
+    page.get_by_label("Local time").fill("2030-01-01T00:00:10")
+    expect(keys.first).to_have_text("order-60")
+    page.get_by_role("searchbox").fill("ORDER-1234")
+    expect(keys).to_have_text(["order-1234"])
+    check_access(page, "search")
+    press(page, str(1234 // 6))
+    dialog, record = page.get_by_role("dialog"), {"order": 1234, "customer": 2**63 - 1, "items": ["tea", "milk"]}
+    assert dialog.locator("pre").last.inner_text() == json.dumps(record, indent=2)
+    photograph(page, "record")
+    dialog.get_by_label("Show as").select_option("text")
+    assert dialog.locator("pre").last.inner_text() == json.dumps(record)
+    dialog.get_by_label("Show as").select_option("hex")
+    expect(dialog.locator("pre").first).to_contain_text(b"order-1234".hex(" "))
+    with page.expect_download() as download:
+        press(page, "Download value")
+    assert download.value.path().read_text() == json.dumps(record)
+
+
+def test_a_topic_is_made_written_followed_changed_and_deleted(page: Page, cluster: Cluster) -> None:
+    node, dialog = cluster.nodes[0], page.get_by_role("dialog")
+    visit(page, cluster, "topics")
+    expect(rows(page, "Topics").filter(has_text="orders")).to_contain_text(re.compile("KiB3,600"))
+    photograph(page, "topics")
+    press(page, "New topic")
+    dialog.get_by_label("Name").fill("no spaces")
+    press(page, "Create")
+    expect(dialog.get_by_role("alert")).to_contain_text("INVALID_TOPIC")
+    dialog.get_by_label("Name").fill("notes")
+    press(page, "Create")
+    page.get_by_role("link", name="notes").click()
+    page.get_by_label("Begin with").select_option("live")
+    press(page, "Produce a record")
+    dialog.get_by_label("Value").fill("from the console")
+    press(page, "Produce")
+    expect(page.locator(".record-value")).to_have_text(["from the console"])
+    assert node.martlet("consume", "notes") == "from the console\n"
+    Api(cluster.nodes[1], token=TOKEN).post("produce", topic="notes", value="from elsewhere")
+    expect(page.locator(".record-value")).to_have_text(["from elsewhere", "from the console"])
+    flow = Flow(cluster.address, "notes", 1)
+    try:
+        expect(page.locator(".figures div", has_text="Records/s")).to_contain_text(re.compile("[1-9]"))
+    finally:
+        flow.stop()
+    page.get_by_role("link", name="Settings").click()
+    press(page, "Edit retention.ms")
+    dialog.get_by_label("Value").fill("259200000")
+    press(page, "Save")
+    expect(rows(page, "Settings").first).to_contain_text("retention.ms259200000 3 days")
+    photograph(page, "settings")
+    page.get_by_role("link", name="Partitions").click()
+    press(page, "Add partitions")
+    press(page, "Add")
+    expect(rows(page, "Partitions")).to_have_count(2)
+    press(page, "Delete topic")
+    press(page, "Delete")
+    expect(dialog.get_by_role("alert")).to_contain_text("nothing was deleted")
+    dialog.get_by_role("textbox").fill("notes")
+    press(page, "Delete")
+    expect(rows(page, "Topics").get_by_role("link")).to_have_text(["ledger", "odd", "orders"])
+
+
+def test_what_clients_have_named_stays_text(page: Page, cluster: Cluster) -> None:
+    producer = Producer({"bootstrap.servers": cluster.address})
+    producer.produce("odd", HOSTILE, b"\xff\x00", headers={HOSTILE: HOSTILE}, timestamp=2**62)
+    assert producer.flush(30) == 0
+    with member(cluster, f"{HOSTILE}\n\n\u202e", HOSTILE) as consumer:
+        share(consumer)
+        visit(page, cluster, "groups", search=HOSTILE)
+        page.get_by_role("link", name=HOSTILE).click()
+        expect(page.locator("h1")).to_have_text(HOSTILE + r"\u{a}\u{a}\u{202e}")
+        expect(page.locator(".member strong")).to_have_text(HOSTILE)
+        expect(page.get_by_role("list", name="Rebalances")).to_contain_text(f"(client {HOSTILE}) joined")
+        expect(page.locator("main img")).to_have_count(0)
+    visit(page, cluster, "topic", name="odd")
+    expect(rows(page, "Records")).to_contain_text([f"ff 00{HOSTILE}"])
+    press(page, "0")
+    expect(page.get_by_role("dialog")).to_contain_text(f"Header {HOSTILE}")
+    expect(page.locator("main img, dialog img")).to_have_count(0)
+
+
+def test_the_keyboard_keeps_its_place_while_the_page_changes(page: Page, cluster: Cluster) -> None:
+    commit(cluster, "keys-a", {0: 1})
+    commit(cluster, "keys-b", {0: 2})
+    visit(page, cluster, "groups")
+    names = rows(page, "Groups").locator("td:first-child a")
+    expect(names.first).to_have_text("audit")
+    check_access(page, "groups")
+    page.keyboard.type("/keys-")
+    expect(names).to_have_text(["keys-a", "keys-b"])
+    for _ in ("state", "order", "table", "keys-a", "its topic", "keys-b"):
+        page.keyboard.press("Tab")
+    commit(cluster, "keys-a", {0: 3})
+    expect(names).to_have_text(["keys-b", "keys-a"])
+    page.keyboard.press("Enter")
+    expect(page.locator("h1")).to_have_text("keys-b")
+    expect(page.locator("main")).to_be_focused()
+
+
+def test_a_transaction_that_holds_readers_back_is_shown_and_aborted(page: Page, cluster: Cluster) -> None:
+    commit(cluster, "accounts", {0: 0}, "ledger")
+    visit(page, cluster, "group", name="accounts")
+    expect(rows(page, "Readers held back")).to_contain_text([HOSTILE])
+    visit(page, cluster, "transactions")
+    expect(rows(page, "Open transactions")).to_contain_text(["ledger-0"])
+    expect(rows(page, "Readers held back")).to_contain_text([HOSTILE])
+    photograph(page, "transactions")
+    press(page, f"Abort {HOSTILE}")
+    press(page, "Abort")
+    expect(page.get_by_text("No open transactions.")).to_be_visible()
+    assert json.loads(cluster.nodes[0].martlet("transactions", "list", "--open", "--output", "json")) == []
+
+
+def test_users_see_and_do_what_their_rules_allow(page: Page, new_node: Callable[..., Node]) -> None:
+    authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+    node = new_node({"sasl.enabled.mechanisms": "SCRAM-SHA-512", "authorizer.class.name": authorizer, "super.users": "User:root;User:ANONYMOUS"})
+    for user in ("root", "alice"):
+        node.martlet("users", "set", user, password="secret\n")
+    root = Api(node, user="root", password="secret")
+    for topic in ("news", "salaries", "hidden"):
+        root.post("create-topic", topic=topic)
+        root.post("produce", topic=topic, value=f"a record of {topic}")
+    node.martlet("acls", "add", "alice", "--allow", "read", "--topic", "news")
+    node.martlet("acls", "add", "alice", "--allow", "describe", "--topic", "salaries")
+    page.goto(address(node, "cluster"))
+    log_in(page, {"User": "alice", "Password": "secret"})
+    expect(page.get_by_text("All is well.")).to_be_visible()
+    page.goto(address(node, "topics"))
+    expect(rows(page, "Topics").get_by_role("link")).to_have_text(["news", "salaries"])
+    page.get_by_role("link", name="news").click()
+    expect(page.get_by_text("a record of news")).to_be_visible()
+    expect(page.get_by_role("button", name=re.compile("Produce|Delete"))).to_have_count(0)
+    page.goto(address(node, "topic", name="salaries"))
+    expect(page.get_by_text("TOPIC_AUTHORIZATION_FAILED")).to_be_visible()
+    page.get_by_role("link", name="Access").click()
+    expect(page.get_by_text("CLUSTER_AUTHORIZATION_FAILED")).to_be_visible()
+    press(page, "Log out")
+    log_in(page, {"User": "root", "Password": "secret"})
+    expect(rows(page, "Users")).to_contain_text(["alice", "root"])
+    page.get_by_role("link", name="Rules").click()
+    expect(rows(page, "Rules")).to_contain_text(["User:aliceAllowReadtopic news", "User:aliceAllowDescribetopic salaries"])
+    photograph(page, "rules")
+
+
+def test_open_pages_follow_the_death_and_return_of_nodes(page: Page, cluster: Cluster) -> None:
+    victim = cluster.coordinator("audit")
+    number, serving = cluster.nodes.index(victim) + 1, next(node for node in cluster.nodes if node is not victim)
+    visit(page, cluster, "cluster", serving)
+    expect(page.get_by_text("All is well.")).to_be_visible()
+    group = page.context.new_page()
+    group.goto(address(serving, "group", name="audit"))
+    expect(group.get_by_text(f"coordinated by node {number}")).to_be_visible()
+    victim.kill()
+    commit(cluster, "audit", {0: 101})
+    expect(page.get_by_text(f"Node {number} is down")).to_be_visible()
+    expect(rows(page, "Partitions that lack something").filter(has_text="orders")).to_contain_text([f"{number} behind"] * 6)
+    expect(group.get_by_role("link", name="orders partition 0, lag 499")).to_be_visible()
+    photograph(page, "node-down")
+    cluster.start()
+    expect(page.get_by_text("All is well.")).to_be_visible()
+    assert serving.stop() == 0
+    expect(page.get_by_text("What follows is the last that was known.")).to_be_visible()
+    # The module of that page cannot be loaded now.
+    page.get_by_role("link", name="Topics").click()
+    expect(page.get_by_role("heading", name="Topics")).to_be_visible()
+    expect(page.get_by_text("This node does not answer")).to_be_visible()
+    cluster.start()
+    expect(group.get_by_role("heading", name="Log in")).to_be_visible()
+    expect(page.get_by_role("heading", name="Log in")).to_be_visible()

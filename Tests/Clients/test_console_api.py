@@ -1,0 +1,235 @@
+"""What the web console's pages ask of a node: who is let in, as whom, and that long lists come whole, a page at a time."""
+
+import base64
+import contextlib
+import pathlib
+import random
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from confluent_kafka import Producer
+
+from harness.admin import ask
+from harness.certificates import Certificates
+from harness.cluster import Cluster
+from harness.console import TOKEN, Api, until
+from harness.node import ROOT, Node, NodeDied
+from harness.provider import AUDIENCE, ISSUER, Provider
+from harness.records import fresh
+from harness.wire import Wire
+
+NewNode = Callable[..., Node]
+RIGHTS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:root;User:ANONYMOUS"}
+
+
+def all_records(api: Api, query: dict[str, object]) -> list[dict[str, Any]]:
+    page = api.get("records", **query)
+    records = page["records"]
+    while "next" in page:
+        page = api.get("records", **query, next="_".join(map(str, page["next"])))
+        records += page["records"]
+    return records
+
+
+def test_the_program_has_each_file_as_it_is_in_the_sources(martlet: Node) -> None:
+    for file in (ROOT / "Sources/CConsoleFiles/web").iterdir():
+        if file.suffix != ".ts":
+            assert ask(martlet, f"/console/{file.name}") == (200, file.read_text())
+    assert ask(martlet, "/console/none.js")[0] == 404
+    assert "/metrics" in ask(martlet, "/")[1]
+
+
+def test_without_a_login_nothing_is_changed_and_other_sites_get_nothing(martlet: Node) -> None:
+    api = Api(martlet)
+    assert "admin.token" in api.call("create-topic", {"topic": "never"}, status=403)
+    api.call("login", {"token": "any"}, status=401)
+    assert "not known as other.test" in api.call("topics", headers={"Host": "other.test:9095"}, status=403)
+    for host in ("localhost:1", "[::1]:1"):
+        api.call("session", headers={"Host": host})
+    for site in ("cross-site", "same-site"):
+        api.call("topics", headers={"Sec-Fetch-Site": site}, status=403)
+    api.call("login", {}, {"Content-Type": "text/plain"}, status=415)
+
+
+def test_the_token_guards_the_console_and_its_change_ends_sessions(new_node: NewNode, tmp_path: pathlib.Path) -> None:
+    file = tmp_path / "token"
+    file.write_text(TOKEN)
+    node = new_node({"admin.token-file": file})
+    stranger, api, gone = Api(node), Api(node, token=TOKEN), Api(node, token=TOKEN)
+    assert stranger.get("session") == {"isAdmitted": False, "isLoggedIn": False, "asksForToken": True, "mechanisms": []}
+    gone.post("logout")
+    for nobody in (stranger, gone):
+        nobody.call("topics", status=401)
+        nobody.call("topics", headers={"Accept": "text/event-stream"}, status=401)
+        nobody.call("create-topic", {"topic": "never"}, status=401)
+    by_proxy = {"Authorization": f"Bearer {TOKEN}"}
+    stranger.call("topics", headers=by_proxy)
+    stranger.call("create-topic", {"topic": "never"}, by_proxy, status=403)
+    with api.stream("topics") as stream:
+        assert stream.readline() == b"event: page\n"
+        file.write_text("another")
+        assert stream.read().endswith(b"event: problem\ndata: 401 log in first\n\n")
+
+
+def test_bad_requests_are_told_their_cause(new_node: NewNode) -> None:
+    node = new_node({"admin.token": TOKEN})
+    api = Api(node, token=TOKEN)
+    api.post("create-topic", topic="t")
+    with Wire(node.host, node.port) as wire:
+        assert wire.commit("g", "t", {0: 5}) == [0]
+    for path, body, status, cause in [
+        ("nothing", None, 404, "no page nothing"),
+        ("topic", None, 400, "lacks name"),
+        ("topic?name=none", None, 404, "topic none"),
+        ("topic?name=%ff", None, 400, "UTF-8"),
+        ("group?name=none", None, 404, "no such group"),
+        ("node?name=9", None, 404, "no node 9"),
+        ("groups?page=-1", None, 400, "page=-1"),
+        ("groups?page=2147483647", None, 200, '"page":0'),
+        ("groups?sort=size", None, 400, "one of lag, name"),
+        ("records?name=t&partition=1", None, 404, "no partition t-1"),
+        ("records?name=t&from=time&at=noon", None, 400, "expected a time"),
+        ("records?name=t&next=1_2", None, 400, "an offset for each"),
+        (f"records?name=t&next={-(2**63)}", None, 200, '"records":[]'),
+        ("produce", {}, 400, "lacks topic"),
+        ("produce", {"topic": "t", "partition": "x"}, 400, "partition cannot be read"),
+        ("produce", {"topic": "t", "value": "x" * 2**20}, 413, "at most 1048576 bytes"),
+        ("reset-offsets", {"group": "g", "plan": [{"topic": "t", "partition": 0, "committed": 4, "new": 0}]}, 400, "since the preview"),
+        ("abort-transaction", {"id": "none", "startedAtMs": 1}, 400, "ended already"),
+    ]:
+        assert cause in api.call(path, body, status=status)
+
+
+def test_open_pages_leave_room_for_probes_and_give_their_place_back(new_node: NewNode) -> None:
+    node = new_node()
+    api = Api(node)
+    with contextlib.ExitStack() as streams:
+        assert [streams.enter_context(api.stream("topics")).status for _ in range(25)] == [200] * 24 + [503]
+        assert ask(node, "/ready")[0] == 200
+    until("a page can be opened again", lambda: api.stream("topics").status == 200)
+
+
+def test_over_tls_a_viewer_has_the_rights_of_their_login_alone(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    config = {**RIGHTS, "sasl.enabled.mechanisms": "SCRAM-SHA-512", "admin.token": TOKEN}
+    node = new_cluster(3, config, Certificates(tmp_path / "certs")).nodes[0]
+    for user in ("root", "alice"):
+        node.martlet("users", "set", user, password="secret\n")
+    Api(node).call("topics", headers={"Authorization": f"Bearer {TOKEN}"}, status=401)
+    for partial in ({"token": TOKEN}, {"user": "root", "password": "secret"}, {"token": TOKEN, "user": "root", "password": "wrong"}):
+        Api(node).call("login", partial, status=401)
+    root, alice = (Api(node, token=TOKEN, user=user, password="secret") for user in ("root", "alice"))
+    root.post("create-topic", topic="t")
+    root.post("produce", topic="t", value="x")
+    node.martlet("groups", "reset-offsets", "g", "--topic", "t", "--to-earliest", "--execute")
+    until("all is well", lambda: root.get("cluster")["isWell"])
+    assert [group["lag"] for group in root.get("groups")["groups"]] == [1]
+    assert alice.get("groups")["groups"] == []
+    alice.call("records?name=t", status=403)
+    node.martlet("acls", "add", "alice", "--allow", "read", "--topic", "t")
+    until("every node knows the rule", lambda: alice.open("records?name=t").status == 200)
+    for change in ("produce", "delete-topic", "delete-group", "reset-offsets"):
+        alice.call(change, {"topic": "t", "group": "g", "plan": []}, status=403)
+    node.martlet("acls", "add", "alice", "--deny", "read", "--topic", "t", "--host", "127.0.0.2")
+    assert "depend on the client's address" in alice.call("records?name=t", status=403)
+    assert "records" not in alice.get("topic", name="t", **{"from": "live"})
+
+
+def test_a_providers_token_logs_in(new_node: NewNode) -> None:
+    provider = Provider()
+    try:
+        told = {"jwks.endpoint.url": provider.address, "expected.audience": AUDIENCE, "expected.issuer": ISSUER}
+        node = new_node({**RIGHTS, "sasl.enabled.mechanisms": "OAUTHBEARER", **{f"sasl.oauthbearer.{key}": value for key, value in told.items()}})
+        Api(node, password=provider.token("root")).post("create-topic", topic="t")
+        Api(node, user="root", password=provider.token("alice")).call("records?name=t", status=403)
+    finally:
+        provider.stop()
+
+
+def test_the_console_never_shows_the_nodes_certificate(new_node: NewNode, tmp_path: pathlib.Path) -> None:
+    certificates = Certificates(tmp_path / "certs")
+    only_certificates = {**RIGHTS, "super.users": "User:certified", "ssl.principal.mapping.rules": "RULE:^.*$/certified/"}
+    api = Api(new_node({**only_certificates, "console.listener": "ssl", "admin.token": TOKEN}, certificates=certificates), token=TOKEN)
+    assert "AUTHORIZATION_FAILED" in api.call("create-topic", {"topic": "t"}, status=403)
+    with pytest.raises(NodeDied, match="clients need a certificate there, and the console has none"):
+        new_node({"console.listener": "mutual"}, certificates=certificates)
+    distrustful = new_node({"console.listener": "ssl", "console.ca": Certificates(tmp_path / "other").ca}, certificates=certificates)
+    assert "console.ca" in Api(distrustful).call("topics", status=503)
+
+
+def test_a_listener_for_the_machine_alone_is_not_opened_to_others(new_node: NewNode) -> None:
+    node = new_node({"admin.token": TOKEN}, start=False)
+    node.admin_host = "0.0.0.0"
+    node.start()
+    assert "console.listener" in Api(node).call("login", {"token": TOKEN}, status=403)
+    assert "switched off" in Api(new_node({"console.listener": "off"})).call("topics", status=404)
+
+
+def test_of_two_listeners_the_one_is_taken_that_nodes_reach(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    """As with Docker Compose: the first tells clients an address that leads nowhere from the nodes, the second speaks TLS."""
+    cluster = new_cluster(3, certificates=Certificates(tmp_path / "certs"), start=False)
+    for node in cluster.nodes:
+        node.arguments += ["--advertised", f"PLAINTEXT://127.0.0.2:{node.port}"]
+    cluster.start()
+    nodes = Api(cluster.nodes[0]).get("cluster")["report"]["nodes"]
+    assert [(node["address"], node.get("problem")) for node in nodes] == [(f"127.0.0.1:{node.tls_port}", None) for node in cluster.nodes]
+
+
+def test_pages_have_each_record_once_whatever_its_time_and_batch(martlet: Node) -> None:
+    topic, chance = fresh("console"), random.Random(1)
+    martlet.martlet("topics", "create", topic, "--partitions", "4")
+    producer = Producer({"bootstrap.servers": martlet.address, "transactional.id": topic, "compression.type": "zstd"})
+    producer.init_transactions(30)
+    producer.list_topics(topic, 30)
+    written: dict[int, list[bytes]] = {0: [], 1: [], 2: []}
+    for count in (1, 400, 3, 1, 150, 60, 2):
+        producer.begin_transaction()
+        for _ in range(count):
+            partition, value = chance.randrange(3), bytes(chance.choices(b"aB", k=20))
+            producer.produce(topic, value, partition=partition)
+            written[partition].append(value)
+        producer.commit_transaction(30)
+    careless = Producer({"bootstrap.servers": martlet.address, "enable.idempotence": True})
+    for number in range(200):
+        careless.produce(topic, b"%d" % number, partition=number % 3, timestamp=chance.randrange(1, 2**40))
+        written[number % 3].append(b"%d" % number)
+    assert careless.flush(30) == 0
+    for start, step in (("oldest", 1), ("newest", -1)):
+        for search in ("", "aabaaab"):
+            found = all_records(Api(martlet), {"name": topic, "from": start, "search": search})
+            for partition, values in written.items():
+                shown = [base64.b64decode(record["value"]["base64"]) for record in found if record["partition"] == partition]
+                assert shown == [value for value in values[::step] if search.encode() in value.lower()]
+
+
+def test_a_search_through_large_records_stops_and_goes_on(martlet: Node) -> None:
+    topic, api = fresh("console"), Api(martlet)
+    martlet.martlet("topics", "create", topic, "--partitions", "1")
+    producer = Producer({"bootstrap.servers": martlet.address, "compression.type": "lz4"})
+    values = [b"." * 900_000 + b"<%d>" % number for number in range(45)]
+    for value in values:
+        producer.produce(topic, value)
+    assert producer.flush(30) == 0
+    first = api.get("records", name=topic, search="<0>")
+    assert first["records"] == [] and 0 < first["searched"] < 45
+    [found] = all_records(api, {"name": topic, "search": "<0>"})
+    assert (found["value"]["size"], len(base64.b64decode(found["value"]["base64"]))) == (len(values[0]), 8192)
+    [whole] = api.get("records", name=topic, whole=1)["records"]
+    assert base64.b64decode(whole["value"]["base64"]) == values[-1]
+
+
+def test_of_ten_thousand_groups_a_page_is_sent_with_the_most_lag_first(new_node: NewNode) -> None:
+    node = new_node({"admin.token": TOKEN})
+    node.martlet("bench", "groups", "--members", "0", "--offset-groups", "10000", "--offsets", "10000", "--lists", "1")
+    api = Api(node, token=TOKEN)
+    api.post("create-topic", topic="t")
+    api.post("produce", topic="t", value="x")
+    with Wire(node.host, node.port) as wire:
+        assert wire.commit("the-slow-one", "t", {0: 0}) == [0]
+    page = api.get("groups")
+    assert (page["paging"]["total"], len(page["groups"]), page["notes"]) == (10_001, 50, [])
+    slow = page["groups"][0]
+    assert (slow["name"], slow["lag"], slow["members"]) == ("the-slow-one", 1, 0)
+    assert api.get("groups", search="SLOW")["groups"] == api.get("groups", sort="name", page=200)["groups"] == [slow]
+    assert api.get("topic", name="t", tab="groups")["groups"]["groups"] == [slow]
+    assert api.get("groups", state="Stable")["groups"] == []
