@@ -29,7 +29,8 @@ def browser() -> Iterator[Browser]:
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    config = {"admin.token": TOKEN, "group.initial.rebalance.delay.ms": 0, "log.message.timestamp.after.max.ms": 2**63 - 1}
+    config = {"admin.token": TOKEN, "console.listener": "plaintext"}
+    config |= {"group.initial.rebalance.delay.ms": 0, "log.message.timestamp.after.max.ms": 2**63 - 1}
     cluster = Cluster(tmp_path_factory.mktemp("console"), 3, config)
     try:
         cluster.start()

@@ -63,6 +63,7 @@ def test_the_token_guards_the_console_and_its_change_ends_sessions(new_node: New
         nobody.call("topics", status=401)
         nobody.call("topics", headers={"Accept": "text/event-stream"}, status=401)
         nobody.call("create-topic", {"topic": "never"}, status=401)
+    assert "console.listener=PLAINTEXT" in api.call("create-topic", {"topic": "never"}, status=403), "it may be the token of Prometheus"
     by_proxy = {"Authorization": f"Bearer {TOKEN}"}
     stranger.call("topics", headers=by_proxy)
     stranger.call("create-topic", {"topic": "never"}, by_proxy, status=403)
@@ -73,7 +74,7 @@ def test_the_token_guards_the_console_and_its_change_ends_sessions(new_node: New
 
 
 def test_bad_requests_are_told_their_cause(new_node: NewNode) -> None:
-    node = new_node({"admin.token": TOKEN})
+    node = new_node({"admin.token": TOKEN, "console.listener": "plaintext"})
     api = Api(node, token=TOKEN)
     api.post("create-topic", topic="t")
     with Wire(node.host, node.port) as wire:
@@ -219,7 +220,7 @@ def test_a_search_through_large_records_stops_and_goes_on(martlet: Node) -> None
 
 
 def test_of_ten_thousand_groups_a_page_is_sent_with_the_most_lag_first(new_node: NewNode) -> None:
-    node = new_node({"admin.token": TOKEN})
+    node = new_node({"admin.token": TOKEN, "console.listener": "plaintext"})
     node.martlet("bench", "groups", "--members", "0", "--offset-groups", "10000", "--offsets", "10000", "--lists", "1")
     api = Api(node, token=TOKEN)
     api.post("create-topic", topic="t")

@@ -6,6 +6,8 @@ struct ConsoleOptions {
     var listener: ListenerOptions?
     /// The file of the CAs that it trusts there; nil: those of the system.
     var authorities: String?
+    /// Only where the operator has named the listener: a token that was handed out for metrics must not come to delete topics by an upgrade.
+    var tokenAllowsChanges = false
 
     /// Nil if the console is switched off.
     init?(_ settings: [String: Setting], _ listeners: [ListenerOptions], admin: HostPort, peerHosts: [String]) throws(ConfigurationError) {
@@ -19,6 +21,7 @@ struct ConsoleOptions {
                     setting, "\(setting.key)=\(setting.value): clients need a certificate there, and the console has none")
             }
             listener = named
+            tokenAllowsChanges = true
         } else {
             let fit = Self.fit(listeners, admin: admin).filter { !$0.requiresCertificate }
             // Where nodes find each other they also find each other's listeners; a port that is published for a container's host they do not.

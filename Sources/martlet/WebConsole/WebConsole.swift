@@ -63,6 +63,8 @@ actor WebConsole {
     /// Empty if nobody logs in at the console's listener.
     private let mechanisms: [LoginMechanism]
     private let anonymous: Viewer?
+    /// Why a login allows no changes; nil: it does.
+    private let loginIsReadOnly: String?
     /// The names that the node may be dialled by; nil: any, since a token or TLS keeps other sites out.
     private let hosts: Set<String>?
     private var node: Node?
@@ -84,6 +86,8 @@ actor WebConsole {
         self.door = door
         mechanisms = console.listener?.login?.mechanisms ?? []
         anonymous = console.listener?.login == nil ? door.map { Viewer($0, login: nil) } : nil
+        let advice = "for the admin token to change something here, set console.listener=\(console.listener?.name ?? "")"
+        loginIsReadOnly = console.listener?.login == nil && !console.tokenAllowsChanges ? advice : nil
         let names = ["localhost", options.admin.listen.host] + options.listeners.map { advertised($0).host }
         hosts = access.token == nil && options.admin.tls == nil ? Set(names.map { $0.lowercased() }) : nil
     }
@@ -153,10 +157,10 @@ actor WebConsole {
     private func guest(_ request: ConsoleRequest, _ node: Node) -> Guest? {
         if let session = session(of: request) {
             let bound = Self.addressBinding(of: session.viewer.login, node)
-            return Guest(viewer: session.viewer, readOnly: bound, noRecords: bound)
+            return Guest(viewer: session.viewer, readOnly: bound ?? loginIsReadOnly, noRecords: bound)
         }
         guard let anonymous, access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) else { return nil }
-        let how = access.token == nil ? "start the node with admin.token, and log in with that" : "log in with the admin token"
+        let how = access.token == nil ? "set admin.token and console.listener, and log in with that token" : "log in with the admin token"
         return Guest(viewer: anonymous, readOnly: "to change something here, \(how)", noRecords: Self.addressBinding(of: nil, node))
     }
 
