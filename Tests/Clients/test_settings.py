@@ -1,6 +1,7 @@
 """Settings of nodes: changed while they run, seen and felt on every node, and gone again."""
 
 import json
+import signal
 import socket
 import subprocess
 import time
@@ -166,3 +167,8 @@ def test_limits_of_groups_change_while_coordinators_run(martlet):
         consumer.commit(offsets=[note], asynchronous=False)
     finally:
         consumer.close()
+
+
+def test_a_reload_does_not_end_a_node_without_certificates(martlet: Node) -> None:
+    martlet.process.send_signal(signal.SIGHUP)
+    assert martlet.answers(5)

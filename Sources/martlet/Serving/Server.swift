@@ -29,6 +29,8 @@ struct Server {
         options.node.limits.fitMemory()
         self.options = options
         MetricsSystem.bootstrap(reported)
+        // A reload must not end a node that has no certificates to read anew.
+        Signals.onHangUp {}
         let logLevel = LogThreshold(options.logLevel)
         self.logLevel = logLevel
         var logger = Logger(label: "martlet") { _ in LineLogHandler(threshold: logLevel, format: options.logFormat) }
