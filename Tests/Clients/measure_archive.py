@@ -11,7 +11,7 @@ import tempfile
 import time
 
 from harness.node import Node
-from harness.store import VARIABLES, Seaweed, client, make_bucket
+from harness.store import VARIABLES, Seaweed, make_bucket
 from test_archive import figure, until, wait_until_archived
 
 RECORDS = "3000000"
@@ -64,9 +64,9 @@ def main() -> None:
         try:
             store.start()
             make_bucket(store.endpoint, "records")
-            # A new SeaweedFS takes some 15 s until it has volumes.
-            client(store.endpoint).put_object(Bucket="records", Key="first", Body=bytes(1 << 20))
             node.start()
+            # A new SeaweedFS takes some 15 s for its first objects.
+            produce(node, "first", True)
             for partitions in (1, 6):
                 there_and_back(node, partitions)
             for pace, options in (("paced", ["--rate", "1000000"]), ("unpaced", [])):
