@@ -13,7 +13,11 @@ private struct Listener {
         let (events, told) = AsyncStream.makeStream(of: PublishingEvent.self)
         self.events = events.makeAsyncIterator()
         let partition = PublishedPartition(namespace: "a", topic: "b", partition: partition, partitionCount: count)
-        stream = publisher.open(partition) { told.yield($0) }
+        stream = publisher.open(partition) { event in
+            told.yield(event)
+            // Nothing follows: a test that waits for more is to fail, not to hang.
+            if case .broken = event { told.finish() }
+        }
     }
 
     func send(_ offsets: Range<Int64>) {

@@ -109,6 +109,8 @@ extension Patience {
     static var short: Patience {
         var patience = Patience()
         (patience.again, patience.settling, patience.looking) = (.milliseconds(5), .milliseconds(5), .milliseconds(5))
+        // Simulations beside a test can keep it from its next step for minutes.
+        patience.storing = .minutes(20)
         return patience
     }
 }
