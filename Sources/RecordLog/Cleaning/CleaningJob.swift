@@ -21,8 +21,8 @@ public struct CleaningJob: Sendable {
     public func run() -> CleaningResult {
         var result = CleaningResult()
         do throws(RecordLogError) {
-            let (keys, end) = try newestOffsets()
-            var writing: Set<Int64> = []
+            var cleaner = BatchCleaner(rules, cleanedUpTo: cleanedUpTo, mutant: mutant)
+            let end = try learnKeys(&cleaner)
             for group in groups(below: end) {
                 if stop.isSet { return result }
                 let size = group.reduce(0) { $0 + $1.size }
@@ -30,7 +30,7 @@ public struct CleaningJob: Sendable {
                 guard free - size >= rules.freeBytesMin else {
                     throw .disk(DiskError(.noSpace, operation: "clean \(size) bytes of", path: directory))
                 }
-                if let cleaned = try clean(group, keys, &writing) { result.groups.append(cleaned) }
+                if let cleaned = try clean(group, &cleaner) { result.groups.append(cleaned) }
                 result.bytesRead += size
             }
             guard !stop.isSet else { return result }
@@ -43,28 +43,16 @@ public struct CleaningJob: Sendable {
         return result
     }
 
-    /// - Returns: the newest offset of each key in the part that was never cleaned, and where that part ends: where the log did, or where memory did.
-    private func newestOffsets() throws(RecordLogError) -> (keys: KeyOffsets, end: Int64) {
-        var keys = KeyOffsets(bytesMax: rules.keyBytesMax)
+    /// - Returns: where the part ends whose keys are learned: where the log did, or where memory did.
+    private func learnKeys(_ cleaner: inout BatchCleaner) throws(RecordLogError) -> Int64 {
         for segment in segments where segment.endOffset > cleanedUpTo {
             var segment = segment
             var batches = try BatchStream(&segment)
             while !stop.isSet, let batch = try batches.next() {
-                guard batch.header.nextOffset > cleanedUpTo, !batch.header.isControl, !rules.aborted.contains(batch.header) else {
-                    continue
-                }
-                var end: Int64?
-                try reading(batch, segment) { () throws(RecordsError) in
-                    try batch.forEachRecord(limit: rules.batchBytesMax) { record in
-                        guard record.offset >= cleanedUpTo, let key = record.key, !keys.note(key, at: record.offset) else { return true }
-                        end = record.offset
-                        return false
-                    }
-                }
-                if let end { return (keys, end) }
+                if let end = try reading(batch, segment, { () throws(RecordsError) in try cleaner.learn(batch) }) { return end }
             }
         }
-        return (keys, segments.last?.endOffset ?? cleanedUpTo)
+        return segments.last?.endOffset ?? cleanedUpTo
     }
 
     /// Successive segments that together are no larger than one may be.
@@ -85,11 +73,8 @@ public struct CleaningJob: Sendable {
         return groups
     }
 
-    /// - Parameter writing: producers with records of a transaction whose marker has not come yet.
     /// - Returns: nil if all stays as it is.
-    private func clean(_ group: [SegmentReader], _ keys: KeyOffsets, _ writing: inout Set<Int64>) throws(RecordLogError) -> CleaningResult
-        .Group?
-    {
+    private func clean(_ group: [SegmentReader], _ cleaner: inout BatchCleaner) throws(RecordLogError) -> CleaningResult.Group? {
         let id = SegmentID(baseOffset: group[0].baseOffset, generation: group.reduce(0) { max($0, $1.id.generation) } + 1)
         var first = group[0]
         var cleaned = CleanedSegment(
@@ -99,9 +84,7 @@ public struct CleaningJob: Sendable {
                 var segment = segment
                 var batches = try BatchStream(&segment)
                 while !stop.isSet, let batch = try batches.next() {
-                    let isEmpty = batch.header.isControl && writing.remove(batch.header.producerID) == nil
-                    if batch.header.isTransactional, !batch.header.isControl { writing.insert(batch.header.producerID) }
-                    if var rest = try self.rest(of: batch, keys, segment, endsNothing: isEmpty) {
+                    if var rest = try reading(batch, segment, { () throws(RecordsError) in try cleaner.rest(of: batch) }) {
                         if mutant == .cleanedOffsetsMove, cleaned.entry.endOffset < batch.header.baseOffset {
                             rest.setInteger(batch.header.baseOffset - 1, at: rest.readerIndex)
                         }
@@ -123,28 +106,6 @@ public struct CleaningJob: Sendable {
         }
         return CleaningResult.Group(
             sources: group.map(\.id), entry: cleaned.entry.size > 0 ? cleaned.entry : nil, index: cleaned.index, file: cleaned.file)
-    }
-
-    /// - Parameter endsNothing: it is the marker of a transaction without records here: its time begins.
-    private func rest(
-        of batch: RecordBatch, _ keys: KeyOffsets, _ segment: SegmentReader, endsNothing: Bool
-    ) throws(RecordLogError) -> ByteBuffer? {
-        if rules.aborted.contains(batch.header) { return nil }
-        let (horizon, overflow) = rules.now.addingReportingOverflow(rules.tombstoneMilliseconds)
-        let tombstonesGo = batch.header.hasDeleteHorizon && rules.now > batch.header.baseTimestamp
-        return try reading(batch, segment) { () throws(RecordsError) in
-            let horizon = batch.header.isControl && !endsNothing ? nil : overflow ? .max : horizon
-            return try batch.cleaned(limit: rules.batchBytesMax, horizon: horizon) { record in
-                let mayGo = tombstonesGo && record.offset < rules.tombstonesGoBelow
-                // The end of a transaction: there are no records of it on any replica that could be taken for others' then.
-                if batch.header.isControl { return !mayGo }
-                // From a time when the topic was not compacted: as in Kafka it has no place in it.
-                guard let key = record.key else { return false }
-                if let newest = keys.newest(key), newest > record.offset { return false }
-                if mutant == .newestRecordCleaned, keys.newest(key) != nil { return false }
-                return record.value != nil || !mayGo
-            }
-        }
     }
 
     private func reading<Value>(

@@ -14,6 +14,8 @@ extension PartitionLog {
         /// Behind what can be cleaned now.
         public var end: Int64 = 0
 
+        public init() {}
+
         /// How much of it all is dirty, of one.
         public var ratio: Double { dirtyBytes == 0 ? 0 : Double(dirtyBytes) / Double(cleanBytes + dirtyBytes) }
     }
