@@ -4,6 +4,7 @@
 """
 
 import json
+import mmap
 import os
 import pathlib
 import statistics
@@ -33,6 +34,8 @@ def processor_seconds(node: Node) -> dict[str, float]:
 def produce(node: Node, topic: str, is_archived: bool, *options: str) -> dict[str, float]:
     node.martlet("topics", "create", topic, "--partitions", "6", *(ARCHIVED if is_archived else []))
     os.sync()
+    # A virtual machine pays for memory when it first touches it. That would be laid at the door of the run in which the store fills more of it.
+    mmap.mmap(-1, 2 << 30, flags=mmap.MAP_PRIVATE | mmap.MAP_POPULATE).close()
     before = processor_seconds(node)
     report = json.loads(node.martlet("bench", "produce", "--topic", topic, "--records", RECORDS, *options))
     if is_archived:

@@ -1,0 +1,43 @@
+"""How quickly records of 100 bytes go to a SeaweedMQ on this machine, until they are known to be in its files.
+
+Its broker listens on all addresses, so this gets a network of its own:
+
+unshare --net sh -c 'ip link set lo up && ../../.build/clients-venv/bin/python measure_publisher.py'
+"""
+
+import pathlib
+import tempfile
+import time
+
+from harness.node import Node
+from harness.queue import SeaweedQueue
+from test_archive import figure, until
+
+
+def records_per_second(node: Node, topic: str, partitions: int, records: int) -> float:
+    node.martlet("bench", "produce", "--topic", topic, "--partitions", str(partitions), "--records", str(records))
+    began = time.monotonic()
+    node.martlet("topics", "alter", topic, "--config", f"seaweedmq.topic=kafka/{topic}")
+    until(lambda: figure(node, "martlet_seaweedmq_waiting_records", topic) > 0, "nothing is to be published")
+    until(lambda: figure(node, "martlet_seaweedmq_waiting_records", topic) == 0, "it is not published", timeout=300)
+    return records / (time.monotonic() - began)
+
+
+def main() -> None:
+    queue = SeaweedQueue(flush_seconds=2)
+    with tempfile.TemporaryDirectory() as directory:
+        node = Node(pathlib.Path(directory), {"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer})
+        try:
+            queue.start()
+            node.start()
+            # A new broker takes some seconds until it serves topics.
+            records_per_second(node, "first", 1, 1000)
+            for partitions in (1, 6):
+                print(f"{partitions} partitions: {records_per_second(node, f'records-{partitions}', partitions, 1_500_000):.0f} records/s")
+        finally:
+            node.kill()
+            queue.end()
+
+
+if __name__ == "__main__":
+    main()

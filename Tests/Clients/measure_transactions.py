@@ -1,0 +1,46 @@
+"""A transaction on three nodes, compared with a bare append and fdatasync, on this disk and on slower ones: `python measure_transactions.py`.
+
+Where all nodes share a small machine with a quick disk, the time is that of its processors. With every sync made longer, the probe's too, the ratio comes near
+the number of syncs that a transaction waits for.
+"""
+
+import json
+import os
+import pathlib
+import subprocess
+import tempfile
+
+from harness.cluster import Cluster
+
+SLOW_SYNC = """
+#include <sys/syscall.h>
+#include <unistd.h>
+int fdatasync(int file) { usleep(DELAY); return syscall(SYS_fdatasync, file); }
+"""
+
+
+def measure(directory: pathlib.Path, delay_ms: int) -> None:
+    if delay_ms:
+        library = str(directory / "slow-sync.so")
+        subprocess.run(["cc", "-shared", "-fPIC", f"-DDELAY={delay_ms * 1000}", "-o", library, "-xc", "-"], input=SLOW_SYNC, text=True, check=True)
+        os.environ["LD_PRELOAD"] = library
+    cluster = Cluster(directory)
+    try:
+        cluster.start()
+        report = json.loads(cluster.nodes[0].martlet("bench", "transactions", "--transactions", "500", "--probe-dir", str(directory)))
+    finally:
+        os.environ.pop("LD_PRELOAD", None)
+        for node in cluster.nodes:
+            node.kill()
+    probe = report["probe"]
+    print(json.dumps({"sync_ms": probe["latencyMs"]["p50"], "transaction_ms": report["latencyMs"]["p50"], "ratio": probe["ratioP50"]}))
+
+
+def main() -> None:
+    for delay_ms in (0, 1, 5):
+        with tempfile.TemporaryDirectory() as directory:
+            measure(pathlib.Path(directory), delay_ms)
+
+
+if __name__ == "__main__":
+    main()
