@@ -15,7 +15,8 @@ public enum FeatureLevel {
     /// - 6: quotas, delegation tokens.
     /// - 7: who took part in a transaction takes part in the next one of its producer, too.
     /// - 8: partitions have a part in the archive.
-    public static let known: ClosedRange<Int16> = 1...8
+    /// - 9: that part can be compacted.
+    public static let known: ClosedRange<Int16> = 1...9
     /// The one that transactions come with.
     public static let transactions: Int16 = 3
     /// The one that users come with.
@@ -28,6 +29,8 @@ public enum FeatureLevel {
     public static let tokens: Int16 = 6
     /// The one that the archive comes with.
     public static let archive: Int16 = 8
+    /// The one from which on it takes compacted topics.
+    public static let compactedArchive: Int16 = 9
     /// That a new cluster begins with.
     public static let first: Int16 = 1
 }

@@ -114,6 +114,8 @@ public enum Mutant: String, CaseIterable, Sendable {
     case unsentCountsAsArchived
     /// A new cluster takes objects that were sent and never logged for a part of the partition.
     case leftoversRestored
+    /// Tombstones go when all replicas are compacted, though the archive still has what they delete.
+    case tombstonesGoBeforeArchive
     /// What another system has in its memory counts as stored there.
     case publishedTooEarly
     /// The files of deleted partitions stay.

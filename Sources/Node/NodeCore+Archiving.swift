@@ -9,6 +9,8 @@ struct ArchivingSchedule {
     /// Whether any partition here has to do with the archive.
     var isNeeded = false
     var next = Instant.origin
+    /// Reports go through all objects of all partitions, so they are not made after each one that is sent.
+    var nextReport = Instant.origin
     /// Objects on their way.
     var busy = 0
     /// Deleted partitions, whose objects go, too.
@@ -28,10 +30,13 @@ extension NodeCore {
         archiving.next = now + ArchivingSchedule.interval
         let archived = engine.archived
         archiving.isNeeded = !archived.isEmpty
-        let reports = archived.filter(\.isLeading).compactMap { partition in
-            partition.archiveReport.map { (topic: partition.settings.place.topic, report: $0) }
+        if now >= archiving.nextReport || archived.isEmpty {
+            archiving.nextReport = archiving.next
+            let reports = archived.filter(\.isLeading).compactMap { partition in
+                partition.archiveReport.map { (topic: partition.settings.place.topic, report: $0) }
+            }
+            node.gateway.archive.note(reports, ofCore: index)
         }
-        node.gateway.archive.note(reports, ofCore: index)
         guard let store = node.environment.archive else { return archiving.next }
         discardArchives(from: store, at: now)
         var due = archived.compactMap { partition in partition.archivingUrgency(at: now).map { (partition, $0) } }
@@ -41,6 +46,8 @@ extension NodeCore {
             partition.archive(in: store) { [weak self] in
                 guard let self else { return }
                 archiving.busy -= 1
+                // The last partition may have left the archive, and failed to remove its objects.
+                archiving.isNeeded = true
                 archiving.next = node.environment.clock.now
                 node.environment.cores.wake(core: index)
             }

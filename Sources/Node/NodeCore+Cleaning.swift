@@ -26,11 +26,19 @@ extension NodeCore {
         tellCleaned(compacted)
         guard value("log.cleaner.enable") != "false" else { return }
         let wall = node.environment.clock.wallTime
-        let due = compacted.compactMap { partition in partition.cleaningUrgency(at: wall).map { (partition, $0) } }
-        guard let (partition, _) = due.max(by: { ($0.1, $1.0.group) < ($1.1, $0.0.group) }) else { return }
+        func mostUrgent(by urgency: (Partition) -> Double?) -> Partition? {
+            compacted.compactMap { partition in urgency(partition).map { (partition, $0) } }.max {
+                ($0.1, $1.0.group) < ($1.1, $0.0.group)
+            }?.0
+        }
         let means = CleaningMeans(
             keyBytesMax: value("log.cleaner.dedupe.buffer.size").flatMap { Int($0) } ?? 128 << 20,
             freeBytesMin: 2 * node.configuration.limits.journal.freeBytesReserve)
+        // One archive at a time, too: each has a table of keys in memory.
+        if !compacted.contains(where: \.isCleaningArchive) {
+            mostUrgent { $0.archiveCleaningUrgency(at: wall) }?.beginCleaningArchive(at: wall, means)
+        }
+        guard let partition = mostUrgent(by: { $0.cleaningUrgency(at: wall) }) else { return }
         cleaning.isBusy = true
         partition.clean(at: wall, means) { [weak self, weak partition] in
             guard let self else { return }

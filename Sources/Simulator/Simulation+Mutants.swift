@@ -208,6 +208,10 @@ extension Simulation {
             profile.loss = 0
             profile.traffic = .none
             profile.traffic.keyedProducers = 3
+        case .tombstonesGoBeforeArchive:
+            profile.traffic = .none
+            profile.traffic.isArchived = true
+            profile.traffic.keyedProducers = 3
         case .newestRecordCleaned, .cleanedOffsetsMove: profile.traffic.keyedProducers = 3
         case .undecidedRead, .abortedNotTold, .markerWrittenTwice, .lateTransactionalBatchTaken, .fencedProducerHeard, .outcomeForgotten,
             .offsetsCountEarly, .carriedForgotten, .outcomeOvertaken:

@@ -206,14 +206,14 @@ extension SimulatedWorld {
     }
 
     private func verify(_ group: GroupID) throws(SimulationFailure) {
-        var isVerified = 0
-        for node in nodes {
-            guard let partition = node.alive?.cores.lazy.compactMap({ $0.engine.partition(group) }).first else { continue }
-            if partition.logStart < partition.localStart { saw(.recordsInArchiveAlone) }
-            try verify(partition, from: partition.logStart, on: node.index)
-            isVerified += 1
+        let replicas = replicas(of: group)
+        guard replicas.count == nodes.count else {
+            throw SimulationFailure(.liveness, "group \(group): only \(replicas.count) replicas are there")
         }
-        if isVerified != nodes.count { throw SimulationFailure(.liveness, "group \(group): only \(isVerified) replicas are there") }
+        for (node, partition) in replicas.enumerated() {
+            if partition.logStart < partition.localStart { saw(.recordsInArchiveAlone) }
+            try verify(partition, from: partition.logStart, on: node)
+        }
     }
 
     /// A replica has all that was acknowledged from an offset on, and nothing else.

@@ -4,6 +4,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+from collections.abc import Iterator
 
 import pytest
 
@@ -12,9 +13,11 @@ from harness import jvm
 from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.disk import OWN_BOOKS_MB, SIZE_MB
+from harness.faulty_store import FaultyStore
 from harness.links import Links
 from harness.node import NODES, Node, NodeDied, binary
 from harness.pace import Pace
+from harness.store import Seaweed, make_bucket
 
 
 def pytest_sessionstart(session):
@@ -144,3 +147,22 @@ def small_disk(tmp_path):
     subprocess.run(["mount", *mount, str(place)], check=True)
     yield place
     subprocess.run(["umount", "-l", str(place)], check=True)
+
+
+@pytest.fixture
+def seaweed() -> Iterator[Seaweed]:
+    """A SeaweedFS with the bucket `records`."""
+    store = Seaweed()
+    store.start()
+    make_bucket(store.endpoint, "records")
+    yield store
+    store.end()
+
+
+@pytest.fixture
+def store() -> Iterator[FaultyStore]:
+    """A store with the bucket `records`, which fails when it is told to."""
+    store = FaultyStore()
+    make_bucket(store.endpoint, "records")
+    yield store
+    store.end()

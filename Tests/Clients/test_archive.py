@@ -13,7 +13,7 @@ from harness.cluster import Cluster
 from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad, payload
 from harness.node import Node
 from harness.records import Record
-from harness.store import VARIABLES, Seaweed, make_bucket, read_object
+from harness.store import VARIABLES, read_object
 
 QUICK = {
     "archive": "s3://records/test",
@@ -51,15 +51,6 @@ def until(is_so: Callable[[], bool], problem: str, timeout: float = 20) -> None:
 def without_epochs(lines: str) -> list[dict]:
     """Offsets as exported, but for what another cluster has otherwise."""
     return [{key: value for key, value in json.loads(line).items() if key != "leaderEpoch"} for line in lines.splitlines()]
-
-
-@pytest.fixture
-def seaweed():
-    store = Seaweed()
-    store.start()
-    make_bucket(store.endpoint, "records")
-    yield store
-    store.end()
 
 
 @pytest.mark.timeout(300)

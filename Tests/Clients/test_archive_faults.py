@@ -3,7 +3,7 @@
 import json
 import os
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import pytest
 from confluent_kafka import Consumer, TopicPartition
@@ -16,14 +16,6 @@ from harness.records import Record
 from test_archive import ARCHIVED, QUICK, until, wait_until_archived
 
 Start = Callable[[], Node]
-
-
-@pytest.fixture
-def store() -> Iterator[FaultyStore]:
-    store = FaultyStore()
-    s3.make_bucket(store.endpoint, "records")
-    yield store
-    store.end()
 
 
 @pytest.fixture

@@ -14,6 +14,7 @@ import Testing
             .beginningAtFormerLeaderForgotten, .newestRecordCleaned, .cleanedOffsetsMove, .undecidedRead, .abortedNotTold,
             .markerWrittenTwice, .lateTransactionalBatchTaken, .fencedProducerHeard, .outcomeForgotten, .offsetsCountEarly,
             .carriedForgotten, .outcomeOvertaken, .unarchivedDropped, .unsentCountsAsArchived, .leftoversRestored, .publishedTooEarly,
+            .tombstonesGoBeforeArchive,
         ])
     func everyMutantIsCaught(mutant: Mutant) {
         for seed in 1...30 as ClosedRange<UInt64> {

@@ -43,14 +43,34 @@ struct PartitionArchiveTests {
         #expect(!isVoid(20, 40, 4))
     }
 
-    @Test func isReadAsItWasWritten() throws {
+    @Test func takesWhatCompactionMadeOnlyForWholeSegments() {
+        var archive = archive(20, 30, 40)
+        for other in [segment(5, 25, 2), segment(25, 40, 2), segment(30, 50, 2)] { archive.replace(by: other) }
+        #expect(archive == self.archive(20, 30, 40))
+        archive.removeBelow(22)
+        archive.replace(by: segment(5, 20, 2))
+        archive.replace(by: segment(5, 30, 2))
+        #expect(archive.segments == [segment(5, 30, 2), segment(30, 40)] && archive.startOffset == 22 && archive.has(segment(5, 30, 2)))
+    }
+
+    @Test func isReadAsFeatureLevel8WroteIt() {
+        var buffer = ByteBuffer()
+        buffer.writeMultipleIntegers(UInt8(0), Int64(7), UInt32(1), Int64(5), Int64(20), Int64(150), Int64(20), Int32(1))
+        #expect(PartitionArchive(reading: &buffer, compacted: false) == archive(20) && buffer.readableBytes == 0)
+    }
+
+    @Test(arguments: [false, true]) func isReadAsItWasWritten(compacted: Bool) throws {
         var (archive, buffer) = (archive(20, 30), ByteBuffer())
         archive.isRestored = true
-        archive.encode(into: &buffer)
+        if compacted {
+            archive.replace(by: ArchivedSegment(baseOffset: 5, endOffset: 20, size: 70, maxTimestamp: 9, epoch: 2, generation: 3))
+            archive.noteCleaned(upTo: 20)
+        }
+        archive.encode(into: &buffer, compacted: compacted)
         for count in 0..<buffer.readableBytes {
             var part = try #require(buffer.getSlice(at: 0, length: count))
-            #expect(PartitionArchive(reading: &part) == nil)
+            #expect(PartitionArchive(reading: &part, compacted: compacted) == nil)
         }
-        #expect(PartitionArchive(reading: &buffer) == archive && buffer.readableBytes == 0)
+        #expect(PartitionArchive(reading: &buffer, compacted: compacted) == archive && buffer.readableBytes == 0)
     }
 }

@@ -2,34 +2,12 @@ import Environment
 import KafkaRecords
 import NIOCore
 import RecordLog
-import Synchronization
 import Testing
 
 @testable import Storage
 
 /// What a cluster makes of a partition that an earlier one has archived.
 @Suite struct RestoredPartitionTests {
-    private final class Store: ObjectStore {
-        private let objects = Mutex<[String: ByteBuffer]>([:])
-
-        func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { objects.withLock { $0[name] = content } }
-
-        func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { try create(name, content) }
-
-        func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer {
-            guard let content = objects.withLock({ $0[name] }) else { throw .notFound }
-            return content
-        }
-
-        func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer { try read(name) }
-
-        func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
-            Array(objects.withLock { $0.keys.filter { $0.hasPrefix(prefix) && $0 > after ?? "" }.sorted() }.prefix(1))
-        }
-
-        func remove(_ name: String) throws(ObjectStoreError) { objects.withLock { $0[name] = nil } }
-    }
-
     private let place = ArchivePlace(topic: "orders", topicID: "p1qBoWVMTOCM44HjcSaqsg", partition: 0)
 
     private func batch(_ offset: Int64, by producer: Int64, epoch: Int32) throws -> ByteBuffer {
@@ -46,7 +24,7 @@ import Testing
             marker, producerID: producer, producerEpoch: 0, timestamp: 1000, baseOffset: offset, leaderEpoch: epoch)
     }
 
-    private func archive(_ batches: [ByteBuffer], epoch: Int32, in store: Store) throws {
+    private func archive(_ batches: [ByteBuffer], epoch: Int32, in store: MemoryStore) throws {
         var all = ByteBuffer()
         for batch in batches { all.writeImmutableBuffer(batch) }
         let object = try ArchiveObject(all, of: place, ArchivedTopic(), epoch: epoch)
@@ -54,7 +32,7 @@ import Testing
     }
 
     @Test func itGoesOnBehindWhatIsArchivedAndEndsWhatNobodyElseWould() throws {
-        let store = Store()
+        let store = MemoryStore()
         try archive(
             [
                 batch(10, by: -1, epoch: 1), batch(11, by: 5, epoch: 1), batch(12, by: 6, epoch: 1), batch(13, by: 7, epoch: 3),
@@ -81,7 +59,7 @@ import Testing
     }
 
     @Test func ofNothingItBeginsAnew() throws {
-        let restored = try RestoredPartition(place, in: Store(), epoch: 1, at: 0)
+        let restored = try RestoredPartition(place, in: MemoryStore(), epoch: 1, at: 0)
         #expect(restored.snapshot.endOffset == 0 && restored.snapshot.image.archive.isRestored && restored.markers.readableBytes == 0)
     }
 }

@@ -44,7 +44,7 @@ extension MetadataImage {
         var defaults = TopicDefaults(
             partitions: number("num.partitions"),
             replicationFactor: isSet ? number("default.replication.factor") : Int16(max(1, min(3, nodesForReplicas.count))))
-        defaults.hasArchive = hasArchive && featureLevel >= FeatureLevel.archive
+        defaults.hasArchive = hasArchive
         for name in TopicConfigs.ofArchive {
             defaults.configs[name] = TopicConfigs.definition(name).flatMap { topicDefault($0, node: node, staticConfigs: staticConfigs) }
         }

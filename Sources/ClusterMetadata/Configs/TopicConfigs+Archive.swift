@@ -4,9 +4,10 @@ extension TopicConfigs {
     /// - Parameters:
     ///   - former: those that the topic had; nil for a new one.
     ///   - hasArchive: whether the cluster has one.
+    ///   - level: the cluster's feature level.
     ///   - fallback: what a setting is when it is not set.
     static func archiveProblem(
-        _ configs: [String: String], after former: [String: String]? = nil, hasArchive: Bool, fallback: (String) -> String?
+        _ configs: [String: String], after former: [String: String]? = nil, hasArchive: Bool, level: Int16, fallback: (String) -> String?
     ) -> ConfigProblem? {
         func value(_ name: String) -> String? { configs[name] ?? fallback(name) }
         let origin = configs["archive.origin"] ?? ""
@@ -24,15 +25,19 @@ extension TopicConfigs {
                     + "remote.storage.enable=true,remote.log.copy.disable=true; to delete them, "
                     + "remote.storage.enable=false,remote.log.delete.on.disable=true.")
         }
-        guard hasArchive else {
+        guard hasArchive, level >= FeatureLevel.archive else {
             return ConfigProblem(
                 "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage: set `archive` "
                     + "on every node first, with the same release on all.")
         }
-        guard ["delete", ""].contains(value("cleanup.policy") ?? "") else {
+        let policy = value("cleanup.policy") ?? ""
+        guard ["delete", ""].contains(policy) || level >= FeatureLevel.compactedArchive else {
             return ConfigProblem(
-                "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.")
+                "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list, until the "
+                    + "cluster has feature level \(FeatureLevel.compactedArchive).")
         }
+        // It has no retention by which the local one could be measured.
+        if policy == "compact" { return nil }
         for unit in ["bytes", "ms"] {
             let (local, total) = ("local.retention.\(unit)", "retention.\(unit)")
             guard let kept = value(local).flatMap({ Int64($0) }), let most = value(total).flatMap({ Int64($0) }), kept != -2, most != -1
@@ -51,7 +56,7 @@ extension TopicConfigs {
         return nil
     }
 
-    /// The settings that ``archiveProblem(_:after:hasArchive:fallback:)`` looks at.
+    /// The settings that ``archiveProblem(_:after:hasArchive:level:fallback:)`` looks at.
     static let ofArchive = [
         "cleanup.policy", "local.retention.bytes", "local.retention.ms", "remote.log.copy.disable", "remote.log.delete.on.disable",
         "retention.bytes", "retention.ms",

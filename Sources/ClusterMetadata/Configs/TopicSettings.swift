@@ -94,9 +94,11 @@ public struct TopicSettings: Hashable, Sendable {
         archiveOrigin = resolved("archive.origin").flatMap { ArchiveOrigin($0) }
         published = resolved("seaweedmq.topic").flatMap { NamespacedName($0) }
         archiveTakesRecords = resolved("remote.log.copy.disable") != "true"
-        if let value = number("local.retention.ms") {
-            localRetentionMilliseconds = value == -2 ? retentionMilliseconds : value < 0 ? nil : value
+        // -2: as long as the topic keeps them, which one that is only compacted does whatever `retention.*` says.
+        func local(_ name: String, _ total: Int64?) -> Int64? {
+            number(name).flatMap { $0 >= 0 ? $0 : $0 == -2 && cleanup != .compact ? total : nil }
         }
-        if let value = number("local.retention.bytes") { localRetentionBytes = value == -2 ? retentionBytes : value < 0 ? nil : value }
+        localRetentionMilliseconds = local("local.retention.ms", retentionMilliseconds)
+        localRetentionBytes = local("local.retention.bytes", retentionBytes)
     }
 }

@@ -53,7 +53,7 @@ extension MetadataImage {
                 problemTogether: { configs in
                     TopicConfigs.problem(together: configs)
                         ?? TopicConfigs.archiveProblem(
-                            configs, after: topic.configs, hasArchive: hasArchive && featureLevel >= FeatureLevel.archive,
+                            configs, after: topic.configs, hasArchive: hasArchive, level: featureLevel,
                             fallback: fallback)
                 }, command: { .setTopicConfigs(topic: topic.id, $0) })
         case .node(let target):

@@ -150,7 +150,7 @@ extension MetadataImage {
         }
         let problem =
             TopicConfigs.problem(together: configs)
-            ?? TopicConfigs.archiveProblem(configs, hasArchive: defaults.hasArchive) { defaults.configs[$0] }
+            ?? TopicConfigs.archiveProblem(configs, hasArchive: defaults.hasArchive, level: featureLevel) { defaults.configs[$0] }
         if let problem { throw OperationError(.invalidConfig, problem.answer) }
         return configs
     }

@@ -44,7 +44,7 @@ public struct TopicDefaults: Hashable, Sendable {
     public var partitions: Int32
     /// `default.replication.factor`
     public var replicationFactor: Int16
-    /// Whether its records can be archived.
+    /// Whether the node that decides has an archive.
     public var hasArchive = false
     /// Settings that others are measured by.
     var configs: [String: String] = [:]

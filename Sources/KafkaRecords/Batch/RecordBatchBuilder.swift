@@ -140,6 +140,17 @@ public struct RecordBatchBuilder: Sendable {
         return batch
     }
 
+    /// A batch without records, as Kafka's compaction leaves some: readers go on behind its offset.
+    public static func empty(at offset: Int64, leaderEpoch: Int32) -> ByteBuffer {
+        var options = Options()
+        (options.baseOffset, options.partitionLeaderEpoch) = (offset, leaderEpoch)
+        var builder = RecordBatchBuilder(options, capacity: 0)
+        builder.baseTimestamp = -1
+        var batch = builder.buffer
+        batch.withUnsafeMutableReadableBytes { builder.writeHeader(into: $0, lastOffsetDelta: 0) }
+        return batch
+    }
+
     private func writeHeader(into batch: UnsafeMutableRawBufferPointer, lastOffsetDelta: Int32) {
         let attributes = RecordBatchAttributes(
             codec: options.codec, timestampType: options.timestampType, isTransactional: options.isTransactional,

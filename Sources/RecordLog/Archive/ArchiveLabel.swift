@@ -3,7 +3,7 @@ public import NIOCore
 
 /// What an object of the archive says of itself, behind its batches. So the archive alone is enough to make a topic anew.
 ///
-///     magic "MARC" 4 | version 2 | partition 4 | baseOffset 8 | endOffset 8 | size 8 | maxTimestamp 8 | epoch 4
+///     magic "MARC" 4 | version 2 | partition 4 | baseOffset 8 | endOffset 8 | size 8 | maxTimestamp 8 | epoch 4 | in version 2: generation 4
 ///     leader epochs of the first and the last batch 4, 4 | has transactions 1
 ///     topic | topic id | its partitions 4 | its settings: count 2, each name and value
 ///     CRC-32C of all from the magic on 4 | bytes from the magic on, with these 4
@@ -21,7 +21,7 @@ public struct ArchiveLabel: Hashable, Sendable {
     public var topic: ArchivedTopic
 
     private static let magic: UInt32 = 0x4D41_5243
-    private static let version: UInt16 = 1
+    private static let versions: ClosedRange<UInt16> = 1...2
 
     init(place: ArchivePlace, segment: ArchivedSegment, firstEpoch: Int32, lastEpoch: Int32, hasTransactions: Bool, topic: ArchivedTopic) {
         (self.place, self.segment, self.firstEpoch, self.lastEpoch) = (place, segment, firstEpoch, lastEpoch)
@@ -31,13 +31,14 @@ public struct ArchiveLabel: Hashable, Sendable {
     var encoded: [UInt8] {
         var writer = ByteWriter()
         writer.write(Self.magic)
-        writer.write(Self.version)
+        writer.write(UInt16(segment.generation > 0 ? 2 : 1))
         writer.write(place.partition)
         writer.write(segment.baseOffset)
         writer.write(segment.endOffset)
         writer.write(segment.size)
         writer.write(segment.maxTimestamp)
         writer.write(segment.epoch)
+        if segment.generation > 0 { writer.write(segment.generation) }
         writer.write(firstEpoch)
         writer.write(lastEpoch)
         writer.write(UInt8(hasTransactions ? 1 : 0))
@@ -79,19 +80,22 @@ public struct ArchiveLabel: Hashable, Sendable {
             let bytes = object.getBytes(at: object.writerIndex - length, length: length - 4), var reader = ByteReader(checksummed: bytes),
             reader.read(UInt32.self) == Self.magic, let version = reader.read(UInt16.self)
         else { throw ArchiveObjectError("it does not end as an archived segment does") }
-        guard version == Self.version else {
-            throw ArchiveObjectError("it has version \(version), and this Martlet knows \(Self.version)")
+        guard Self.versions.contains(version) else {
+            throw ArchiveObjectError("it has version \(version), and this Martlet knows those up to \(Self.versions.upperBound)")
         }
-        guard let label = ArchiveLabel(&reader), reader.left == 0 else { throw ArchiveObjectError("what it says of itself does not read") }
+        guard let label = ArchiveLabel(&reader, version), reader.left == 0 else {
+            throw ArchiveObjectError("what it says of itself does not read")
+        }
         self = label
     }
 
-    private init?(_ reader: inout ByteReader) {
+    private init?(_ reader: inout ByteReader, _ version: UInt16) {
         func text() -> String? {
             reader.read(UInt32.self).flatMap { reader.readBytes(Int($0)) }.map { String(decoding: $0, as: UTF8.self) }
         }
         guard let partition = reader.read(Int32.self), let base = reader.read(Int64.self), let end = reader.read(Int64.self),
             let size = reader.read(Int64.self), let newest = reader.read(Int64.self), let epoch = reader.read(Int32.self),
+            let generation = version >= 2 ? reader.read(UInt32.self) : 0,
             let first = reader.read(Int32.self), let last = reader.read(Int32.self), let flag = reader.read(UInt8.self),
             let topic = text(), let id = text(), let partitions = reader.read(Int32.self), let count = reader.read(UInt16.self)
         else { return nil }
@@ -102,7 +106,9 @@ public struct ArchiveLabel: Hashable, Sendable {
         }
         self.init(
             place: ArchivePlace(topic: topic, topicID: id, partition: partition),
-            segment: ArchivedSegment(baseOffset: base, endOffset: end, size: size, maxTimestamp: newest, epoch: epoch), firstEpoch: first,
+            segment: ArchivedSegment(
+                baseOffset: base, endOffset: end, size: size, maxTimestamp: newest, epoch: epoch, generation: generation),
+            firstEpoch: first,
             lastEpoch: last, hasTransactions: flag != 0, topic: ArchivedTopic(partitions: partitions, configs: configs))
     }
 }

@@ -1,3 +1,4 @@
+public import Environment
 import KafkaRecords
 public import NIOCore
 
@@ -17,13 +18,19 @@ public struct ArchiveObject: Sendable {
     public var batches: ByteBuffer { content.getSlice(at: content.readerIndex, length: Int(segment.size)) ?? ByteBuffer() }
 
     /// Puts batches together as one.
-    /// - Parameter epoch: of the leader that sends it.
+    /// - Parameters:
+    ///   - epoch: of the leader that sends it.
+    ///   - compacted: where it begins, which may be before its first batch, and its ``ArchivedSegment/generation``; nil for other logs.
     /// - Throws: if they are none, or damaged: that must not reach the archive.
-    public init(_ batches: ByteBuffer, of place: ArchivePlace, _ topic: ArchivedTopic, epoch: Int32) throws(ArchiveObjectError) {
-        let contents = try Contents(batches, epoch)
+    public init(
+        _ batches: consuming ByteBuffer, of place: ArchivePlace, _ topic: ArchivedTopic, epoch: Int32,
+        compacted: (from: Int64, generation: UInt32)? = nil
+    ) throws(ArchiveObjectError) {
+        // Taken over: with a second owner all batches would be copied to put the label behind them.
+        var content = consume batches
+        let contents = try Contents(content, epoch, compacted)
         index = contents.index
         label = contents.label(place, topic)
-        var content = batches
         let bytes = label.encoded
         content.writeBytes(bytes)
         content.writeInteger(UInt32(bytes.count + 4))
@@ -37,10 +44,20 @@ public struct ArchiveObject: Sendable {
         else {
             throw ArchiveObjectError("it is shorter than it says")
         }
-        let contents = try Contents(batches, label.segment.epoch)
+        let said = label.segment
+        let contents = try Contents(batches, said.epoch, said.generation > 0 ? (said.baseOffset, said.generation) : nil)
         guard contents.label(label.place, label.topic) == label else { throw ArchiveObjectError("it holds something else than it says") }
         index = contents.index
         self.content = content
+    }
+
+    /// Fetches one. Blocks.
+    /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
+    public init(_ segment: ArchivedSegment, of place: ArchivePlace, in store: any ObjectStore) throws {
+        let name = place.name(of: segment)
+        let content = try store.read(name)
+        do throws(ArchiveObjectError) { self = try ArchiveObject(content) } catch { throw ArchiveObjectError("\(name): \(error)") }
+        guard self.segment == segment else { throw ArchiveObjectError("\(name) is another segment than the one that was archived") }
     }
 
     /// What batches say.
@@ -57,11 +74,12 @@ public struct ArchiveObject: Sendable {
             )
         }
 
-        init(_ batches: ByteBuffer, _ epoch: Int32) throws(ArchiveObjectError) {
+        init(_ batches: ByteBuffer, _ epoch: Int32, _ compacted: (from: Int64, generation: UInt32)?) throws(ArchiveObjectError) {
             var rest = batches
             var batch = try Self.next(rest)
-            let (base, first) = (batch.header.baseOffset, batch.header.partitionLeaderEpoch)
-            segment = ArchivedSegment(baseOffset: base, endOffset: base, size: 0, maxTimestamp: -1, epoch: epoch)
+            let (base, first) = (min(batch.header.baseOffset, compacted?.from ?? .max), batch.header.partitionLeaderEpoch)
+            segment = ArchivedSegment(
+                baseOffset: base, endOffset: base, size: 0, maxTimestamp: -1, epoch: epoch, generation: compacted?.generation ?? 0)
             (firstEpoch, lastEpoch) = (first, first)
             while true {
                 try take(batch.header)

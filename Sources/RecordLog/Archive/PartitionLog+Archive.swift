@@ -4,7 +4,7 @@ public import NIOCore
 extension PartitionLog {
     /// Takes a copy of what stands from an offset on: whole batches, as many as fit into so many bytes, or one.
     ///
-    /// What is in the log is committed, so that it need not be sealed to be copied. Of a compacted log it would change all the same.
+    /// What is in the log is committed, so that it need not be sealed to be copied.
     public func copy(from offset: Int64, bytesMax: Int) -> LogCopy {
         var searches: [LogSearch] = []
         var bytes: Int64 = 0
@@ -35,7 +35,8 @@ extension PartitionLog {
 /// Successive batches of a log that are to stand elsewhere, too. Taken on the log's core, read on a lane.
 public struct LogCopy: Sendable {
     private var searches: [LogSearch]
-    private let offset: Int64
+    /// From where on.
+    public let offset: Int64
     private let endOffset: Int64
     private let bytesMax: Int
 

@@ -25,6 +25,8 @@ public enum Coverage: String, CaseIterable, Sendable {
     case recordsDeleted
     /// Records of a partition stood in the archive alone.
     case recordsInArchiveAlone
+    /// A compaction of what the archive has came to its end.
+    case archiveCompacted
     /// A new cluster got records from the archive of a lost one.
     case recordsRestored
     /// Committed offsets stood in the archive.

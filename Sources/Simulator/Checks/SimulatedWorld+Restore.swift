@@ -10,7 +10,10 @@ extension SimulatedWorld {
     /// Every replica of the new cluster has what was acknowledged to this one's clients, under the same offsets.
     func verifyRestore() throws(SimulationFailure) {
         guard archive != nil else { return }
-        try awaitReplicas("is not archived to its end") { $0.archiveReport?.waitingBytes == 0 }
+        let archived = groups + compacted.partitions.map(\.group)
+        try awaitReplicas(of: archived, "is not archived to its end") { $0.archiveReport?.waitingBytes == 0 }
+        for case let producer as KeyedProducer in clients { try producer.verify(self) }
+        if replicas(of: compacted.partitions[0].group).contains(where: { $0.archiveCleanedUpTo > 0 }) { saw(.archiveCompacted) }
         trace.note("\(queue.now) a new cluster begins with the archive")
         let next = SimulatedWorld(seed: seed, mutant: nodes[0].configuration.mutant, trace: trace, after: self) {
             $0 = profile
@@ -18,7 +21,7 @@ extension SimulatedWorld {
         }
         defer { next.end() }
         try next.endureFaults()
-        try next.awaitReplicas("is not restored") { !$0.isToBeRestored }
+        try next.awaitReplicas(of: archived, "is not restored") { !$0.isToBeRestored }
         for group in groups {
             // Of a partition whose records are all deleted the archive has nothing, not even where it ended.
             guard let former = replicas(of: group).max(by: { $0.logStart < $1.logStart }), former.logStart < former.highWatermark else {
@@ -33,22 +36,21 @@ extension SimulatedWorld {
             }
             saw(.recordsRestored)
         }
+        for case let producer as KeyedProducer in clients { try producer.verify(next) }
     }
 
-    /// As `martlet archive restore` makes them, but without retention, which would take what is to be compared.
-    func restoredTopics(using identity: inout SeededRandom) -> [TopicRecord] {
+    /// As `martlet archive restore` makes it, but without retention, which would take what is to be compared.
+    func restored(_ topic: TopicRecord, using identity: inout SeededRandom) -> TopicRecord {
         let names = (archive?.objects ?? [:]).keys
-        return topics.map { topic in
-            let places = topic.partitions.indices.map { ArchivePlace(topic: topic.name, topicID: "\(topic.id)", partition: Int32($0)) }
-            let epoch = places.flatMap { names.compactMap($0.parts(of:)) }.map(\.epoch).max() ?? 0
-            let origin = ArchiveOrigin(topicID: "\(topic.id)", epoch: epoch)
-            return TopicRecord(
-                name: topic.name, id: KafkaUUID.random(using: &identity), partitions: topic.partitions,
-                configs: ["remote.storage.enable": "true", "archive.origin": "\(origin)", "retention.ms": "-1"])
-        }
+        let places = topic.partitions.indices.map { ArchivePlace(topic: topic.name, topicID: "\(topic.id)", partition: Int32($0)) }
+        let origin = ArchiveOrigin(
+            topicID: "\(topic.id)", epoch: places.flatMap { names.compactMap($0.parts(of:)) }.map(\.epoch).max() ?? 0)
+        var configs = ["remote.storage.enable": "true", "archive.origin": "\(origin)", "retention.ms": "-1"]
+        for name in ["cleanup.policy", "delete.retention.ms"] { configs[name] = topic.configs[name] }
+        return TopicRecord(name: topic.name, id: KafkaUUID.random(using: &identity), partitions: topic.partitions, configs: configs)
     }
 
-    private func awaitReplicas(_ problem: String, until isDone: (Partition) -> Bool) throws(SimulationFailure) {
+    func awaitReplicas(of groups: [GroupID], _ problem: String, until isDone: (Partition) -> Bool) throws(SimulationFailure) {
         // Whoever the store has refused tries again within a minute.
         let end = queue.now + 120_000_000_000
         while let group = groups.first(where: { replicas(of: $0).count(where: isDone) < nodes.count }) {

@@ -34,7 +34,7 @@ extension SimulatedWorld {
         _ profile: Profile, after topics: [TopicRecord], on nodes: [NodeID], using chance: inout SeededRandom
     ) -> TopicRecord {
         let last = topics.flatMap(\.partitions).map(\.group.rawValue).max() ?? GroupID.firstPartition.rawValue
-        return TopicRecord(
+        var topic = TopicRecord(
             name: "compacted", id: KafkaUUID.random(using: &chance),
             partitions: [PartitionRecord(group: GroupID(last + 1), replicas: nodes)],
             configs: [
@@ -42,6 +42,12 @@ extension SimulatedWorld {
                 "min.cleanable.dirty.ratio": chance.chance(0.5) ? "0.01" : "0.5", "delete.retention.ms": "\(profile.traffic.tombstones)",
                 "message.timestamp.after.max.ms": "\(Int64.max)",
             ])
+        if profile.traffic.isArchived {
+            var own = chance
+            topic.configs["remote.storage.enable"] = "true"
+            topic.configs["local.retention.bytes"] = ["0", "2000", "6000", "-2"].randomElement(using: &own)
+        }
+        return topic
     }
 
     static func transactionalTopic(after last: TopicRecord, on nodes: [NodeID], using chance: inout SeededRandom) -> TopicRecord {

@@ -94,8 +94,12 @@ final class SimulatedWorld {
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
         var identity = random.fork()
-        topics = lost?.restoredTopics(using: &identity) ?? Self.topics(profile, on: everybody, using: &identity)
-        compacted = Self.compactedTopic(profile, after: topics, on: everybody, using: &chance)
+        topics =
+            lost.map { lost in lost.topics.map { lost.restored($0, using: &identity) } }
+            ?? Self.topics(profile, on: everybody, using: &identity)
+        compacted =
+            lost.map { $0.restored($0.compacted, using: &identity) }
+            ?? Self.compactedTopic(profile, after: topics, on: everybody, using: &chance)
         transactional = profile.traffic.transactors > 0 ? Self.transactionalTopic(after: compacted, on: everybody, using: &chance) : nil
         let voters = everybody.map { VoterID(node: $0, directory: identity.next()) }
         self.random = random

@@ -70,11 +70,11 @@ public final class ColdSegments {
         }
         awaited[key] = []
         let (disk, free) = (partition.environment.disk, 2 * partition.limits.journal.freeBytesReserve)
-        let name = partition.settings.place.name(of: segment)
-        let path = "\(Self.directory)/\(partition.group)-\(segment.baseOffset)"
+        let place = partition.settings.place
+        let path = "\(Self.directory)/\(partition.group)-\(segment.baseOffset)-\(segment.epoch)-\(segment.generation)"
         partition.replica.offCore(on: partition.environment.retrievalLane) { () -> Result<ColdSegment, StorageError> in
             do throws(StorageError) {
-                return .success(try Self.fetch(segment, name, from: store, to: disk, as: path, freeBytesMin: free))
+                return .success(try Self.fetch(segment, place, from: store, to: disk, as: path, freeBytesMin: free))
             } catch {
                 return .failure(error)
             }
@@ -84,7 +84,9 @@ public final class ColdSegments {
             case .success(let segment): keep(segment, as: key)
             case .failure(let error):
                 failures[key] = (error, clock.now + Self.failurePause)
-                if trouble != error.cause { partition.environment.log(.warning, "\(name) cannot be read: \(error.cause)") }
+                if trouble != error.cause, partition.image.archive.has(segment) {
+                    partition.environment.log(.warning, "\(place.name(of: segment)) cannot be read: \(error.cause)")
+                }
             }
             if case .failure(let error) = found { trouble = error.cause } else { trouble = nil }
             for done in awaited.removeValue(forKey: key) ?? [] { done(found) }
@@ -111,10 +113,10 @@ public final class ColdSegments {
 
     /// Blocks.
     private static func fetch(
-        _ segment: ArchivedSegment, _ name: String, from store: any ObjectStore, to disk: any Disk, as path: String, freeBytesMin: Int64
+        _ segment: ArchivedSegment, _ place: ArchivePlace, from store: any ObjectStore, to disk: any Disk, as path: String,
+        freeBytesMin: Int64
     ) throws(StorageError) -> ColdSegment {
-        let object = try Self.object(name, in: store)
-        guard object.segment == segment else { throw .corrupt("\(name) is another segment than the one that was archived") }
+        let object = try Self.object(segment, of: place, in: store)
         do throws(RecordLogError) {
             return try ColdSegment(object, on: disk, as: path, freeBytesMin: freeBytesMin)
         } catch {
@@ -124,9 +126,13 @@ public final class ColdSegments {
     }
 
     /// Blocks.
-    static func object(_ name: String, in store: any ObjectStore) throws(StorageError) -> ArchiveObject {
-        let content: ByteBuffer
-        do throws(ObjectStoreError) { content = try store.read(name) } catch { throw .archiveUnavailable("\(error)") }
-        do throws(ArchiveObjectError) { return try ArchiveObject(content) } catch { throw .corrupt("\(name): \(error)") }
+    static func object(_ segment: ArchivedSegment, of place: ArchivePlace, in store: any ObjectStore) throws(StorageError) -> ArchiveObject
+    {
+        do { return try ArchiveObject(segment, of: place, in: store) } catch { throw StorageError(ofArchive: error) }
     }
+}
+
+extension StorageError {
+    /// The store has failed, or what it gave is damaged.
+    init(ofArchive error: any Error) { self = error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)") }
 }

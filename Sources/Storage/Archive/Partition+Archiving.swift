@@ -1,4 +1,5 @@
 public import Environment
+import KafkaRecords
 import NIOCore
 import Raft
 public import RecordLog
@@ -46,16 +47,30 @@ struct Archiving {
     var isBusy = false
     /// Since when records wait; nil: none do.
     var waitsSince: Instant?
-    /// After a failure.
+    var backoff = StoreBackoff()
+    /// The archive may hold what nobody needs.
+    var mustTidy = false
+    var compaction = ArchiveCompaction()
+    private var generation: UInt32 = 0
+
+    /// See ``ArchivedSegment/generation``.
+    mutating func nextGeneration() -> UInt32 {
+        generation += 1
+        return generation
+    }
+}
+
+/// When a store that has failed is asked again.
+struct StoreBackoff {
     var pausedUntil = Instant.origin
     private var pause = Self.pauseMin
     /// Why it did not succeed the last time.
     private(set) var trouble: String?
-    /// The archive may hold what nobody needs.
-    var mustTidy = false
 
     private static let pauseMin: Duration = .seconds(1)
     private static let pauseMax: Duration = .seconds(60)
+
+    var isAtLongest: Bool { pause == Self.pauseMax }
 
     mutating func failed(_ why: String, at now: Instant) {
         trouble = why
@@ -68,31 +83,36 @@ struct Archiving {
 
 extension Partition {
     /// Where the next records for the archive begin.
-    private var archiveEnd: Int64 { image.archive.endOffset ?? logStart }
+    var archiveEnd: Int64 { image.archive.endOffset ?? logStart }
 
     /// Whether it has something in the archive, or will have.
-    public var hasArchive: Bool { settings.archive != nil || !image.archive.segments.isEmpty }
+    public var hasArchive: Bool { settings.archive != nil || !image.archive.segments.isEmpty || archiving.mustTidy }
 
     public var archiveReport: ArchiveReport? {
         guard hasArchive else { return nil }
         return ArchiveReport(
             bytes: image.archive.byteCount, objects: image.archive.segments.count,
             waitingBytes: settings.archive?.takesRecords ?? false ? log.byteCount(from: archiveEnd) : 0,
-            trouble: environment.archive == nil ? Self.withoutArchive : archiving.trouble)
+            trouble: environment.archive == nil ? Self.withoutArchive : archiving.backoff.trouble ?? archiving.compaction.backoff.trouble)
     }
 
     static let withoutArchive = "this node has no archive: set it as on the others"
 
     /// How urgent it is to send something; nil if there is nothing to do now.
     public func archivingUrgency(at now: Instant) -> Int64? {
-        guard leadership != nil, !isRemoved, !archiving.isBusy, now >= archiving.pausedUntil,
+        guard leadership != nil, !isRemoved, !archiving.isBusy, now >= archiving.backoff.pausedUntil,
             replica.featureLevel >= PartitionImage.archiveLevel
         else { return nil }
         if isToBeRestored { return .max }
         if archiving.mustTidy { return 0 }
+        return bytesDue(at: now) ?? (isCleaningArchive && now >= archiving.compaction.backoff.pausedUntil ? 0 : nil)
+    }
+
+    /// How many bytes wait, if it is time to send some.
+    private func bytesDue(at now: Instant) -> Int64? {
         guard settings.archive?.takesRecords ?? false, log.endOffset > archiveEnd else {
             // Nothing waits, so whatever failed is of no concern any more.
-            archiving.succeeded()
+            archiving.backoff.succeeded()
             archiving.waitsSince = nil
             return nil
         }
@@ -102,17 +122,25 @@ extension Partition {
         return bytes >= Int64(limits.archive.objectBytesMax) || now - since >= limits.archive.delayMax ? bytes : nil
     }
 
-    /// Sends the next piece, or removes what is of no use there.
+    /// Sends the next piece, goes on compacting, or removes what is of no use there.
     /// - Parameter done: called on this core when that has ended, however it did.
     public func archive(in store: any ObjectStore, done: @escaping () -> Void) {
         guard let epoch = leadership?.epoch else { return done() }
         archiving.isBusy = true
         if isToBeRestored { return restore(from: store, epoch, done) }
         if archiving.mustTidy { return tidy(store, epoch, done) }
+        if let cleaning = archiving.compaction.cleaning, bytesDue(at: environment.clock.now) == nil {
+            return step(cleaning, in: store, epoch, done)
+        }
         let (place, topic, mutant) = (settings.place, settings.archive?.topic ?? ArchivedTopic(), mutant)
         let copy = log.copy(from: archiveEnd, bytesMax: limits.archive.objectBytesMax)
+        let (generation, isCompacted) = (mayCompactArchive ? archiving.nextGeneration() : nil, settings.compaction != nil)
         replica.offCore(on: environment.archivingLane) { () -> Result<ArchivedSegment, StorageError> in
-            do throws(StorageError) { return .success(try Self.send(copy, as: place, topic, epoch, to: store, mutant)) } catch {
+            do throws(StorageError) {
+                let object = try Self.object(of: copy, place, topic, epoch, generation, isCompacted: isCompacted)
+                try Self.send(object, to: store, mutant)
+                return .success(object.segment)
+            } catch {
                 return .failure(error)
             }
         } done: { [self] sent in
@@ -122,8 +150,8 @@ extension Partition {
             switch sent {
             case .success(let segment):
                 // An attempt that seemed to fail may have left an object.
-                if archiving.trouble != nil { archiving.mustTidy = true }
-                archiving.succeeded()
+                if archiving.backoff.trouble != nil { archiving.mustTidy = true }
+                archiving.backoff.succeeded()
                 archiving.waitsSince = nil
                 archiving.isBusy = true
                 proposeQuietly(.noteArchived(segment)) { [self] in
@@ -139,10 +167,15 @@ extension Partition {
 
     /// Has the partition begin with what the archive has of it.
     private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
-        let (place, now, mutant) = (settings.place, environment.clock.wallTime.milliseconds, mutant)
+        let (place, now, mutant, level) = (settings.place, environment.clock.wallTime.milliseconds, mutant, replica.featureLevel)
         replica.offCore(on: environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
             do throws(StorageError) {
-                return .success(try RestoredPartition(place, in: store, epoch: epoch, at: now, mutant: mutant).encoded)
+                let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, mutant: mutant)
+                let needed = restored.snapshot.image.featureLevel
+                guard needed <= level else {
+                    throw .archiveUnavailable("its objects need feature level \(needed), and the cluster has \(level)")
+                }
+                return .success(restored.encoded)
             } catch {
                 return .failure(error)
             }
@@ -150,7 +183,7 @@ extension Partition {
             guard leadership?.epoch == epoch, !isRemoved else { return done() }
             switch restored {
             case .success(let partition):
-                archiving.succeeded()
+                archiving.backoff.succeeded()
                 proposeQuietly(.restore(partition)) { [self] in
                     // Nothing was taken before, so nothing is on its way.
                     leadership?.nextOffset = log.endOffset
@@ -169,40 +202,50 @@ extension Partition {
 
     private func noteArchiving(_ error: StorageError) {
         let why = error.cause
-        if archiving.trouble != why { environment.log(.warning, "group \(group) is not archived: \(why)") }
-        archiving.failed(why, at: environment.clock.now)
+        if archiving.backoff.trouble != why { environment.log(.warning, "group \(group) is not archived: \(why)") }
+        archiving.backoff.failed(why, at: environment.clock.now)
     }
 
     /// Blocks.
-    private static func send(
-        _ copy: LogCopy, as place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, to store: any ObjectStore, _ mutant: Mutant?
-    ) throws(StorageError) -> ArchivedSegment {
+    private static func object(
+        of copy: LogCopy, _ place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, _ generation: UInt32?, isCompacted: Bool
+    ) throws(StorageError) -> ArchiveObject {
         var copy = copy
-        let object: ArchiveObject
         do {
-            object = try ArchiveObject(copy.read(), of: place, topic, epoch: epoch)
+            let batches = try copy.read()
+            // A topic that is compacted no more still has its holes.
+            let hasHoles = try isCompacted || RecordBatchHeader(parsing: batches).baseOffset > copy.offset
+            return try ArchiveObject(
+                consume batches, of: place, topic, epoch: epoch, compacted: hasHoles ? generation.map { (copy.offset, $0) } : nil)
         } catch let error as RecordLogError {
             throw StorageError(error)
         } catch {
             throw .corrupt("\(error)")
         }
+    }
+
+    /// Blocks.
+    private static func send(_ object: ArchiveObject, to store: any ObjectStore, _ mutant: Mutant?) throws(StorageError) {
         do throws(ObjectStoreError) {
-            try store.create(place.name(of: object.segment), object.content)
+            try store.create(object.label.place.name(of: object.segment), object.content)
         } catch {
             // This leader has sent it before, and the answer was lost.
             guard error == .exists || mutant == .unsentCountsAsArchived else { throw .archiveUnavailable("\(error)") }
         }
-        return object.segment
     }
 
     // MARK: - What is of no use any more
 
-    /// Removes objects from the beginning of the partition's part of the archive: what was deleted, and what leaders sent that were deposed before they could log it.
+    /// Removes objects: what was deleted or replaced, and what leaders sent that were deposed before they could log it.
     private func tidy(_ store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
         let (place, archive, logStart) = (settings.place, image.archive, logStart)
+        let hasLeft = settings.archive == nil && archive.segments.isEmpty
         archiving.mustTidy = false
         replica.offCore(on: environment.archivingLane) { () -> ObjectStoreError? in
-            Self.remove(place, from: store) { object in archive.isVoid(object, logStart: logStart, seenBy: epoch) }
+            // Compaction leaves them anywhere, retention only at the beginning.
+            Self.remove(place, from: store, toTheEnd: archive.segments.contains { $0.generation > 0 }) { object in
+                hasLeft && object.epoch <= epoch || archive.isVoid(object, logStart: logStart, seenBy: epoch)
+            }
         } done: { [self] failure in
             guard leadership?.epoch == epoch, !isRemoved else { return done() }
             archiving.isBusy = false
@@ -210,16 +253,16 @@ extension Partition {
                 archiving.mustTidy = true
                 noteArchiving(.archiveUnavailable("\(failure)"))
             } else {
-                archiving.succeeded()
+                archiving.backoff.succeeded()
             }
             done()
         }
     }
 
-    /// Removes objects of a partition as long as a whole page of them can go. Blocks.
+    /// Removes objects of a partition as long as a whole page of them can go, or `toTheEnd`. Blocks.
     /// - Returns: why not all were removed.
     public static func remove(
-        _ place: ArchivePlace, from store: any ObjectStore, where isVoid: (ArchivedName) -> Bool
+        _ place: ArchivePlace, from store: any ObjectStore, toTheEnd: Bool = false, where isVoid: (ArchivedName) -> Bool
     ) -> ObjectStoreError? {
         do throws(ObjectStoreError) {
             var last: String?
@@ -227,7 +270,7 @@ extension Partition {
                 let names = try store.list(place.prefix, after: last)
                 let void = names.filter { place.parts(of: $0).map(isVoid) ?? false }
                 for name in void { try store.remove(name) }
-                guard let end = names.last, void.count == names.count else { return nil }
+                guard let end = names.last, toTheEnd || void.count == names.count else { return nil }
                 last = end
             }
         } catch {

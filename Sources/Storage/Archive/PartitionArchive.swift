@@ -1,4 +1,5 @@
 import KafkaProtocol
+import KafkaRecords
 import NIOCore
 public import RecordLog
 
@@ -10,6 +11,8 @@ public struct PartitionArchive: Hashable, Sendable {
     public private(set) var startOffset: Int64 = 0
     /// The partition has taken over what an earlier cluster had archived of it.
     var isRestored = false
+    /// No two of its records below this offset have the same key.
+    private(set) var cleanedUpTo: Int64 = 0
 
     public init() {}
 
@@ -28,6 +31,20 @@ public struct PartitionArchive: Hashable, Sendable {
         if segments.isEmpty { startOffset = logStart }
         segments.append(segment)
     }
+
+    /// Puts what compaction has made of some segments in their place. The first of them may have been deleted meanwhile, or all.
+    mutating func replace(by segment: ArchivedSegment) {
+        guard let first = number(of: segment.baseOffset), let last = number(of: segment.endOffset - 1),
+            segments[first].baseOffset >= segment.baseOffset, segments[last].endOffset == segment.endOffset
+        else { return }
+        segments.replaceSubrange(first...last, with: [segment])
+    }
+
+    mutating func noteCleaned(upTo offset: Int64) { cleanedUpTo = max(cleanedUpTo, min(offset, endOffset ?? 0)) }
+
+    mutating func removeAll() { (segments, startOffset, cleanedUpTo) = ([], 0, 0) }
+
+    func has(_ segment: ArchivedSegment) -> Bool { self.segment(holding: segment.baseOffset) == segment }
 
     /// Segments that lie wholly below an offset are no part of it any more.
     /// - Returns: whether there were any.
@@ -57,7 +74,7 @@ public struct PartitionArchive: Hashable, Sendable {
         return low < segments.count ? low : nil
     }
 
-    /// Whether an object of this partition, by what its name says, is of no use to anybody: it was deleted, or another leader sent the same.
+    /// Whether an object of this partition, by what its name says, is of no use to anybody: it was deleted or replaced, or another leader sent the same.
     /// - Parameter epoch: of who asks. Who leads after it may have sent what this node has not heard of.
     func isVoid(_ object: ArchivedName, logStart: Int64, seenBy epoch: Int32) -> Bool {
         if object.endOffset <= logStart { return true }
@@ -71,43 +88,54 @@ public struct PartitionArchive: Hashable, Sendable {
 extension PartitionArchive {
     private static let segmentBytes = 36
 
-    func encode(into buffer: inout ByteBuffer) {
+    /// - Parameter compacted: in the form that came with ``PartitionImage/compactedArchiveLevel``.
+    func encode(into buffer: inout ByteBuffer, compacted: Bool) {
+        if compacted { buffer.writeInteger(cleanedUpTo) }
         buffer.writeInteger(UInt8(isRestored ? 1 : 0))
         buffer.writeInteger(startOffset)
         buffer.writeInteger(UInt32(segments.count))
-        for segment in segments { segment.encode(into: &buffer) }
+        for segment in segments { segment.encode(into: &buffer, compacted: compacted) }
     }
 
-    init?(reading buffer: inout ByteBuffer) {
-        guard let flag = buffer.readInteger(as: UInt8.self), let start = buffer.readInteger(as: Int64.self),
+    init?(reading buffer: inout ByteBuffer, compacted: Bool) {
+        guard let cleaned = compacted ? buffer.readInteger(as: Int64.self) : 0, let flag = buffer.readInteger(as: UInt8.self),
+            let start = buffer.readInteger(as: Int64.self),
             let count = buffer.readInteger(as: UInt32.self),
             Int(count) * Self.segmentBytes <= buffer.readableBytes
         else { return nil }
-        (isRestored, startOffset) = (flag != 0, start)
+        (isRestored, startOffset, cleanedUpTo) = (flag != 0, start, cleaned)
         segments.reserveCapacity(Int(count))
         for _ in 0..<count {
-            guard let segment = ArchivedSegment(reading: &buffer) else { return nil }
+            guard let segment = ArchivedSegment(reading: &buffer, compacted: compacted) else { return nil }
             segments.append(segment)
         }
     }
 }
 
 extension ArchivedSegment {
-    func encode(into buffer: inout ByteBuffer) {
+    /// The one that a cluster must have to log it.
+    var featureLevel: Int16 { generation > 0 ? PartitionImage.compactedArchiveLevel : PartitionImage.archiveLevel }
+
+    /// Compaction has left one batch of it, without records.
+    var isEmpty: Bool { size == RecordBatchHeader.byteCount }
+
+    func encode(into buffer: inout ByteBuffer, compacted: Bool) {
         buffer.writeMultipleIntegers(baseOffset, endOffset, size, maxTimestamp, epoch)
+        if compacted { buffer.writeInteger(generation) }
     }
 
+    /// For an entry of the log, which has the generation by itself.
     var encoded: ByteBuffer {
         var buffer = ByteBuffer()
-        encode(into: &buffer)
+        encode(into: &buffer, compacted: false)
         return buffer
     }
 
-    init?(reading buffer: inout ByteBuffer) {
+    init?(reading buffer: inout ByteBuffer, compacted: Bool) {
         guard
             let (base, end, size, newest, epoch) = buffer.readMultipleIntegers(as: (Int64, Int64, Int64, Int64, Int32).self),
-            base >= 0, end > base, size > 0
+            base >= 0, end > base, size > 0, let generation = compacted ? buffer.readInteger(as: UInt32.self) : 0
         else { return nil }
-        self.init(baseOffset: base, endOffset: end, size: size, maxTimestamp: newest, epoch: epoch)
+        self.init(baseOffset: base, endOffset: end, size: size, maxTimestamp: newest, epoch: epoch, generation: generation)
     }
 }

@@ -22,8 +22,10 @@ struct RestoredPartition {
             let label = try Self.label(path, in: store)
             guard label.segment.name == name else { throw .corrupt("\(path) is another segment than its name says") }
             image.archive.append(label.segment, logStart: image.archive.endOffset ?? name.baseOffset)
-            epochs.begin(label.firstEpoch, at: name.baseOffset)
-            if label.hasTransactions { try Self.noteTransactions(of: ColdSegments.object(path, in: store), in: &image) }
+            image.featureLevel = max(image.featureLevel, label.segment.featureLevel)
+            // What compaction has taken before the first batch may be of any earlier epoch.
+            epochs.begin(name.generation == 0 ? label.firstEpoch : 0, at: name.baseOffset)
+            if label.hasTransactions { try Self.noteTransactions(of: ColdSegments.object(label.segment, of: place, in: store), in: &image) }
             // Where within the segment it began is of no interest: later than it was is not too early for anybody.
             epochs.begin(label.lastEpoch, at: name.endOffset)
         }

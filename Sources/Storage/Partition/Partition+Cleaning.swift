@@ -22,6 +22,18 @@ public struct CompactionSettings: Hashable, Sendable {
         self.lagMax = lagMax
         self.tombstones = tombstones
     }
+
+    /// Records of this time or later stay.
+    func youngest(at now: WallTime) -> Int64 {
+        let (time, overflow) = lagMin > 0 ? now.milliseconds.subtractingReportingOverflow(lagMin) : (.max, false)
+        return overflow ? .min : time
+    }
+
+    /// How urgent a cleaning is; nil if it is not due.
+    func urgency(_ dirt: PartitionLog.Dirt, at now: WallTime) -> Double? {
+        if dirt.since >= 0, now.milliseconds - dirt.since > lagMax { return 1 + dirt.ratio }
+        return dirt.ratio > dirtyRatioMin ? dirt.ratio : nil
+    }
 }
 
 /// What compaction did to a partition here since the node began.
@@ -64,9 +76,10 @@ extension Partition {
     /// What there is to clean; nil if the topic is not compacted.
     public func dirt(at now: WallTime) -> PartitionLog.Dirt? {
         guard let compaction = settings.compaction, replica.featureLevel >= PartitionImage.compactionLevel else { return nil }
-        let youngest = compaction.lagMin > 0 ? now.milliseconds.subtractingReportingOverflow(compaction.lagMin) : (.max, false)
+        // The archive gets every record first. Else it could end between one that was taken away and the one that replaces it, and be restored without that key.
+        let archived = settings.archive?.takesRecords ?? false ? archiveEnd : .max
         return log.dirt(
-            youngest: youngest.overflow ? .min : youngest.partialValue, stable: lastStableOffset, arrival: image.arrivals.time(below:))
+            youngest: compaction.youngest(at: now), stable: min(lastStableOffset, archived), arrival: image.arrivals.time(below:))
     }
 
     var compactionReport: CompactionReport? {
@@ -80,14 +93,10 @@ extension Partition {
         guard let compaction = settings.compaction, let dirt = dirt(at: now), dirt.dirtyBytes > 0, !log.isCleaning, !cleanings.isHopeless,
             !isRemoved, !replica.isFetchingSnapshot
         else { return nil }
-        if dirt.since >= 0, now.milliseconds - dirt.since > compaction.lagMax { return 1 + dirt.ratio }
-        return dirt.ratio > compaction.dirtyRatioMin ? dirt.ratio : nil
+        return compaction.urgency(dirt, at: now)
     }
 
-    /// Cleans on a lane of its own.
-    /// - Parameter done: called on this core when that has ended, however it did. The log has files to remove then.
-    public func clean(at now: WallTime, _ means: CleaningMeans, done: @escaping () -> Void) {
-        guard let compaction = settings.compaction, let dirt = dirt(at: now) else { return done() }
+    func cleaningRules(_ compaction: CompactionSettings, at now: WallTime, _ means: CleaningMeans) -> CleaningRules {
         var rules = CleaningRules(
             now: now.milliseconds, tombstoneMilliseconds: compaction.tombstones,
             tombstonesGoBelow: mutant == .tombstonesGoAlone ? .max : image.cleanedUpTo, segmentBytes: settings.segmentBytes,
@@ -95,7 +104,15 @@ extension Partition {
         for transaction in image.transactions.aborted {
             rules.aborted.add(producer: transaction.producerID, transaction.firstOffset...transaction.lastOffset)
         }
-        guard let job = log.beginCleaning(upTo: dirt.end, rules) else { return done() }
+        return rules
+    }
+
+    /// Cleans on a lane of its own.
+    /// - Parameter done: called on this core when that has ended, however it did. The log has files to remove then.
+    public func clean(at now: WallTime, _ means: CleaningMeans, done: @escaping () -> Void) {
+        guard let compaction = settings.compaction, let dirt = dirt(at: now),
+            let job = log.beginCleaning(upTo: dirt.end, cleaningRules(compaction, at: now, means))
+        else { return done() }
         replica.offCore(on: environment.cleaningLane) {
             job.run()
         } done: { [self] result in
@@ -135,7 +152,9 @@ extension Partition {
         guard let leadership, settings.compaction != nil, replica.featureLevel >= PartitionImage.compactionLevel else { return }
         let configuration = replica.configuration
         let members = configuration.voters + configuration.outgoing + configuration.learners
-        let least = members.map { $0.node == replica.node ? log.durablyCleanedUpTo : leadership.cleaned[$0] ?? 0 }.min() ?? 0
+        var least = members.map { $0.node == replica.node ? log.durablyCleanedUpTo : leadership.cleaned[$0] ?? 0 }.min() ?? 0
+        // The archive counts as one more member, and as the only one for what the disks have dropped.
+        if hasArchive, mutant != .tombstonesGoBeforeArchive { least = min(max(least, log.startOffset), image.archive.cleanedUpTo) }
         guard least > max(image.cleanedUpTo, leadership.cleanedProposed) else { return }
         self.leadership?.cleanedProposed = least
         proposeQuietly(.noteCleaned(upTo: least))

@@ -82,6 +82,8 @@ extension Partition {
             return done(.success(outcome))
         }
         cold.find(segment, of: self) { [self] copy in
+            // Compaction has replaced it meanwhile: it may be gone, and which of its records were aborted may be forgotten.
+            guard image.archive.has(segment) else { return read(request, done: done) }
             switch copy {
             case .failure(let error): done(.failure(error))
             case .success(let copy):

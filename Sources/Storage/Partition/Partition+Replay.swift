@@ -27,7 +27,8 @@ extension Partition: StateMachine {
             switch content {
             case .batch(let bytes): batches.append(bytes, entry)
             case .endTransaction(let serial, let marker): batches.append(marker, entry, outcome: serial)
-            case .advanceLogStart, .expireProducers, .noteArrival, .noteCleaned, .noteArchived, .advanceLocalStart, .notePublished:
+            case .advanceLogStart, .expireProducers, .noteArrival, .noteCleaned, .noteArchived, .advanceLocalStart, .notePublished,
+                .replaceArchived, .noteArchiveCleaned, .leaveArchive:
                 guard flush(&batches, upTo: position, &noted) else { return noted }
                 replay(content, entry)
                 noted = position + 1
@@ -147,14 +148,7 @@ extension Partition: StateMachine {
     private func replay(_ command: PartitionEntry, _ entry: LogEntry) {
         switch command {
         case .batch, .endTransaction, .restore: violated("batches are appended together")
-        case .advanceLogStart(let offset):
-            let offset = min(offset, highWatermark)
-            if image.archive.removeBelow(offset) { archiving.mustTidy = leadership != nil }
-            log.advanceLogStart(to: offset)
-            log.forgetEpochs(below: logStart)
-            image.arrivals.removeBelow(logStart)
-            image.transactions.forgetAborted(below: logStart)
-            waiters.wakeAll()
+        case .advanceLogStart(let offset): advanceLogStart(to: min(offset, highWatermark))
         case .expireProducers(let before):
             image.expire(before: before)
         case .noteCleaned(let offset):
@@ -163,7 +157,17 @@ extension Partition: StateMachine {
             image.featureLevel = max(image.featureLevel, PartitionImage.compactionLevel)
         case .noteArchived(let segment):
             image.archive.append(segment, logStart: logStart)
-            image.featureLevel = max(image.featureLevel, PartitionImage.archiveLevel)
+            image.featureLevel = max(image.featureLevel, segment.featureLevel)
+        case .replaceArchived(let segment):
+            image.archive.replace(by: segment)
+            image.featureLevel = max(image.featureLevel, PartitionImage.compactedArchiveLevel)
+        case .noteArchiveCleaned(let offset):
+            image.archive.noteCleaned(upTo: offset)
+            image.featureLevel = max(image.featureLevel, PartitionImage.compactedArchiveLevel)
+        case .leaveArchive:
+            image.archive.removeAll()
+            advanceLogStart(to: log.startOffset)
+            (archiving.mustTidy, archiving.compaction) = (leadership != nil, ArchiveCompaction())
         case .advanceLocalStart(let offset):
             let end = mutant == .unarchivedDropped ? offset : image.archive.endOffset ?? log.startOffset
             log.advanceLogStart(to: min(offset, end), epochStart: logStart)
@@ -175,6 +179,15 @@ extension Partition: StateMachine {
             log.closeUntimed(at: time, arrival: image.arrivals.time(below:))
         }
         answerCommand(entry)
+    }
+
+    private func advanceLogStart(to offset: Int64) {
+        if image.archive.removeBelow(offset) { archiving.mustTidy = leadership != nil }
+        log.advanceLogStart(to: offset)
+        log.forgetEpochs(below: logStart)
+        image.arrivals.removeBelow(logStart)
+        image.transactions.forgetAborted(below: logStart)
+        waiters.wakeAll()
     }
 
     private func answerCommand(_ entry: LogEntry) {

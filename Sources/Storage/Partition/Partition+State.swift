@@ -19,6 +19,9 @@ extension Partition {
     /// The first offset that stands on this node's own disk.
     public var localStart: Int64 { log.startOffset }
 
+    /// How far the archive is compacted.
+    public var archiveCleanedUpTo: Int64 { image.archive.cleanedUpTo }
+
     /// Whether this replica leads and serves.
     public var isLeading: Bool { leadership != nil }
 
@@ -26,7 +29,7 @@ extension Partition {
     public func replicatedRecords(from offset: Int64, bytesMax: Int) throws(StorageError) -> RecordData {
         guard offset < highWatermark else { return .empty }
         if offset < log.startOffset, let segment = image.archive.segment(holding: offset), let store = environment.archive {
-            var batches = try ColdSegments.object(settings.place.name(of: segment), in: store).batches
+            var batches = try ColdSegments.object(segment, of: settings.place, in: store).batches
             do throws(RecordsError) {
                 while case let header = try RecordBatchHeader(parsing: batches), header.nextOffset <= offset {
                     batches.moveReaderIndex(forwardBy: header.sizeInBytes)

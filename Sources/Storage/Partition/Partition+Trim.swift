@@ -40,7 +40,13 @@ extension Partition {
             if let start = log.retentionCandidate(at: now, retention) { proposeQuietly(.advanceLocalStart(start)) }
         }
         // The topic has left the archive: what only that has goes (`remote.log.delete.on.disable`).
-        if settings.archive == nil, logStart < log.startOffset { proposeQuietly(.advanceLogStart(log.startOffset)) }
+        if settings.archive == nil, !image.archive.segments.isEmpty {
+            if mayCompactArchive {
+                proposeQuietly(.leaveArchive)
+            } else if logStart < log.startOffset {
+                proposeQuietly(.advanceLogStart(log.startOffset))
+            }
+        }
         if let end = log.untimedEnd, end > image.arrivals.endOffset { proposeQuietly(.noteArrival(time: now.milliseconds)) }
     }
 
@@ -51,7 +57,9 @@ extension Partition {
         var start = logStart
         for segment in archived {
             let isExcess = retention.bytes != nil && excess >= segment.size
-            guard isExcess || retention.isExpired(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now) else {
+            // One without records has no time either, and would hold up all behind it.
+            let isEmpty = retention.time != nil && segment.isEmpty
+            guard isExcess || isEmpty || retention.isExpired(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now) else {
                 return start > logStart ? start : nil
             }
             excess -= segment.size

@@ -65,6 +65,10 @@ public final class Partition {
 
     public func configure(_ settings: PartitionSettings) {
         self.settings = settings
+        if settings.compaction == nil {
+            if isCleaningArchive { endCleaningArchive() }
+            archiving.compaction = ArchiveCompaction()
+        }
         log.configuration.segmentBytes = settings.segmentBytes
         log.configuration.segmentTime = settings.segmentTime
         log.configuration.indexIntervalBytes = settings.indexIntervalBytes

@@ -26,6 +26,12 @@ public enum PartitionEntry: Equatable, Sendable {
     case restore(ByteBuffer)
     /// Records below the offset are stored in the topic that this one is published to. Since ``PartitionImage/archiveLevel``.
     case notePublished(to: Int64)
+    /// Compaction has made this of the archive's segments with its offsets. Since ``PartitionImage/compactedArchiveLevel``.
+    case replaceArchived(ArchivedSegment)
+    /// No two records in the archive below the offset have the same key. Since ``PartitionImage/compactedArchiveLevel``.
+    case noteArchiveCleaned(upTo: Int64)
+    /// The topic has left the archive: what stands there alone is gone. Since ``PartitionImage/compactedArchiveLevel``.
+    case leaveArchive
 
     private static let version: UInt8 = 1
     /// A time of arrival stands in the log as an expiry of producers so long ago that it concerns none: nodes of the first release read no other kind.
@@ -39,9 +45,12 @@ public enum PartitionEntry: Equatable, Sendable {
         case advanceLocalStart = 6
         case restore = 7
         case notePublished = 8
+        case replaceArchived = 9
+        case noteArchiveCleaned = 10
+        case leaveArchive = 11
 
         /// More follows than a number.
-        var isLong: Bool { self == .endTransaction || self == .noteArchived || self == .restore }
+        var isLong: Bool { self == .endTransaction || self == .noteArchived || self == .restore || self == .replaceArchived }
     }
 
     /// What goes into the log; nil: nothing does.
@@ -60,7 +69,10 @@ public enum PartitionEntry: Equatable, Sendable {
         case .noteCleaned(let offset): Self.encode(.noteCleaned, offset)
         case .noteArrival(let time): Self.encode(.expireProducers, Self.arrivalEpoch + time)
         case .endTransaction(let serial, let marker): Self.encode(.endTransaction, Int64(bitPattern: serial), marker)
-        case .noteArchived(let segment): Self.encode(.noteArchived, 0, segment.encoded)
+        case .noteArchived(let segment): Self.encode(.noteArchived, Int64(segment.generation), segment.encoded)
+        case .replaceArchived(let segment): Self.encode(.replaceArchived, Int64(segment.generation), segment.encoded)
+        case .noteArchiveCleaned(let offset): Self.encode(.noteArchiveCleaned, offset)
+        case .leaveArchive: Self.encode(.leaveArchive, 0)
         case .restore(let partition): Self.encode(.restore, 0, partition)
         case .advanceLocalStart(let offset): Self.encode(.advanceLocalStart, offset)
         case .notePublished(let offset): Self.encode(.notePublished, offset)
@@ -81,9 +93,14 @@ public enum PartitionEntry: Equatable, Sendable {
         else { return nil }
         switch kind {
         case .endTransaction: self = .endTransaction(serial: UInt64(bitPattern: value), rest)
-        case .noteArchived:
-            guard let segment = ArchivedSegment(reading: &rest), rest.readableBytes == 0 else { return nil }
-            self = .noteArchived(segment)
+        case .noteArchived, .replaceArchived:
+            guard var segment = ArchivedSegment(reading: &rest, compacted: false), rest.readableBytes == 0,
+                let generation = UInt32(exactly: value)
+            else { return nil }
+            segment.generation = generation
+            self = kind == .noteArchived ? .noteArchived(segment) : .replaceArchived(segment)
+        case .noteArchiveCleaned: self = .noteArchiveCleaned(upTo: value)
+        case .leaveArchive: self = .leaveArchive
         case .restore: self = .restore(rest)
         case .advanceLocalStart: self = .advanceLocalStart(value)
         case .notePublished: self = .notePublished(to: value)

@@ -11,7 +11,7 @@ public struct PartitionImage: Hashable, Sendable {
     /// lose what is new.
     var featureLevel: Int16 = 1
     var arrivals = ArrivalTimes()
-    /// No member of the group has two records of one key below this offset: tombstones there delete nothing any more, on whichever member.
+    /// Neither the archive nor a member of the group has two records of one key below this offset: tombstones there delete nothing any more, on whichever member.
     public internal(set) var cleanedUpTo: Int64 = 0
     public internal(set) var transactions = PartitionTransactions()
     public internal(set) var archive = PartitionArchive()
@@ -58,7 +58,9 @@ extension PartitionImage {
     public static let transactionLevel: Int16 = 3
     /// The one from which on partitions have a part in the archive, and are published to other systems.
     public static let archiveLevel: Int16 = 8
-    private static let versions = FormatVersions(since: 1, compactionLevel, transactionLevel, archiveLevel)
+    /// The one from which on that part can be compacted.
+    public static let compactedArchiveLevel: Int16 = 9
+    private static let versions = FormatVersions(since: 1, compactionLevel, transactionLevel, archiveLevel, compactedArchiveLevel)
     /// Under this id stand ``arrivals``, each as a batch: nodes of the first release keep it as a producer that never comes back. Clients' ids begin at 0.
     private static let arrivalsID: Int64 = -2
 
@@ -88,7 +90,7 @@ extension PartitionImage {
         }
         if version >= 3 { transactions.encode(into: &buffer) }
         if version >= 4 {
-            archive.encode(into: &buffer)
+            archive.encode(into: &buffer, compacted: version >= 5)
             buffer.writeInteger(publishedTo)
         }
         return buffer
@@ -114,7 +116,9 @@ extension PartitionImage {
             self.transactions = transactions
         }
         if version >= 4 {
-            guard let archive = PartitionArchive(reading: &bytes), let published = bytes.readInteger(as: Int64.self) else { return nil }
+            guard let archive = PartitionArchive(reading: &bytes, compacted: version >= 5),
+                let published = bytes.readInteger(as: Int64.self)
+            else { return nil }
             (self.archive, publishedTo) = (archive, published)
         }
         guard bytes.readableBytes == 0 else { return nil }

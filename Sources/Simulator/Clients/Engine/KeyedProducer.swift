@@ -106,6 +106,12 @@ final class KeyedProducer: SimulatedClient {
 
     /// Whoever reads a replica from its start finds the last state of each key.
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) {
+        // A follower that has not heard of the last compaction yet would look for objects that are gone.
+        if world.archive != nil {
+            try world.awaitReplicas(of: [group], "does not come to rest") {
+                $0.replicatedState == world.replicas(of: group)[0].replicatedState
+            }
+        }
         for node in world.nodes {
             guard let partition = node.alive?.cores.lazy.compactMap({ $0.engine.partition(self.group) }).first else { continue }
             var found: [String: String] = [:]
