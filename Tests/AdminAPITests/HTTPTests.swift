@@ -138,6 +138,34 @@ import Testing
         }
     }
 
+    /// Works until it is cancelled, and tells how far it is.
+    private struct SlowConsole: ConsoleBackend {
+        let steps: AsyncStream<String>.Continuation
+
+        func answer(_ request: ConsoleRequest) async -> ConsoleAnswer {
+            steps.yield("begun")
+            do { try await Task.sleep(for: .seconds(20)) } catch { steps.yield("cancelled") }
+            steps.finish()
+            return .json(ByteBuffer())
+        }
+    }
+
+    @Test func workOnAPageOfTheConsoleEndsWhenTheBrowserLeaves() async throws {
+        let (steps, continuation) = AsyncStream.makeStream(of: String.self)
+        try await withServer {
+            $0.console = SlowConsole(steps: continuation)
+        } _: { port in
+            let client = try await RawClient.connect(port)
+            try await client.send("GET /console/api/records HTTP/1.1\r\n\r\n")
+            var told: [String] = []
+            for await step in steps {
+                told.append(step)
+                if step == "begun" { try await client.close() }
+            }
+            #expect(told == ["begun", "cancelled"])
+        }
+    }
+
     @Test func aTakenPortIsToldWithWhatToDo() async throws {
         try await withServer { port in
             var configuration = AdminServer.Configuration(

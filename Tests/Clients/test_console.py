@@ -208,6 +208,16 @@ def test_records_are_found_and_shown_as_json_text_and_hex(page: Page, cluster: C
     assert download.value.path().read_text() == json.dumps(record)
 
 
+def test_a_search_is_given_up_for_the_next(page: Page, cluster: Cluster) -> None:
+    slow = re.compile(r"api/records.*search=slow")
+    page.route(slow, lambda _: None)
+    with page.expect_request(slow):
+        visit(page, cluster, "topic", name="orders", search="slow")
+    with page.expect_event("requestfailed", lambda request: slow.search(request.url)):
+        page.get_by_role("searchbox").fill("order-1234")
+    expect(page.locator(".record-key")).to_have_text(["order-1234"])
+
+
 def test_a_topic_is_made_written_followed_changed_and_deleted(page: Page, cluster: Cluster) -> None:
     node, dialog = cluster.nodes[0], page.get_by_role("dialog")
     visit(page, cluster, "topics")

@@ -25,12 +25,12 @@ extension AdminDesk {
         return request.path == "/console" || request.path == "/" && request.accepts("application/xhtml+xml")
     }
 
-    func serveConsole(_ request: AdminRequest, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
-        guard let console else { return reply(.text(.notFound, "the console is switched off: console.listener=off")) }
+    func serveConsole(_ request: AdminRequest, _ answered: EventLoopPromise<AdminResponse>) {
+        guard let console else { return answered.succeed(.text(.notFound, "the console is switched off: console.listener=off")) }
         let guarded: @Sendable (AdminResponse) -> Void = {
             var response = $0
             response.headers.add(contentsOf: Self.guards)
-            reply(response)
+            answered.succeed(response)
         }
         let name = request.path.dropFirst(AdminPage.console.count)
         let isCall = name.hasPrefix("api/")
@@ -41,7 +41,13 @@ extension AdminDesk {
         guard let call = ConsoleRequest(String(name.dropFirst("api/".count)), request) else {
             return guarded(.text(.badRequest, "the query has escapes that are no UTF-8"))
         }
-        Task { guarded(AdminResponse(await console.answer(call))) }
+        let work = Task {
+            let response = AdminResponse(await console.answer(call))
+            // If it is cancelled there has been an answer, and the loop may have ended since.
+            if !Task.isCancelled { guarded(response) }
+        }
+        // A page ends when nobody waits for it. A change does not: it must not be left half made, or without its line in the log.
+        if request.method == .GET { answered.futureResult.whenComplete { _ in work.cancel() } }
     }
 
     /// For everybody: the files are the same on every node, and one of them asks for the token.

@@ -2,6 +2,7 @@ public import NIOCore
 
 /// Answers what the web console's pages ask below `/console/api/`. It decides itself who is let in, since a browser brings the token only once.
 public protocol ConsoleBackend: Sendable {
+    /// The task of a GET is cancelled when nobody waits for the answer any more.
     func answer(_ request: ConsoleRequest) async -> ConsoleAnswer
 }
 

@@ -32,6 +32,8 @@ final class AdminConnection: ChannelDuplexHandler {
     private var deadline: Scheduled<Void>?
     /// Makes the next event, while the answer is a stream of them.
     private var nextEvent: Task<Void, Never>?
+    /// The answer that the console works on.
+    private var consoleAnswer: EventLoopPromise<AdminResponse>?
     private var isOfConsole = false
 
     init(_ desk: AdminDesk, hasCertificate: Bool) {
@@ -44,6 +46,8 @@ final class AdminConnection: ChannelDuplexHandler {
     func channelInactive(context: ChannelHandlerContext) {
         deadline?.cancel()
         nextEvent?.cancel()
+        // Only the metrics see this status, which is nginx's for the same.
+        if let promise = consoleAnswer { promise.succeed(.text(HTTPResponseStatus(statusCode: 499), "the browser has left")) }
         context.fireChannelInactive()
     }
 
@@ -99,7 +103,9 @@ final class AdminConnection: ChannelDuplexHandler {
         switch next {
         case .request(let request, let head):
             if !head.isKeepAlive { isEnding = true }
-            desk.answer(request).assumeIsolated().whenSuccess { self.send($0, to: head, context) }
+            let promise = request.isForConsole ? context.eventLoop.makePromise(of: AdminResponse.self) : nil
+            consoleAnswer = promise
+            desk.answer(request, promise: promise).assumeIsolated().whenSuccess { self.send($0, to: head, context) }
         case .nonsense:
             isEnding = true
             let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: "")
@@ -108,6 +114,7 @@ final class AdminConnection: ChannelDuplexHandler {
     }
 
     private func send(_ response: AdminResponse, to request: HTTPRequestHead, _ context: ChannelHandlerContext) {
+        consoleAnswer = nil
         guard context.channel.isActive else { return }
         // Whoever does not take an answer is closed, too.
         close(context, in: desk.limits.idleMax)

@@ -6,14 +6,15 @@ import NIOHTTP1
 
 extension AdminDesk {
     /// Answers in any case, on the admin HTTP's loop: the node's cores may stand still, or end.
-    func answer(_ request: AdminRequest) -> EventLoopFuture<AdminResponse> {
-        let answered = loop.makePromise(of: AdminResponse.self)
+    /// - Parameter promise: for a caller that may stop waiting, which it says by an answer of its own.
+    func answer(_ request: AdminRequest, promise: EventLoopPromise<AdminResponse>? = nil) -> EventLoopFuture<AdminResponse> {
+        let answered = promise ?? loop.makePromise(of: AdminResponse.self)
         // Only the first answer counts.
         let patience = loop.scheduleTask(in: TimeAmount(limits.answerMax)) {
             answered.succeed(.text(.serviceUnavailable, "the node's cores have not answered for \(self.limits.answerMax)"))
         }
         let page = AdminPage(path: request.path)
-        respond(to: request, page) { answered.succeed($0) }
+        if request.isForConsole { serveConsole(request, answered) } else { respond(to: request, page) { answered.succeed($0) } }
         return answered.futureResult.map { response in
             patience.cancel()
             let name = request.isForConsole ? AdminPage.console : page?.rawValue ?? "unknown"
@@ -24,7 +25,6 @@ extension AdminDesk {
     }
 
     private func respond(to request: AdminRequest, _ page: AdminPage?, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
-        if request.isForConsole { return serveConsole(request, reply) }
         if leadsToConsole(request) { return reply(.toConsole) }
         guard page?.isForEverybody == true || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
         else {

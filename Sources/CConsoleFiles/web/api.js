@@ -44,9 +44,9 @@ async function send(path, options) {
   return response;
 }
 
-/** @template Answer @param {string} name @param {Query} query @returns {Promise<Answer>} */
-export async function get(name, query = {}) {
-  return (await send(name + search(query), {})).json();
+/** @template Answer @param {string} name @param {Query} query @param {AbortSignal} [signal] @returns {Promise<Answer>} */
+export async function get(name, query = {}, signal) {
+  return (await send(name + search(query), { signal })).json();
 }
 
 /** @param {string} name @param {object} body @returns {Promise<string>} */

@@ -7,10 +7,16 @@ import { button, choice, closeDialog, dialog, filter, form, muted, notice, selec
 
 const formats = { auto: "What fits", text: "Text", json: "JSON", hex: "Hex" };
 let format = "auto";
-/** @type {{subject: string, page?: RecordsPage, problem?: Problem} | undefined} */
+/** @type {{subject: string, request: AbortController, page?: RecordsPage, problem?: Problem} | undefined} */
 let read;
-addEventListener("reload", () => (read = undefined));
-addEventListener("hashchange", () => route().page === "topic" || (read = undefined));
+addEventListener("reload", forget);
+addEventListener("hashchange", () => route().page === "topic" || forget());
+
+/** A search that goes on would keep the node busy, and one of the six connections that a browser has to it. */
+function forget() {
+  read?.request.abort();
+  read = undefined;
+}
 
 /** @param {Bytes} bytes */
 const decoded = (bytes) => Uint8Array.from(atob(bytes.base64), (letter) => letter.charCodeAt(0));
@@ -118,11 +124,12 @@ function inspect(name, record, isWhole = false) {
 function reading(query) {
   const subject = address("records", query);
   if (read?.subject === subject) return read;
+  forget();
   /** @type {NonNullable<typeof read>} */
-  const begun = (read = { subject });
-  get("records", { ...query, at: query.from === "time" ? new Date(query.at).toJSON() ?? query.at : query.at })
+  const begun = (read = { subject, request: new AbortController() });
+  get("records", { ...query, at: query.from === "time" ? new Date(query.at).toJSON() ?? query.at : query.at }, begun.request.signal)
     .then((page) => (begun.page = /** @type {RecordsPage} */ (page)), (error) => (begun.problem = Problem.of(error)))
-    .then(redraw);
+    .then(() => read === begun && redraw());
   return begun;
 }
 
@@ -155,7 +162,7 @@ function outcome(followed, query) {
 }
 
 function refresh() {
-  read = undefined;
+  forget();
   location.replace(varied({}));
   redraw();
 }

@@ -119,7 +119,8 @@ actor Viewer {
         // A node that stands still is waited for twice, with and without TLS.
         (options.connectTimeout, options.requestTimeout) = (Self.patience / 2, Self.patience / 2)
         let findings = Diagnosis(await Examination(addresses: [door.address], options: options).facts()).findings
-        examined = (findings, signs, .now)
+        // An examination that was broken off finds just that, which is nothing to show to the next who looks.
+        if !Task.isCancelled { examined = (findings, signs, .now) }
         return findings
     }
 }

@@ -54,7 +54,7 @@ actor WebConsole {
     private static let sessionAgeMax: Duration = .seconds(12 * 3600)
     /// At the limit the oldest ends.
     private static let sessionsMax = 256
-    /// Requests that are worked on at a time; more are refused. Who hangs up leaves work behind, so the number of connections is no limit.
+    /// Requests that are worked on at a time; more are refused. Who hangs up may leave work behind, so the number of connections is no limit.
     private static let requestsMax = 32
 
     let logger: Logger
