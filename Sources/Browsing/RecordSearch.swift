@@ -124,7 +124,8 @@ public struct RecordSearch: Sendable {
 
     private func fetch(_ partition: Int32, from offset: Int64) async throws -> ArraySlice<RecordBatch> {
         try Task.checkCancellation()
-        let answers = try await client.fetch(topic, from: [partition: offset], wait: .seconds(2), bytesMax: Self.fetchBytes)
+        // A fetch that may wait comes back empty while its records are on their way from the archive. One that may not is answered with them.
+        let answers = try await client.fetch(topic, from: [partition: offset], wait: .zero, bytesMax: Self.fetchBytes)
         guard let fetched = try answers[partition]?.get() else {
             throw KafkaClientError.invalid("the leader of partition \(partition) of \(topic) does not answer for it")
         }

@@ -10,6 +10,7 @@ from confluent_kafka import Consumer, TopicPartition
 
 from adapters import Confluent, Java
 from harness import store as s3
+from harness.console import Api
 from harness.faulty_store import FAULTS, READ_FAULTS, FaultyStore
 from harness.node import Node, binary
 from harness.records import Record
@@ -95,6 +96,16 @@ def test_new_records_do_not_wait_for_old_ones_in_the_same_fetch(store: FaultySto
     store.awake.set()
     assert [next_record(consumer)[2] for _ in values] == values
     consumer.close()
+
+
+def test_the_console_does_not_take_a_slow_store_for_the_end_of_a_topic(store: FaultyStore, start: Start) -> None:
+    node = start()
+    fill(node, "cold")
+    api, oldest = Api(node), "records?name=cold&from=oldest"
+    store.awake.clear()
+    api.call(oldest, status=503)
+    store.awake.set()
+    assert [record["offset"] for record in json.loads(api.call(oldest))["records"]] == [0, 1, 2]
 
 
 def test_a_full_store_is_told_with_the_room_that_is_left(store: FaultyStore, start: Start) -> None:
