@@ -1,6 +1,5 @@
 import Foundation
 import KafkaRecords
-import NIOCore
 
 /// A record for a page: copied out of its batch, and cut if it is long.
 public struct FoundRecord: Sendable, Encodable {
@@ -10,9 +9,9 @@ public struct FoundRecord: Sendable, Encodable {
         var base64: Data
 
         /// - Parameter room: how many may be kept; less by those that were.
-        init(_ buffer: ByteBuffer, room: inout Int) {
-            size = buffer.readableBytes
-            base64 = Data(buffer.readableBytesView.prefix(room))
+        init(_ buffer: UnsafeRawBufferPointer, room: inout Int) {
+            size = buffer.count
+            base64 = Data(buffer.prefix(room))
             room -= base64.count
         }
     }
@@ -36,14 +35,17 @@ public struct FoundRecord: Sendable, Encodable {
     var isTransactional: Bool
 
     /// - Parameter bytesMax: of the key, of the value, and of all headers together.
-    init(_ record: Record, partition: Int32, isTransactional: Bool, bytesMax: Int) {
+    init(_ record: RecordView, partition: Int32, isTransactional: Bool, bytesMax: Int) throws {
         (self.partition, self.isTransactional) = (partition, isTransactional)
-        (offset, timestamp, headerCount) = (record.offset, record.timestamp, record.headers.count)
+        (offset, timestamp, headerCount) = (record.offset, record.timestamp, record.headerCount)
         var (keyRoom, valueRoom, headerRoom) = (bytesMax, bytesMax, bytesMax)
         key = record.key.map { Bytes($0, room: &keyRoom) }
         value = record.value.map { Bytes($0, room: &valueRoom) }
-        headers = record.headers.prefix(Self.headersMax).map { header in
-            Header(name: Bytes(header.name, room: &headerRoom), value: header.value.map { Bytes($0, room: &headerRoom) })
+        var kept: [Header] = []
+        try record.forEachHeader { name, value in
+            guard kept.count < Self.headersMax else { return }
+            kept.append(Header(name: Bytes(name, room: &headerRoom), value: value.map { Bytes($0, room: &headerRoom) }))
         }
+        headers = kept
     }
 }

@@ -1,5 +1,3 @@
-import NIOCore
-
 /// Text that is looked for in names and records. Letters of ASCII match in either case.
 ///
 /// The search is that of Knuth, Morris and Pratt: its time does not depend on what somebody looks for.
@@ -18,9 +16,7 @@ public struct Needle: Sendable {
         return text.withUTF8 { isIn(bytes: UnsafeRawBufferPointer($0)) }
     }
 
-    func isIn(_ buffer: ByteBuffer?) -> Bool { buffer?.withUnsafeReadableBytes { isIn(bytes: $0) } ?? false }
-
-    private func isIn(bytes text: UnsafeRawBufferPointer) -> Bool {
+    func isIn(bytes text: UnsafeRawBufferPointer) -> Bool {
         var matched = 0
         for byte in text {
             if matched == bytes.count { break }

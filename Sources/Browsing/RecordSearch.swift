@@ -28,8 +28,8 @@ public struct RecordSearch: Sendable {
 
     /// Bytes that are read for a page, of all partitions together; but at least a batch of each. Then the page ends with what was found.
     private static let pageBytesMax = 32 << 20
-    /// What a record counts beside its key and value: many empty ones take time, too.
-    private static let recordBytesMin = 64
+    /// What each key, value and header's name counts beside its bytes: many empty ones take time, too.
+    private static let fieldBytesMin = 32
     private static let fetchBytes: Int32 = 128 << 10
     /// Bytes that a batch may become when it is decompressed; a larger one fails the page.
     private static let batchBytesMax = 32 << 20
@@ -138,20 +138,37 @@ public struct RecordSearch: Sendable {
         guard batch.hasValidChecksum else {
             throw KafkaClientError.invalid("the batch at offset \(batch.header.baseOffset) of partition \(partition) fails its checksum")
         }
-        var records = batch.header.isControl ? [] : try batch.records(limit: Self.batchBytesMax)
-        let bytes = records.reduce(0) { $0 + Self.recordBytesMin + ($1.key?.readableBytes ?? 0) + ($1.value?.readableBytes ?? 0) }
-        effort.bytesLeft -= max(bytes, batch.header.sizeInBytes)
-        records.removeAll { !offsets.contains($0.offset) }
-        effort.searched += records.count
-        if let needle {
-            records = records.filter { record in
-                needle.isIn(record.key) || needle.isIn(record.value)
-                    || record.headers.contains { needle.isIn($0.name) || needle.isIn($0.value) }
+        // Only what may be shown is copied: a small batch can have millions of records or headers.
+        var found = CircularBuffer<FoundRecord>()
+        var bytes = 0
+        func visit(_ record: RecordView) throws {
+            var isMatch = needle == nil
+            func look(_ field: UnsafeRawBufferPointer?) {
+                bytes += Self.fieldBytesMin + (field?.count ?? 0)
+                if !isMatch, let field, let needle { isMatch = needle.isIn(bytes: field) }
             }
+            look(record.key)
+            look(record.value)
+            try record.forEachHeader { name, value in
+                look(name)
+                look(value)
+            }
+            guard offsets.contains(record.offset) else { return }
+            effort.searched += 1
+            guard isMatch, isBackwards || found.count <= count else { return }
+            if found.count > count { found.removeFirst() }
+            found.append(
+                try FoundRecord(record, partition: partition, isTransactional: batch.header.isTransactional, bytesMax: shownBytesMax))
         }
-        if isBackwards { records.reverse() }
-        return records.prefix(count + 1).map {
-            FoundRecord($0, partition: partition, isTransactional: batch.header.isTransactional, bytesMax: shownBytesMax)
+        if !batch.header.isControl {
+            var failure: (any Error)?
+            try batch.forEachRecord(limit: Self.batchBytesMax) { record in
+                do { try visit(record) } catch { failure = error }
+                return failure == nil
+            }
+            if let failure { throw failure }
         }
+        effort.bytesLeft -= max(bytes, batch.header.sizeInBytes)
+        return isBackwards ? Array(found.reversed()) : Array(found)
     }
 }

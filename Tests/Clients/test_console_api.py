@@ -219,6 +219,18 @@ def test_a_search_through_large_records_stops_and_goes_on(martlet: Node) -> None
     assert base64.b64decode(whole["value"]["base64"]) == values[-1]
 
 
+def test_headers_count_among_the_bytes_that_a_search_reads(martlet: Node) -> None:
+    topic, api = fresh("console"), Api(martlet)
+    martlet.martlet("topics", "create", topic, "--partitions", "1")
+    producer = Producer({"bootstrap.servers": martlet.address, "compression.type": "lz4"})
+    for number in range(45):
+        producer.produce(topic, headers=[("filler", b"." * 6000)] * 150 + [("number", b"<%d>" % number)])
+    assert producer.flush(30) == 0
+    assert 0 < api.get("records", name=topic, search="<0>")["searched"] < 45
+    [found] = all_records(api, {"name": topic, "search": "<0>"})
+    assert (found["offset"], len(found["headers"]), found["headerCount"]) == (0, 100, 151)
+
+
 def test_of_ten_thousand_groups_a_page_is_sent_with_the_most_lag_first(new_node: NewNode) -> None:
     node = new_node({"admin.token": TOKEN, "console.listener": "plaintext"})
     node.martlet("bench", "groups", "--members", "0", "--offset-groups", "10000", "--offsets", "10000", "--lists", "1")
