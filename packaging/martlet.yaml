@@ -9,7 +9,7 @@ data-dir: /var/lib/martlet
 # Where clients connect: only from this machine. Whoever reaches this port may do everything, so read security.md before you say 0.0.0.0:9092.
 listen: 127.0.0.1:9092
 
-# HTTP for health, metrics and status. An address that other machines reach needs admin.token-file.
+# HTTP for health, metrics, status and the web console, which shows records. An address that other machines reach needs admin.token-file.
 admin-listen: 127.0.0.1:9095
 
 # ---- Defaults. Remove the # to change one.

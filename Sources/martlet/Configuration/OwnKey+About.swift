@@ -49,7 +49,9 @@ extension OwnKey {
             About(
                 "name", "one where clients log in, or else one that is no more closed than the admin HTTP",
                 allowed: "the name of a listener, or off",
-                "The listener through which the web console asks the cluster, as a client does. With `off` there is no console.")
+                "The listener through which the web console asks the cluster, as a client does. "
+                    + "If you name one without logins, whoever has `admin.token` may make changes in the console, as `User:ANONYMOUS`. "
+                    + "With `off` there is no console.")
         case .consoleCA:
             About(
                 "file", "tls.ca, or else what the system trusts", allowed: "the path of a PEM file",
