@@ -31,6 +31,8 @@ public struct RecordSearch: Sendable {
     /// What each key, value and header's name counts beside its bytes: many empty ones take time, too.
     private static let fieldBytesMin = 32
     private static let fetchBytes: Int32 = 128 << 10
+    /// How often a fetch is sent that a quota leaves without records. Then the page fails.
+    private static let attemptsMax = 5
     /// Bytes that a batch may become when it is decompressed; a larger one fails the page.
     private static let batchBytesMax = 32 << 20
 
@@ -86,7 +88,7 @@ public struct RecordSearch: Sendable {
         var stretch = Stretch(edge: offsets.lowerBound)
         var batches: ArraySlice<RecordBatch> = []
         while stretch.edge < offsets.upperBound, stretch.records.count < count, effort.bytesLeft > 0 {
-            if batches.isEmpty { batches = try await fetch(partition, from: stretch.edge) }
+            if batches.isEmpty { batches = try await fetch(partition, from: stretch.edge, &effort) }
             guard let batch = batches.popFirst() else { return Stretch(records: stretch.records, edge: offsets.upperBound) }
             stretch.records += try matches(in: batch, offsets, partition, &effort)
             stretch.edge = min(batch.header.nextOffset, offsets.upperBound)
@@ -109,7 +111,7 @@ public struct RecordSearch: Sendable {
                     effort.searched = before.searched
                     return stretch
                 }
-                if batches.isEmpty { batches = try await fetch(partition, from: position) }
+                if batches.isEmpty { batches = try await fetch(partition, from: position, &effort) }
                 guard let batch = batches.popFirst(), batch.header.baseOffset < stretch.edge else { break }
                 let found = try matches(in: batch, offsets.lowerBound..<stretch.edge, partition, &effort)
                 window.records = Array((found + window.records).prefix(count + 1))
@@ -122,14 +124,18 @@ public struct RecordSearch: Sendable {
         return stretch
     }
 
-    private func fetch(_ partition: Int32, from offset: Int64) async throws -> ArraySlice<RecordBatch> {
-        try Task.checkCancellation()
-        // A fetch that may wait comes back empty while its records are on their way from the archive. One that may not is answered with them.
-        let answers = try await client.fetch(topic, from: [partition: offset], wait: .zero, bytesMax: Self.fetchBytes)
-        guard let fetched = try answers[partition]?.get() else {
-            throw KafkaClientError.invalid("the leader of partition \(partition) of \(topic) does not answer for it")
+    private func fetch(_ partition: Int32, from offset: Int64, _ effort: inout Effort) async throws -> ArraySlice<RecordBatch> {
+        for _ in 0..<Self.attemptsMax {
+            try Task.checkCancellation()
+            // A fetch that may wait comes back empty while its records are on their way from the archive. One that may not is answered with them.
+            let answers = try await client.fetch(topic, from: [partition: offset], wait: .zero, bytesMax: Self.fetchBytes)
+            if let fetched = try answers[partition]?.get() {
+                return try RecordBatch.all(in: fetched.bytes).drop { $0.header.nextOffset <= offset }
+            }
+            // The viewer is beyond a quota, and the node reads the next request after a rest. At that pace a whole page could take minutes.
+            effort.bytesLeft = 0
         }
-        return try RecordBatch.all(in: fetched.bytes).drop { $0.header.nextOffset <= offset }
+        throw KafkaClientError.refused(.throttlingQuotaExceeded, about: "partition \(partition) of \(topic)", detail: nil)
     }
 
     /// In the order of the search.

@@ -231,6 +231,19 @@ def test_headers_count_among_the_bytes_that_a_search_reads(martlet: Node) -> Non
     assert (found["offset"], len(found["headers"]), found["headerCount"]) == (0, 100, 151)
 
 
+def test_a_quota_makes_pages_shorter_and_hides_no_record(new_node: NewNode) -> None:
+    node = new_node({"quota.window.num": 2})
+    api = Api(node)
+    node.martlet("topics", "create", "t", "--partitions", "1")
+    node.martlet("quotas", "set", "--client-defaults", "consumer_byte_rate=2MiB")
+    producer = Producer({"bootstrap.servers": node.address, "batch.num.messages": 1})
+    for _ in range(30):
+        producer.produce("t", b"." * 100_000)
+    assert producer.flush(30) == 0
+    for start, step in (("oldest", 1), ("newest", -1)):
+        assert [record["offset"] for record in all_records(api, {"name": "t", "from": start})] == list(range(30))[::step]
+
+
 def test_of_ten_thousand_groups_a_page_is_sent_with_the_most_lag_first(new_node: NewNode) -> None:
     node = new_node({"admin.token": TOKEN, "console.listener": "plaintext"})
     node.martlet("bench", "groups", "--members", "0", "--offset-groups", "10000", "--offsets", "10000", "--lists", "1")
