@@ -179,3 +179,16 @@ def test_a_clone_installs_and_quickstart_takes_what_is_there(root: Path) -> None
     assert "is not installed" in run(clone / "scripts/install", "--remove", "--prefix", prefix, status=1)
     # The same cluster goes on with another program.
     assert f"using {shutil.which('martlet', path='/usr/bin') or clone / '.build/packages/martlet/bin/martlet'}" in quickstart()
+
+
+def test_removing_leaves_the_folders_of_others(root: Path) -> None:
+    files = ["bin/martlet", "share/doc/martlet/README.md", "share/doc/martlet/docs/install.md", "share/martlet/files"]
+    for file in files:
+        (root / file).parent.mkdir(parents=True, exist_ok=True)
+        (root / file).write_text("\n".join(files) + "\n")
+    others = [root / "share/martlet-data/journal", root / "share/martlet/data/journal"]
+    for folder in others:
+        folder.mkdir(parents=True)
+    run(ROOT / "scripts/install", "--remove", "--prefix", root)
+    assert all(folder.is_dir() for folder in others)
+    assert not any((root / name).exists() for name in [*files, "share/doc/martlet"])
