@@ -72,8 +72,12 @@ def test_the_version_names_the_commit(packages: Path) -> None:
 
 def test_the_tarball_needs_nothing_but_the_kernel(packages: Path, root: Path, tmp_path: Path) -> None:
     prefix = root / "usr/local"
-    prefix.mkdir(parents=True)
-    run("tar", "-xf", *packages.glob("*-linux-*.tar.gz"), "-C", prefix, "--strip-components=1")
+    for folder in ("man", "share"):
+        (prefix / folder).mkdir(parents=True)
+    (prefix / "share/man").symlink_to("../man")
+    [options] = re.findall(r"-C /usr/local (.*)", (ROOT / "docs/install.md").read_text())
+    run("tar", "-xf", *packages.glob("*-linux-*.tar.gz"), "-C", prefix, *options.split())
+    assert (prefix / "man/man1/martlet.1.gz").exists(), "the system's link was replaced"
     with serving(tmp_path, *inside(root), "martlet", "serve") as node:
         write_and_read(node)
     for file in (prefix / "share/martlet/files").read_text().splitlines():
