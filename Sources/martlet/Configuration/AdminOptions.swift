@@ -30,7 +30,7 @@ extension ListenerSettings {
         guard options.listen.host.isLoopbackHost || options.token != nil || asksForCertificates || security != nil else {
             throw ConfigurationError(
                 setting,
-                "\(setting.key)=\(setting.value) shows metrics, groups and connections to others: set admin.token (or admin.token-file) to a secret that "
+                "\(setting.key)=\(setting.value) shows metrics, groups, connections and records to others: set admin.token (or admin.token-file) to a secret that "
                     + "they must bring, or ask for certificates (SSL://HOST:PORT and listener.name.admin.ssl.client.auth), or say admin.security=open"
             )
         }

@@ -33,7 +33,8 @@ extension OwnKey {
         case .adminListen:
             About(
                 "host:port", "127.0.0.1:9095", allowed: "HOST:PORT, for instance 127.0.0.1:9095, or SSL://HOST:PORT for TLS",
-                "Where the admin HTTP listens: health, metrics, status. What others can reach needs admin.token.")
+                "Where the admin HTTP listens: health, metrics, status, the web console with records. What others can reach needs admin.token."
+            )
         case .adminToken:
             About(
                 "secret", nil, allowed: "one word of ASCII characters; `openssl rand -hex 32` makes one",
