@@ -114,10 +114,10 @@ actor GroupMember {
             throw .unwritable(.joinGroup, error)
         }
         let patience = options.pollIntervalMax + client.options.requestTimeout
-        var joined = try await client.send(request, to: coordinator, timeout: patience)
+        var joined = try await client.sendUntilCancelled(request, to: coordinator, timeout: patience)
         if joined.errorCode == .memberIdRequired {
             (membership.id, request.memberId) = (joined.memberId, joined.memberId)
-            joined = try await client.send(request, to: coordinator, timeout: patience)
+            joined = try await client.sendUntilCancelled(request, to: coordinator, timeout: patience)
         }
         try KafkaClient.check(joined.errorCode, about, nil)
         (membership.id, membership.generation) = (joined.memberId, joined.generationId)
@@ -126,7 +126,7 @@ actor GroupMember {
         (sync.protocolType, sync.protocolName) = (request.protocolType, joined.protocolName)
         shared = nil
         if joined.leader == joined.memberId { sync.assignments = try await assignments(for: joined) }
-        let synced = try await client.send(sync, to: coordinator)
+        let synced = try await client.sendUntilCancelled(sync, to: coordinator)
         try KafkaClient.check(synced.errorCode, about, nil)
         guard let partitions = ConsumerProtocol.partitions(in: synced.assignment) else {
             throw .invalid("\(about): the assignment that its leader \(joined.leader) has made cannot be read")

@@ -39,6 +39,23 @@ extension KafkaClient {
         }
     }
 
+    /// For a request that waits for other members, maybe for minutes. It cannot be called back, so cancelling the task ends its connection.
+    func sendUntilCancelled<Request: RequestMessage>(
+        _ request: Request, to target: Target, timeout: Duration? = nil
+    ) async throws(KafkaClientError) -> Request.Response {
+        let connection = try await connection(to: target)
+        let answer = await withTaskCancellationHandler { () async -> Result<Request.Response, KafkaClientError> in
+            do throws(KafkaClientError) {
+                return .success(try await send(request, over: connection, newest: nil, timeout: timeout))
+            } catch {
+                return .failure(error)
+            }
+        } onCancel: {
+            connection.close()
+        }
+        return try answer.get()
+    }
+
     /// Asks one leader, once.
     func fetch(
         _ offsets: [TopicPartition: Int64], at leader: BrokerAddress, _ consumer: ConsumerOptions
