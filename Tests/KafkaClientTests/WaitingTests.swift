@@ -51,4 +51,22 @@ import Testing
             await consumer.close()
         }
     }
+
+    @Test func whoIsClosedDoesNotConnectAgain() async throws {
+        try await withNode { header in
+            header.apiKey == .metadata ? .nothing : nil
+        } _: { client, requests in
+            let consumer = try KafkaConsumer(client, partitions: [TopicPartition("t", 0)])
+            let poll = Task { try await consumer.poll() }
+            _ = await requests.contains(.metadata)
+            await consumer.close()
+            await #expect(throws: KafkaClientError.invalid("the consumer is closed")) { try await poll.value }
+
+            let producer = KafkaProducer(client)
+            let send = Task { try await producer.send(ProducerRecord(topic: "t", text: "value")) }
+            _ = await requests.contains(.metadata)
+            await producer.close()
+            await #expect(throws: KafkaClientError.invalid("the producer is closed")) { try await send.value }
+        }
+    }
 }

@@ -35,6 +35,8 @@ public actor KafkaClient {
     private var suspects: Set<BrokerAddress> = []
     /// As they were last told; dropped whenever an attempt fails.
     var coordinators: [CoordinatorKind: [String: ClusterView.Broker]] = [:]
+    /// What every request is told once the client is closed for good.
+    private var ending: KafkaClientError?
 
     /// Connects to nothing yet.
     ///
@@ -67,6 +69,12 @@ public actor KafkaClient {
     public func close() {
         for connection in connections.values { connection.close() }
         connections = [:]
+    }
+
+    /// As ``close()``, but calls that are under way throw `error` instead of connecting again.
+    func closeForGood(_ error: KafkaClientError) {
+        ending = error
+        close()
     }
 
     /// Sends a request once, without trying again.
@@ -218,6 +226,7 @@ public actor KafkaClient {
     }
 
     func open(_ address: BrokerAddress) async throws(KafkaClientError) -> KafkaConnection {
+        if let ending { throw ending }
         if let connection = connections[address] { return connection }
         let attempt = connecting[address] ?? Task { await connect(address) }
         connecting[address] = attempt
@@ -228,6 +237,10 @@ public actor KafkaClient {
         defer { connecting[address] = nil }
         do throws(KafkaClientError) {
             let connection = try await KafkaConnection.connect(to: address, on: group, options: options)
+            if let ending {
+                connection.close()
+                throw ending
+            }
             connections[address] = connection
             suspects.remove(address)
             return .success(connection)

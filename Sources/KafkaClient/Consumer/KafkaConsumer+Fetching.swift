@@ -35,8 +35,7 @@ extension KafkaConsumer {
         } catch {
             answers = .failure(error)
         }
-        // Its connection may have come about after the others were closed.
-        if isClosed { return await fetcher.close() }
+        if isClosed { return }
         var hasFailed = false
         // After a seek or a rebalance the answer may be for another place.
         for (partition, offset) in offsets.sorted(by: { $0.key < $1.key }) where readers[partition]?.fetchOffset == offset {

@@ -135,8 +135,8 @@ public actor KafkaConsumer {
         nap?.cancel()
         for fetch in fetches.values { fetch.cancel() }
         await member?.close()
-        await fetcher.close()
-        await client.close()
+        await fetcher.closeForGood(Self.closedError)
+        await client.closeForGood(Self.closedError)
     }
 
     private func check(_ offset: Int64, in partition: TopicPartition) throws(KafkaClientError) {

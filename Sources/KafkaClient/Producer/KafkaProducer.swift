@@ -32,6 +32,8 @@ public actor KafkaProducer {
         var answer: CheckedContinuation<Result<[RecordPlace], KafkaClientError>, Never>
     }
 
+    private static let closedError = KafkaClientError.invalid("the producer is closed")
+
     let client: KafkaClient
     let options: ProducerOptions
     var session: ProducerSession?
@@ -85,11 +87,11 @@ public actor KafkaProducer {
     public func close() async {
         isClosed = true
         await sender?.value
-        await client.close()
+        await client.closeForGood(Self.closedError)
     }
 
     func checkNotClosed() throws(KafkaClientError) {
-        if isClosed { throw .invalid("the producer is closed") }
+        if isClosed { throw Self.closedError }
     }
 
     /// Checks each record before it can share a batch with those of other calls.
