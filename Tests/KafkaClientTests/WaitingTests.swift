@@ -69,4 +69,20 @@ import Testing
             await #expect(throws: KafkaClientError.invalid("the producer is closed")) { try await send.value }
         }
     }
+
+    @Test func rebalancesDoNotUseUpTheTimeForRetries() async throws {
+        let codes = Mutex<[ErrorCode]>(Array(repeating: .rebalanceInProgress, count: 6) + [.notCoordinator, .groupAuthorizationFailed])
+        try await withNode { header in
+            guard header.apiKey == .joinGroup else { return nil }
+            let code = codes.withLock { $0.removeFirst() }
+            return .frames([try ScriptedServer.frame(JoinGroupResponse.with { ($0.errorCode, $0.protocolName) = (code, "") }, to: header)])
+        } _: { client, _ in
+            var options = ConsumerOptions()
+            options.retryTimeout = client.options.retryBackoff * 5
+            let consumer = try KafkaConsumer(client, group: "g", topics: ["t"], options: options)
+            let error = await #expect(throws: KafkaClientError.self) { try await consumer.poll() }
+            #expect(error?.code == .groupAuthorizationFailed)
+            await consumer.close()
+        }
+    }
 }

@@ -79,7 +79,7 @@ actor GroupMember {
             } catch {
                 if error.code == .unknownMemberId { membership.id = "" }
                 let since = failingSince ?? .now
-                failingSince = since
+                failingSince = error.isRebalance ? nil : since
                 guard error.isRebalance || (error.isRetriable && ContinuousClock.now - since < options.retryTimeout) else { throw error }
                 await client.doubtView()
                 try await client.pause(client.options.retryBackoff)
