@@ -85,4 +85,14 @@ import Testing
             await consumer.close()
         }
     }
+
+    @Test func aTopicIsEnsuredThoughAConnectionHasEnded() async throws {
+        let first = Mutex<ScriptedServer.Reply?>(.close)
+        try await withNode { header in
+            header.apiKey == .metadata ? first.withLock { $0.take() } : nil
+        } _: { client, _ in
+            let topic = try await client.ensureTopic(NewTopic(name: "t", partitions: 1))
+            #expect(topic.partitions.count == 1)
+        }
+    }
 }

@@ -175,7 +175,7 @@ extension KafkaClient {
     /// The topic once it has leaders; made first if it is missing.
     public func ensureTopic(_ topic: NewTopic) async throws(KafkaClientError) -> ClusterView.Topic {
         do throws(KafkaClientError) {
-            _ = try await self.topic(topic.name)
+            _ = try await retryingAdmin { () async throws(KafkaClientError) in try await self.topic(topic.name) }
         } catch .refused(.unknownTopicOrPartition, _, _) {
             do throws(KafkaClientError) {
                 try await createTopics([topic])
