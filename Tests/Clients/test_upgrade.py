@@ -2,16 +2,19 @@
 
 import contextlib
 import fcntl
+import pathlib
 import signal
 import time
 from collections.abc import Callable
 
 import pytest
 
+from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.node import Node
 from harness.transforming import Transformation
 from harness.upgrading import Upgrade, restart
+from test_acls import ALICE, CONFIG, acls, add_users
 
 
 def wait_for_transactions(transformations: list[Transformation]) -> None:
@@ -76,3 +79,21 @@ def test_what_cannot_be_done_unnoticed_or_was_not_done_is_said(new_cluster: Call
     (upgrade.directory / "my compose.yaml").touch()
     upgrade.program("docker", '[ "$1 $2 $4" = "compose --file up" ] && [ -f "$3" ] && restart-node "${8#martlet-}"')
     assert "activating" in upgrade.run("--allow-outage", "--compose", "my compose.yaml") and upgrade.asked == [1]
+
+
+def test_the_documented_rights_are_enough_over_tls_and_a_login_that_ends_is_no_restart(
+    new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path
+) -> None:
+    certificates = Certificates(tmp_path / "certificates")
+    cluster = new_cluster(3, {**CONFIG, "listener.name.login.connections.max.reauth.ms": 3000}, certificates)
+    first = cluster.nodes[0]
+    add_users(first)
+    first.martlet("topics", "create", "orders", "--partitions", "3")
+    acls(first, "add", ALICE.user, "--allow", "Describe,DescribeConfigs,AlterConfigs", "--cluster")
+    acls(first, "add", ALICE.user, "--allow", "Describe", "--topic", "*")
+    upgrade = Upgrade(cluster)
+    upgrade.bootstrap = f"SSL://127.0.0.1:{first.login_port}"
+    (upgrade.directory / "password").write_text(ALICE.password)
+    login = ["--tls-ca", certificates.ca, "--password-file", "password", "--user"]
+    assert "AUTHORIZATION_FAILED" in upgrade.run(*login, "mallory", status=1) and not upgrade.asked
+    assert "restarted nodes 1, 2, 3" in upgrade.run(*login, ALICE.user)

@@ -49,7 +49,7 @@ public final class KafkaConnection: Sendable {
     ) async throws(KafkaClientError) -> Request.Response {
         guard let version = versions.highest(Request.self, newest: newest) else { throw .unsupported(Request.apiKey, at: "\(address)") }
         let result = await withCheckedContinuation { (done: CheckedContinuation<Result<Request.Response, KafkaClientError>, Never>) in
-            loop.execute { self.pipe.value.send(request, version: version, timeout: timeout) { done.resume(returning: $0) } }
+            whenLoggedIn { self.pipe.value.send(request, version: version, timeout: timeout) { done.resume(returning: $0) } }
         }
         return try result.get()
     }
@@ -58,11 +58,13 @@ public final class KafkaConnection: Sendable {
     public func sendWithoutAnswer<Request: RequestMessage>(_ request: Request) async throws(KafkaClientError) {
         guard let version = versions.highest(Request.self) else { throw .unsupported(Request.apiKey, at: "\(address)") }
         let result = await withCheckedContinuation { (done: CheckedContinuation<Result<Void, KafkaClientError>, Never>) in
-            loop.execute { self.pipe.value.sendWithoutAnswer(request, version: version) { done.resume(returning: $0) } }
+            whenLoggedIn { self.pipe.value.sendWithoutAnswer(request, version: version) { done.resume(returning: $0) } }
         }
         try result.get()
     }
 
     /// Ends the connection; what is not answered fails.
     public func close() { loop.execute { self.pipe.value.close() } }
+
+    private func whenLoggedIn(_ ask: @escaping @Sendable () -> Void) { loop.execute { self.pipe.value.whenLoggedIn(ask) } }
 }

@@ -38,6 +38,10 @@ public final class RequestPipe: ChannelInboundHandler {
     /// Whether the node has answered more than which versions it serves.
     private var isServed = false
     private var timer: (deadline: NIODeadline, task: Scheduled<Void>)?
+    /// From when on the login is renewed before a request; nil: it holds as long as the connection.
+    private var renewalDue: NIODeadline?
+    /// Requests that wait while the login is renewed.
+    private var awaitingLogin: [() -> Void] = []
     private var writer = WireWriter(capacity: 512)
 
     init(address: BrokerAddress, options: ClientOptions) {
@@ -147,6 +151,28 @@ public final class RequestPipe: ChannelInboundHandler {
             // Requests are made of memory alone; only a server's answers have file regions.
             guard case .bytes(let bytes) = piece else { continue }
             context.write(wrapOutboundOut(bytes), promise: index == output.pieces.count - 1 ? promise : nil)
+        }
+    }
+
+    // MARK: Logins that end
+
+    /// - Parameter milliseconds: how long the login holds; 0: as long as the connection.
+    func noteLogin(holdsFor milliseconds: Int64, from start: NIODeadline) {
+        renewalDue = milliseconds > 0 ? start + .milliseconds(Int64(Int32(clamping: milliseconds / 2))) : nil
+    }
+
+    /// Calls `ask`, after logging in anew if half of the login's time is over (KIP-368). The node hangs up on who asks later than its end, or
+    /// in the midst of a login.
+    func whenLoggedIn(_ ask: @escaping () -> Void) {
+        guard awaitingLogin.isEmpty else { return awaitingLogin.append(ask) }
+        guard let renewalDue, renewalDue <= .now(), let login = options.login else { return ask() }
+        awaitingLogin = [ask]
+        login.logIn(self) { [self] result in
+            // As the end of the connection, so that the client makes another.
+            if case .failure(let error) = result { fail(.closed(by: "\(address)", reason: "\(error)")) }
+            let waiting = awaitingLogin
+            awaitingLogin = []
+            for ask in waiting { ask() }
         }
     }
 

@@ -82,7 +82,9 @@ extension ClientLogin {
         guard let version = pipe.versions?.highest(SaslAuthenticateRequest.self) else {
             return done(.failure(.unsupported(.saslAuthenticate, at: "\(pipe.address)")))
         }
+        let began = NIODeadline.now()
         pipe.send(request, version: version) { result in
+            if case .success(let response) = result { pipe.noteLogin(holdsFor: response.sessionLifetimeMs, from: began) }
             done(
                 result.flatMap { response in
                     response.errorCode.isNone

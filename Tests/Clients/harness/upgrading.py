@@ -22,6 +22,7 @@ class Upgrade:
         self.cluster, self.directory = cluster, cluster.directory / "upgrade"
         self.directory.mkdir()
         self.program("restart-node", 'touch "ask-$1"; while [ -e "ask-$1" ]; do sleep 0.05; done')
+        self.bootstrap = cluster.address
         self.asked: list[int] = []
         """The nodes whose restart the last run has asked for."""
 
@@ -33,7 +34,7 @@ class Upgrade:
     def run(self, *words: str, how: Callable[[Node], None] = restart, status: int = 0) -> str:
         """What the command says, which must end with that status."""
         way = [] if {"--ssh", "--compose", "--command"} & set(words) else ["--command", "restart-node {id}"]
-        command = [binary(), "cluster", "upgrade", "--bootstrap", self.cluster.address, "--settle", "1", *way, *words]
+        command = [binary(), "cluster", "upgrade", "--bootstrap", self.bootstrap, "--settle", "1", *way, *words]
         environment = {**os.environ, "PATH": f"{self.directory}:{os.environ['PATH']}"}
         said, self.asked = self.directory / "said", []
         with said.open("w") as file:
