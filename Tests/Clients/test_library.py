@@ -1,6 +1,7 @@
 """The Swift library, through the program in Examples/Lines. MARTLET_EXAMPLE names another build of it."""
 
 import os
+import pathlib
 import subprocess
 import threading
 import time
@@ -8,11 +9,13 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
+from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.members import Group
 from harness.node import ROOT, Node
 from harness.records import fresh
 from harness.transforming import Transformation
+from test_acls import ALICE, CONFIG, acls, add_users
 
 
 class Lines:
@@ -158,3 +161,28 @@ def test_only_committed_transactions_are_read_and_a_successor_fences(martlet: No
     # The next one begins only when all markers of the last are written.
     lines(*words).finish()
     assert read() == ["a", "a", "b", "c"]
+
+
+def test_over_tls_a_user_does_what_its_rights_allow_and_is_told_what_it_lacks(
+    new_node: Callable[..., Node], lines: Callable[..., Lines], tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    certificates = Certificates(tmp_path / "certificates")
+    node = new_node(CONFIG, certificates=certificates)
+    add_users(node)
+    acls(node, "add", ALICE.user, "--producer", "--consumer", "--prefixed", "--topic", "own", "--group", "own", "--transactional-id", "own")
+    acls(node, "add", ALICE.user, "--allow", "Read", "--topic", "foreign")
+    lines(node.address, "create", "foreign").finish()
+    for name, value in {"LINES_CA": certificates.ca, "LINES_USER": ALICE.user, "LINES_PASSWORD": ALICE.password}.items():
+        monkeypatch.setenv(name, value)
+    address = f"127.0.0.1:{node.login_port}"
+    for topic in ("own-source", "own-sink"):
+        lines(address, "create", topic).finish()
+    lines(address, "produce", "own-source").feed("a").finish()
+    lines(address, "quote", "own-source", "own-sink", "own-quoting", "own-id")
+    assert lines(address, "consume", "own-sink", "own-group").wait("read").records("read")[0][2] == ">a"
+
+    assert "TOPIC_AUTHORIZATION_FAILED" in lines(address, "import", "foreign", "own-import").feed("a").finish(1).said[-1]
+    assert "TRANSACTIONAL_ID_AUTHORIZATION_FAILED" in lines(address, "import", "own-sink", "foreign").finish(1).said[-1]
+    assert "GROUP_AUTHORIZATION_FAILED" in lines(address, "consume", "own-sink", "foreign").finish(1).said[-1]
+    monkeypatch.setenv("LINES_PASSWORD", "wrong")
+    assert "SASL_AUTHENTICATION_FAILED" in lines(address, "read", "own-sink").finish(1).said[-1]

@@ -12,6 +12,7 @@ struct Lines {
           read TOPIC                       prints what is committed, up to the end
           consume TOPIC GROUP              prints its share as a member of a group, until SIGTERM
           quote SOURCE SINK GROUP ID       copies each line exactly once, with > before it, until SIGTERM
+        TLS with LINES_CA, a PEM file; a login with LINES_USER and LINES_PASSWORD
         """
 
     struct Failure: Error, CustomStringConvertible {
@@ -24,7 +25,7 @@ struct Lines {
         let work = Task {
             let words = CommandLine.arguments
             guard words.count > 3 else { throw Failure(description: usage) }
-            let client = try KafkaClient(bootstrap: words[1])
+            let client = try KafkaClient(bootstrap: words[1], options: options(ProcessInfo.processInfo.environment))
             try await Lines(client: client).run(words[2], Array(words[3...]))
             await client.close()
         }
@@ -37,6 +38,13 @@ struct Lines {
             say("\(error)", to: .standardError)
             exit(1)
         }
+    }
+
+    static func options(_ variables: [String: String]) throws -> ClientOptions {
+        var options = ClientOptions()
+        if let file = variables["LINES_CA"] { options.tls = try TLSDialler(authorities: file) }
+        if let user = variables["LINES_USER"] { options.login = ClientLogin(user: user, password: variables["LINES_PASSWORD"] ?? "") }
+        return options
     }
 
     func run(_ command: String, _ words: [String]) async throws {
