@@ -154,6 +154,9 @@ def test_only_committed_transactions_are_read_and_a_successor_fences(martlet: No
     lines(*words).feed("a", "b").finish()
     assert "nothing is imported" in lines(*words).feed("a", "aborted", "").finish(1).said[-1]
     assert "beyond batchBytesMax" in lines(*words).feed("b", "x" * 600_000).finish(1).said[-1]
+    ended = lines(*words).feed("ended").wait("wrote")
+    ended.process.terminate()
+    assert ended.process.wait(30) == 1
     zombie = lines(*words).feed("a", "fenced").wait("wrote", 2)
     assert read() == ["a", "b"]
     lines(*words).feed("a", "c").finish()

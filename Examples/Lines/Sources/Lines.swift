@@ -22,8 +22,8 @@ struct Lines {
     let client: KafkaClient
 
     static func main() async {
+        let words = CommandLine.arguments
         let work = Task {
-            let words = CommandLine.arguments
             guard words.count > 3 else { throw Failure(description: usage) }
             let client = try KafkaClient(bootstrap: words[1], options: options(ProcessInfo.processInfo.environment))
             try await Lines(client: client).run(words[2], Array(words[3...]))
@@ -31,7 +31,9 @@ struct Lines {
         }
         signal(SIGTERM, SIG_IGN)
         let termination = DispatchSource.makeSignalSource(signal: SIGTERM, queue: .global())
-        termination.setEventHandler { @Sendable in work.cancel() }
+        // Members leave their group first. The others may be waiting for a line, which no cancellation ends.
+        let isMember = words.count > 2 && ["consume", "quote"].contains(words[2])
+        termination.setEventHandler { @Sendable in if isMember { work.cancel() } else { _exit(1) } }
         termination.resume()
         defer { termination.cancel() }
         if case .failure(let error) = await work.result {
