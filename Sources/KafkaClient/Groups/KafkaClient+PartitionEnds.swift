@@ -123,12 +123,15 @@ extension KafkaClient {
         if topics.isEmpty { return [] }
         let view = try await cluster(topics: topics)
         var byLeader: [Int32: [TopicPartition]] = [:]
+        var leaders: [TopicPartition: Int32] = [:]
+        for topic in view.topics where topic.error != .unknownTopicOrPartition {
+            if topic.error != .leaderNotAvailable { try Self.check(topic.error, "topic \(topic.name)", nil) }
+            for partition in topic.partitions { leaders[TopicPartition(topic.name, partition.index)] = partition.leader }
+        }
         for place in partitions {
-            guard let topic = view.topic(place.topic), topic.error != .unknownTopicOrPartition else { continue }
-            if topic.error != .leaderNotAvailable { try Self.check(topic.error, "topic \(place.topic)", nil) }
-            guard let partition = topic.partitions.first(where: { $0.index == place.partition }) else { continue }
-            guard partition.leader >= 0 else { throw .refused(.leaderNotAvailable, about: "partition \(place)", detail: nil) }
-            byLeader[partition.leader, default: []].append(place)
+            guard let leader = leaders[place] else { continue }
+            guard leader >= 0 else { throw .refused(.leaderNotAvailable, about: "partition \(place)", detail: nil) }
+            byLeader[leader, default: []].append(place)
         }
         return byLeader.sorted { $0.key < $1.key }
     }
