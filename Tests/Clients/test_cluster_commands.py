@@ -4,8 +4,11 @@ import json
 import os
 import subprocess
 import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from confluent_kafka import Producer
 from kafka import KafkaAdminClient, TopicPartition
 
 from harness.cluster import Cluster
@@ -154,3 +157,36 @@ def test_a_node_that_comes_back_gets_its_leaderships_bit_by_bit(new_cluster):
             # an answer took.
             steps = int(until - since) + 2
             assert after - before <= steps * a_second, f"{after - before} leaderships came back within {until - since:.2f} s"
+
+
+def test_librdkafka_keeps_its_sequence_while_leaders_hand_over(new_cluster: Callable[..., Cluster]) -> None:
+    """It begins a new one, under another epoch, when it is told of a gap. What it then sends again is stored twice."""
+    cluster = new_cluster()
+    cluster.nodes[0].martlet("topics", "create", "moving", "--partitions", "24")
+    epochs: list[int] = []
+    producer = Producer(
+        {
+            "bootstrap.servers": cluster.address,
+            "enable.idempotence": True,
+            "batch.num.messages": 1,
+            "statistics.interval.ms": 100,
+            "stats_cb": lambda text: epochs.append(json.loads(text)["eos"]["producer_epoch"]),
+        }
+    )
+
+    def write_until(is_done: Callable[[], bool]) -> None:
+        while not is_done():
+            for partition in range(24):
+                # Several batches of a partition are on their way at once.
+                for _ in range(4):
+                    producer.produce("moving", b"record", partition=partition)
+            assert producer.flush(60) == 0
+
+    write_until(lambda: epochs.count(0) >= 5)
+    with ThreadPoolExecutor() as pool:
+        moved = pool.submit(lambda: [run(cluster, "transfer", "--to", node, "--topic", "moving") for node in "12"])
+        write_until(moved.done)
+        moved.result()
+    told = len(epochs)
+    write_until(lambda: len(epochs) > told)
+    assert epochs[-1] == 0

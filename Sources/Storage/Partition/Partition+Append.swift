@@ -49,6 +49,7 @@ extension Partition {
             if case .diskFull = error, mutant == .fullDiskAcknowledged {
                 return done(.success(AppendOutcome(baseOffset: baseOffset, logStart: logStart)))
             }
+            leadership?.refusedAt = environment.clock.now
             throw StorageError(error)
         }
         note(batch, at: baseOffset)

@@ -22,6 +22,8 @@ struct PartitionLeadership {
     let term: Term
     /// When this node took over from another; nil: it is the partition's first leader.
     let tookOver: Instant?
+    /// When it last refused a batch that will come again: it was handing over, or had no room.
+    var refusedAt: Instant?
     /// The offset of the next record to be proposed.
     var nextOffset: Int64
     /// Where the log start will be.
@@ -40,7 +42,7 @@ struct PartitionLeadership {
 
     var epoch: Int32 { term.leaderEpoch }
 
-    var standing: LeaderStanding { LeaderStanding(epoch: epoch, tookOver: tookOver, nextOffset: nextOffset) }
+    var standing: LeaderStanding { LeaderStanding(epoch: epoch, tookOver: tookOver, refusedAt: refusedAt, nextOffset: nextOffset) }
 
     init(term: Term, tookOver: Instant?, nextOffset: Int64, logStart: Int64, at now: Instant) {
         self.term = term
@@ -57,18 +59,20 @@ struct LeaderStanding {
     var epoch: Int32
     /// See ``PartitionLeadership/tookOver``.
     var tookOver: Instant?
+    /// See ``PartitionLeadership/refusedAt``.
+    var refusedAt: Instant?
     /// The offset of the next record to be proposed.
     var nextOffset: Int64
 
-    /// How long after a change of leaders producers have to bring again what was refused during it.
+    /// How long producers have to bring again what was refused.
     private static let refusedMax: Duration = .seconds(30)
 
-    /// Whether a gap in a producer's sequence may be closed yet. Of the batches that it had on their way some were refused by a node that did not lead yet, and the next
-    /// came when it did. Told that its sequence is broken, librdkafka begins a new one and sends all again that was not acknowledged, under which may be what the log
+    /// Whether a gap in a producer's sequence may be closed yet. Of the batches that it had on their way one was refused, by this leader or before
+    /// it led, and the next has come. Told that its sequence is broken, librdkafka begins a new one and sends all again that was not acknowledged, under which may be what the log
     /// has already.
     func awaitsEarlier(than got: Int32, expected: Int32, at now: Instant) -> Bool {
-        guard let tookOver, ProducerState.isAhead(got, of: expected) else { return false }
-        return now - tookOver < Self.refusedMax
+        guard let since = refusedAt ?? tookOver, ProducerState.isAhead(got, of: expected) else { return false }
+        return now - since < Self.refusedMax
     }
 
     /// Whether the first batches of a producer that the partition does not know may still come: they begin at 0, and the leader before may have had them.

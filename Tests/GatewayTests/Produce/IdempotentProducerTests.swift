@@ -25,15 +25,19 @@ import Testing
 
     private func stored(at offset: Int64) -> Appended { Appended(code: .none, offset: offset) }
 
-    /// Sends one record.
-    private func produce(
-        _ fixture: NodeFixture, producer: Int64, sequence: Int32, timestamp: Int64
-    ) throws -> Appended {
+    private func batch(producer: Int64, sequence: Int32, timestamp: Int64) throws -> ByteBuffer {
         var options = RecordBatchBuilder.Options()
         (options.producerID, options.producerEpoch, options.baseSequence) = (producer, 0, sequence)
         var builder = RecordBatchBuilder(options)
         try builder.append(key: nil, value: ByteBuffer(string: "v"), timestamp: timestamp)
-        let records = try builder.finish()
+        return try builder.finish()
+    }
+
+    /// Sends one record.
+    private func produce(
+        _ fixture: NodeFixture, producer: Int64, sequence: Int32, timestamp: Int64
+    ) throws -> Appended {
+        let records = try batch(producer: producer, sequence: sequence, timestamp: timestamp)
         let answer = try fixture.ask(NodeFixture.produce(records), version: 9, on: fixture.connect(), as: ProduceResponse.self)
         let partition = try #require(answer.responses.first?.partitionResponses.first)
         return Appended(code: partition.errorCode, offset: partition.baseOffset)
@@ -65,6 +69,25 @@ import Testing
         pass(30, fixture)
         #expect(try produce(fixture, producer: 5, sequence: 0, timestamp: 1000) == stored(at: 0))
         #expect(try produce(fixture, producer: 5, sequence: 1, timestamp: 1000) == stored(at: 1))
+    }
+
+    @Test func aGapThatTheLeadersOwnRefusalHasMadeBreaksNoSequence() throws {
+        let fixture = try NodeFixture(partitions: 1, limits: Self.limits { $0.raft.uncommittedBytesMax = 1 << 20 })
+        #expect(try produce(fixture, producer: 5, sequence: 0, timestamp: 1000) == stored(at: 0))
+        #expect(try produce(fixture, producer: 5, sequence: 2, timestamp: 1000).code == .outOfOrderSequenceNumber)
+        // Somebody else's batch takes all the room for what is not committed.
+        var large = RecordBatchBuilder()
+        try large.append(key: nil, value: ByteBuffer(repeating: 0, count: (1 << 20) - 80), timestamp: 1000)
+        var request = NodeFixture.produce(try large.finish())
+        for sequence: Int32 in 1...2 {
+            request.topicData[0].partitionData +=
+                NodeFixture.produce(try batch(producer: 5, sequence: sequence, timestamp: 1000)).topicData[0].partitionData
+        }
+        let answer = try fixture.ask(request, version: 9, on: fixture.connect(), as: ProduceResponse.self)
+        #expect(answer.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.none, .notEnoughReplicas, .notEnoughReplicas])
+        #expect(try produce(fixture, producer: 5, sequence: 1, timestamp: 1000) == stored(at: 2))
+        pass(40, fixture)
+        #expect(try produce(fixture, producer: 5, sequence: 3, timestamp: 1000).code == .outOfOrderSequenceNumber)
     }
 
     @Test func aProducerIsForgottenWhenItHasBeenSilentByTheNodesClock() throws {
