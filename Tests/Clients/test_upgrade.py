@@ -96,4 +96,5 @@ def test_the_documented_rights_are_enough_over_tls_and_a_login_that_ends_is_no_r
     (upgrade.directory / "password").write_text(ALICE.password)
     login = ["--tls-ca", certificates.ca, "--password-file", "password", "--user"]
     assert "AUTHORIZATION_FAILED" in upgrade.run(*login, "mallory", status=1) and not upgrade.asked
-    assert "restarted nodes 1, 2, 3" in upgrade.run(*login, ALICE.user)
+    # Only the node that it was told of, which is watched for longer than a login holds.
+    assert "restarted nodes 1;" in upgrade.run(*login, ALICE.user, "--node", "1", "--settle", "4")
