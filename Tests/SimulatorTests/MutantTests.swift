@@ -17,7 +17,8 @@ import Testing
             .tombstonesGoBeforeArchive,
         ])
     func everyMutantIsCaught(mutant: Mutant) {
-        for seed in 1...30 as ClosedRange<UInt64> {
+        // The rarest is caught by one seed in 25, and any change of the nodes changes by which.
+        for seed in 1...200 as ClosedRange<UInt64> {
             var simulation = Simulation(seed: seed)
             simulation.mutant = mutant
             do throws(Simulation.Failed) {
@@ -27,6 +28,6 @@ import Testing
                 if error.failure.kind != .liveness { return }
             }
         }
-        Issue.record("\(mutant) survived 30 seeds")
+        Issue.record("\(mutant) survived 200 seeds")
     }
 }
