@@ -48,8 +48,10 @@ struct ArchiveCleaningTests {
             guard isTransaction else { return }
             if !commits { rules.aborted.add(producer: 7, first...end) }
             let marker: ControlMarker = commits ? .commit(coordinatorEpoch: 0) : .abort(coordinatorEpoch: 0)
-            try send(
-                RecordBatch.endOfTransaction(marker, producerID: 7, producerEpoch: 0, timestamp: 0, baseOffset: end, leaderEpoch: epoch))
+            let bytes = try RecordBatch.endOfTransaction(
+                marker, producerID: 7, producerEpoch: 0, timestamp: 0, baseOffset: end, leaderEpoch: epoch)
+            // A disk that had the marker without the records may have let its time begin.
+            try send(#require(try RecordBatch(parsing: bytes).cleaned(limit: 100, horizon: random.chance(0.3) ? 0 : nil) { _ in true }))
             end += 1
         }
 
@@ -82,15 +84,16 @@ struct ArchiveCleaningTests {
         }
 
         /// A new cluster has the last committed value of each key.
-        /// - Returns: how many records and markers it has.
+        /// - Returns: how many records it has, and markers that end none.
         func restore() throws -> Int {
             let restored = try RestoredPartition(place, in: store, epoch: epoch + 1, at: 0)
             let image = try #require(RestoredPartition(decoding: restored.encoded)).snapshot.image
             #expect(image.archive.startOffset == 0 && image.archive.endOffset == end && restored.markers.readableBytes == 0)
-            var (found, count) = ([String: String](), 0)
+            var (found, count, isInTransaction) = ([String: String](), 0, false)
             for batch in try image.archive.segments.flatMap({ try RecordBatch.all(in: ArchiveObject($0, of: place, in: store).batches) }) {
                 let header = batch.header
-                count += Int(header.recordCount)
+                if !(header.isControl && isInTransaction) { count += Int(header.recordCount) }
+                if header.isTransactional { isInTransaction = !header.isControl }
                 guard !header.isControl, image.transactions.aborted(in: header.baseOffset..<header.nextOffset).isEmpty else { continue }
                 for record in try batch.records(limit: 1 << 20) {
                     found[String(buffer: try #require(record.key))] = record.value.map { String(buffer: $0) }

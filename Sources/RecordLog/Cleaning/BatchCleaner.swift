@@ -40,7 +40,8 @@ struct BatchCleaner {
         return try batch.cleaned(limit: rules.batchBytesMax, horizon: endsRecords ? nil : overflow ? .max : horizon) { record in
             let mayGo = tombstonesGo && record.offset < rules.tombstonesGoBelow
             // The end of a transaction: there are no records of it on any replica that could be taken for others' then.
-            if batch.header.isControl { return !mayGo }
+            // Its time may have begun on a disk while its records stood in the archive alone: with them it stays, or a restore would abort them.
+            if batch.header.isControl { return endsRecords || !mayGo }
             // From a time when the topic was not compacted: as in Kafka it has no place in it.
             guard let key = record.key else { return false }
             if let newest = keys.newest(key), newest > record.offset { return false }
