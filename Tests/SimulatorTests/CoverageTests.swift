@@ -15,7 +15,8 @@ import Testing
     /// Seed 2: a replica's state was ahead of what it had applied, since the batches behind a term's first entry found no space.
     /// Seed 294: a group deleted for good came back empty at a start, until the metadata's log told its end again.
     /// Seed 72: a restore followed an object that was never logged, met a gap behind it, and gave up the first records.
-    @Test(arguments: [UInt64(2), 294, 72])
+    /// Seed 3016783: a node that stood still was never told that a client had hung up, and kept its memory for the rest of a request.
+    @Test(arguments: [UInt64(2), 294, 72, 3_016_783])
     func whatOnceFailedHolds(seed: UInt64) throws { _ = try Simulation(seed: seed).run() }
 
     /// Seed 63: members that fetch more heads at a time than are kept took each other's away, for ever.

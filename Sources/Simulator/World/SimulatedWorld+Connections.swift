@@ -24,8 +24,10 @@ extension SimulatedWorld {
         case .toNode(let key, let number, let bytes):
             withSocket(number, of: key, event) { socket in socket.receive(bytes, at: nodes[key.node].clock.now) }
         case .hungUp(let key, let number):
-            withSocket(number, of: key, event) { socket in socket.connection?.closedByPeer() }
-            nodes[key.node].key == key ? nodes[key.node].alive?.sockets[number] = nil : ()
+            withSocket(number, of: key, event) { socket in
+                socket.connection?.closedByPeer()
+                nodes[key.node].alive?.sockets[number] = nil
+            }
         case .toClient(let client, let number, let bytes):
             trace.note("\(queue.now) client \(client): \(bytes.readableBytes) bytes")
             check { () throws(SimulationFailure) in try clients[client].link(number)?.received(bytes, self) }
