@@ -82,6 +82,8 @@ def test_every_fault_of_a_store_is_outlasted(store: FaultyStore, start: Start) -
     assert not any(store.faults.values()), "some faults were never met"
     assert listed(node, "t", "earliest") == [0] and listed(node, "t", "latest-tiered") == [2]
     assert f"in {count} partitions read" in archive(store, "verify")
+    store.faults["GET"].append("NoSuchKey")
+    assert "has gone since it was listed" in archive(store, "verify")
 
 
 def test_new_records_do_not_wait_for_old_ones_in_the_same_fetch(store: FaultyStore, start: Start) -> None:

@@ -24,6 +24,7 @@ ERRORS = {
     "RequestTimeTooSkewed": 403,
     "SignatureDoesNotMatch": 403,
     "NoSuchBucket": 404,
+    "NoSuchKey": 404,
     "MethodNotAllowed": 405,
     "ConditionalRequestConflict": 409,
     "OperationAborted": 409,

@@ -118,6 +118,8 @@ struct VerifyArchive: AsyncParsableCommand {
                         let name = topic.place(partition).name(of: object)
                         do {
                             bytes += try ArchiveObject(store.read(name)).segment.size
+                        } catch ObjectStoreError.notFound {
+                            Console.line("\(name) is not checked: it has gone since it was listed, as by compaction or retention")
                         } catch let error as ArchiveObjectError {
                             damaged += 1
                             Console.line("\(name) is damaged: \(error)")
