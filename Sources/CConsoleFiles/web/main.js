@@ -104,10 +104,13 @@ async function open() {
   const subject = welcome?.isAdmitted === false ? "login" : address(page, { name: query.name });
   if (subject !== shown.subject) {
     closeDialog();
-    if (shown.subject) part("page").focus();
+    // Not for the first page: both have the browser lay it out, before its data is even asked for.
+    if (shown.subject) {
+      part("page").focus();
+      scrollTo(0, 0);
+    }
     shown = { subject, section: pages[page]?.section };
     document.title = [visible(query.name ?? ""), shown.section, "Martlet"].filter(Boolean).join(" · ");
-    scrollTo(0, 0);
     render();
   }
   try {
