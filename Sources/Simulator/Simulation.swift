@@ -210,9 +210,11 @@ extension SimulatedWorld {
         guard replicas.count == nodes.count else {
             throw SimulationFailure(.liveness, "group \(group): only \(replicas.count) replicas are there")
         }
+        // The leader removes deleted records from the archive at once, maybe before a follower has heard that they are deleted.
+        let deleted = archive == nil ? 0 : replicas.map(\.logStart).max() ?? 0
         for (node, partition) in replicas.enumerated() {
             if partition.logStart < partition.localStart { saw(.recordsInArchiveAlone) }
-            try verify(partition, from: partition.logStart, on: node)
+            try verify(partition, from: max(partition.logStart, deleted), on: node)
         }
     }
 

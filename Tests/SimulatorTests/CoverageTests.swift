@@ -16,7 +16,8 @@ import Testing
     /// Seed 294: a group deleted for good came back empty at a start, until the metadata's log told its end again.
     /// Seed 72: a restore followed an object that was never logged, met a gap behind it, and gave up the first records.
     /// Seed 3016783: a node that stood still was never told that a client had hung up, and kept its memory for the rest of a request.
-    @Test(arguments: [UInt64(2), 294, 72, 3_016_783])
+    /// Seed 3005382: the checker asked a follower for archived records that were deleted a moment ago.
+    @Test(arguments: [UInt64(2), 294, 72, 3_016_783, 3_005_382])
     func whatOnceFailedHolds(seed: UInt64) throws { _ = try Simulation(seed: seed).run() }
 
     /// Seed 63: members that fetch more heads at a time than are kept took each other's away, for ever.
