@@ -24,6 +24,21 @@ QUICK = {
 ARCHIVED = {"remote.storage.enable": "true", "local.retention.bytes": "100000", "segment.bytes": "1048576"}
 
 
+def archiving_node(new_node: Callable[..., Node], endpoint: str, config: dict[str, str]) -> Node:
+    node = new_node({**config, "archive.endpoint": endpoint}, start=False)
+    node.environment = VARIABLES
+    node.start()
+    return node
+
+
+def archiving_cluster(new_cluster: Callable[..., Cluster], endpoint: str, config: dict[str, str]) -> Cluster:
+    cluster = new_cluster(config={**config, "archive.endpoint": endpoint}, start=False)
+    for node in cluster.nodes:
+        node.environment = VARIABLES
+    cluster.start()
+    return cluster
+
+
 def figure(node: Node, name: str, topic: str) -> int:
     """One of /metrics; 0 if it is not there."""
     with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}/metrics", timeout=5) as answer:
@@ -55,14 +70,7 @@ def without_epochs(lines: str) -> list[dict]:
 
 @pytest.mark.timeout(300)
 def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seaweed):
-    def begin() -> Cluster:
-        cluster = new_cluster(config={**QUICK, "archive.endpoint": seaweed.endpoint}, start=False)
-        for node in cluster.nodes:
-            node.environment = VARIABLES
-        cluster.start()
-        return cluster
-
-    cluster = begin()
+    cluster = archiving_cluster(new_cluster, seaweed.endpoint, QUICK)
     kinds = [ConfluentLoad, KafkaPythonLoad, JavaLoad]
     for kind in kinds:
         Java(cluster.address).create_topic(kind.__name__, 1, ARCHIVED)
@@ -115,7 +123,7 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
     for node in cluster.nodes:
         node.kill()
         shutil.rmtree(node.directory / "data")
-    cluster = begin()
+    cluster = archiving_cluster(new_cluster, seaweed.endpoint, QUICK)
     restore = ["archive", "restore", "--archive", QUICK["archive"], "--archive-endpoint", seaweed.endpoint]
     told = cluster.nodes[0].martlet(*restore, **VARIABLES)
     assert all(f"{topic}: {end} records restored" in told for topic, end in ends.items()), told

@@ -1,7 +1,6 @@
 """Compacted topics in the archive: it does not grow, and every client finds the last value of each key, whatever dies."""
 
 import shutil
-import time
 from collections.abc import Callable
 
 import pytest
@@ -12,9 +11,9 @@ from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
 from harness.node import Node
 from harness.records import Record
-from test_archive import QUICK, until, wait_until_archived
+from test_archive import QUICK, archiving_cluster, archiving_node, until, wait_until_archived
 from test_archive_faults import archive, listed
-from test_compaction import COMPACTED, State
+from test_compaction import COMPACTED, State, write_while_each_node_dies
 
 NODES = {**QUICK, "limits.archive.object-bytes-max": "1000000", "log.cleaner.backoff.ms": "100"}
 ARCHIVED = {"remote.storage.enable": "true", "local.retention.bytes": "0"}
@@ -26,13 +25,6 @@ def stored_bytes(endpoint: str) -> int:
 
 @pytest.mark.timeout(300)
 def test_state_outlives_the_nodes_and_the_cluster_and_does_not_grow(new_cluster: Callable[..., Cluster], seaweed: s3.Seaweed) -> None:
-    def begin() -> Cluster:
-        cluster = new_cluster(config={**NODES, "archive.endpoint": seaweed.endpoint}, start=False)
-        for node in cluster.nodes:
-            node.environment = s3.VARIABLES
-        cluster.start()
-        return cluster
-
     def check(cluster: Cluster) -> None:
         wait_until_archived(cluster.nodes, "states")
         # Each partition has 300 keys with 1 kB.
@@ -42,25 +34,16 @@ def test_state_outlives_the_nodes_and_the_cluster_and_does_not_grow(new_cluster:
             for kind in (Confluent, Java):
                 assert state.check(kind(cluster.address)) <= 300
 
-    cluster = begin()
+    cluster = archiving_cluster(new_cluster, seaweed.endpoint, NODES)
     Java(cluster.address).create_topic("states", 2, {**COMPACTED, **ARCHIVED, "delete.retention.ms": "3600000"})
     states = [State(kind(cluster.address), "states", p) for p, kind in enumerate((Confluent, Java))]
-    for state in states:
-        state.thread.start()
-    for victim in cluster.nodes:
-        time.sleep(1)
-        victim.kill()
-        time.sleep(0.5)
-        victim.start()
-        cluster.wait_whole()
-    for state in states:
-        state.finish()
+    write_while_each_node_dies(cluster, states, up_seconds=1, down_seconds=0.5)
     check(cluster)
 
     for node in cluster.nodes:
         node.kill()
         shutil.rmtree(node.directory / "data")
-    cluster = begin()
+    cluster = archiving_cluster(new_cluster, seaweed.endpoint, NODES)
     cluster.nodes[0].martlet("archive", "restore", "--archive", QUICK["archive"], "--archive-endpoint", seaweed.endpoint, **s3.VARIABLES)
     check(cluster)
     # New records replace restored ones.
@@ -72,10 +55,7 @@ def test_state_outlives_the_nodes_and_the_cluster_and_does_not_grow(new_cluster:
 
 @pytest.fixture
 def node(store: FaultyStore, new_node: Callable[..., Node]) -> Node:
-    node = new_node({**NODES, "limits.archive.object-bytes-max": "3000", "archive.endpoint": store.endpoint}, start=False)
-    node.environment = s3.VARIABLES
-    node.start()
-    return node
+    return archiving_node(new_node, store.endpoint, {**NODES, "limits.archive.object-bytes-max": "3000"})
 
 
 def test_every_client_reads_past_objects_whose_last_records_are_gone(store: FaultyStore, node: Node) -> None:
@@ -109,8 +89,6 @@ def test_a_topic_that_was_compacted_before_enters_the_archive_and_leaves_it(stor
 
 
 def test_it_is_refused_while_nodes_may_go_back_to_the_release_before(store: FaultyStore, new_node: Callable[..., Node]) -> None:
-    node = new_node({**NODES, "archive.endpoint": store.endpoint, "feature-level-max": "8"}, start=False)
-    node.environment = s3.VARIABLES
-    node.start()
+    node = archiving_node(new_node, store.endpoint, {**NODES, "feature-level-max": "8"})
     said = node.martlet("topics", "create", "state", "--config=remote.storage.enable=true", "--config=cleanup.policy=compact", status=None)
     assert "until the cluster has feature level 9" in said, said

@@ -14,20 +14,14 @@ from harness.console import Api
 from harness.faulty_store import FAULTS, READ_FAULTS, FaultyStore
 from harness.node import Node, binary
 from harness.records import Record
-from test_archive import ARCHIVED, QUICK, until, wait_until_archived
+from test_archive import ARCHIVED, QUICK, archiving_node, until, wait_until_archived
 
 Start = Callable[[], Node]
 
 
 @pytest.fixture
 def start(store: FaultyStore, new_node: Callable[..., Node]) -> Start:
-    def started() -> Node:
-        node = new_node({**QUICK, "archive.endpoint": store.endpoint}, start=False)
-        node.environment = s3.VARIABLES
-        node.start()
-        return node
-
-    return started
+    return lambda: archiving_node(new_node, store.endpoint, QUICK)
 
 
 def archive(store: FaultyStore, *words: str, status: int = 0) -> str:

@@ -71,6 +71,19 @@ class State:
         return len(records)
 
 
+def write_while_each_node_dies(cluster: Cluster, states: list[State], up_seconds: float, down_seconds: float) -> None:
+    for state in states:
+        state.thread.start()
+    for victim in cluster.nodes:
+        time.sleep(up_seconds)
+        victim.kill()
+        time.sleep(down_seconds)
+        victim.start()
+        cluster.wait_whole()
+    for state in states:
+        state.finish()
+
+
 def lead(cluster: Cluster, node: Node, topic: str, partitions: int) -> None:
     """Has a node lead the whole topic, so that readers get what its replicas have."""
     number = str(cluster.nodes.index(node) + 1)
@@ -88,16 +101,7 @@ def test_state_survives_every_node_and_does_not_grow(new_cluster):
     # With as many replicas as there are nodes.
     clients[1].create_topic("states", 2, COMPACTED)
     states = [State(client, "states", p) for p, client in enumerate(clients)]
-    for state in states:
-        state.thread.start()
-    for victim in cluster.nodes:
-        time.sleep(1.5)
-        victim.kill()
-        time.sleep(1)
-        victim.start()
-        cluster.wait_whole()
-    for state in states:
-        state.finish()
+    write_while_each_node_dies(cluster, states, up_seconds=1.5, down_seconds=1)
     for node in cluster.nodes:
         lead(cluster, node, "states", 2)
         for state in states:
