@@ -77,6 +77,8 @@ def test_every_fault_of_a_store_is_outlasted(store: FaultyStore, start: Start) -
     assert listed(node, "t", "earliest") == [0] and listed(node, "t", "latest-tiered") == [2]
     assert f"in {count} partitions read" in archive(store, "verify")
     store.faults["GET"].append("NoSuchKey")
+    assert "is missing: the store lists it" in archive(store, "verify", status=1)
+    store.faults["GET"].append("was deleted")
     assert "has gone since it was listed" in archive(store, "verify")
 
 

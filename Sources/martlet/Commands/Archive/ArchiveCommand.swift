@@ -119,7 +119,12 @@ struct VerifyArchive: AsyncParsableCommand {
                         do {
                             bytes += try ArchiveObject(store.read(name)).segment.size
                         } catch ObjectStoreError.notFound {
-                            Console.line("\(name) is not checked: it has gone since it was listed, as by compaction or retention")
+                            if try store.list(name, after: nil).contains(name) {
+                                damaged += 1
+                                Console.line("\(name) is missing: the store lists it, but does not find it when asked for it")
+                            } else {
+                                Console.line("\(name) is not checked: it has gone since it was listed, as by compaction or retention")
+                            }
                         } catch let error as ArchiveObjectError {
                             damaged += 1
                             Console.line("\(name) is damaged: \(error)")
