@@ -11,7 +11,8 @@ let settings: [SwiftSetting] =
     ] + (strict ? [.treatAllWarnings(as: .error)] : [])
 
 // Optimising commands and tests would take minutes of the first build. What is to be quick belongs in a room below them.
-let settingsUnoptimised = settings + [.unsafeFlags(["-Onone"])]
+// The second flag keeps the compiler from type-checking each of these modules twice: once for its interface and once for its code.
+let settingsUnoptimised = settings + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"])]
 
 let bytes: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")

@@ -25,11 +25,16 @@ struct ArchiveStatus: AsyncParsableCommand {
 
     func run() async throws {
         let accounts = try await cluster.withClient { client in try await client.accounts() }
-        let lines = Dictionary(grouping: accounts.flatMap(\.account.archives), by: \.topic).sorted { $0.key < $1.key }.map { topic, parts in
-            Line(
-                topic: topic, bytes: parts.map(\.bytes).reduce(0, +), waitingBytes: parts.map(\.waitingBytes).reduce(0, +),
-                trouble: parts.compactMap(\.trouble).first)
+        // In steps: as one expression this takes the compiler half a minute.
+        var topics: [String: Line] = [:]
+        for part in accounts.flatMap(\.account.archives) {
+            var line = topics[part.topic] ?? Line(topic: part.topic, bytes: 0, waitingBytes: 0, trouble: nil)
+            line.bytes += part.bytes
+            line.waitingBytes += part.waitingBytes
+            line.trouble = line.trouble ?? part.trouble
+            topics[part.topic] = line
         }
+        let lines = topics.values.sorted { $0.topic < $1.topic }
         let warnings = accounts.compactMap { NodeArchive($0.account)?.warning(of: $0.node) }
         switch output {
         case .json: try Console.json(lines)
