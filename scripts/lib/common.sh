@@ -28,6 +28,9 @@ quietly() {
     rm -f "$log"
 }
 
+# The toolchain's lib/swift.
+swift_resources() { swiftc -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p'; }
+
 # Installs those of the named system packages that are missing. Needs root only if any is.
 need_packages() {
     local missing=() name

@@ -8,7 +8,7 @@ import Testing
 
 @testable import GroupCoordinator
 
-/// Times and bytes, not laws: `MARTLET_MEASURE=<rounds> swift test -c release -Xswiftc -enable-testing --filter OffsetMeasurementTests` prints
+/// Times and bytes, not laws: `MARTLET_MEASURE=<rounds> scripts/swift test --filter OffsetMeasurementTests` prints
 /// them. Without the variable a few rounds run, so that this keeps working.
 @Suite(.serialized) struct OffsetMeasurementTests {
     private static let chosen = ProcessInfo.processInfo.environment["MARTLET_MEASURE"].flatMap { Int($0) }
