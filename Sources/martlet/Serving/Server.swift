@@ -64,6 +64,9 @@ struct Server {
                 "this process may have only \(filesMax) files and sockets open, one for each connection and each partition: raise the limit (ulimit -n, LimitNOFILE)"
             )
         }
+        #if MARTLET_UNOPTIMISED
+            logger.warning("this program was built without optimisation: to measure or deploy, use `scripts/build martlet`")
+        #endif
         for warning in options.warnings { logger.warning("\(warning)") }
         var configuration = options.node
         configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / 2)

@@ -1,0 +1,51 @@
+"""What makes the first build shorter changes no code, and nobody runs the unoptimised program without being told."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+from harness.node import ROOT, binary
+from harness.roots import run
+
+BORINGSSL = ROOT / ".build/checkouts/swift-nio-ssl/Sources/CNIOBoringSSL"
+
+
+@pytest.mark.parametrize("source", ["crypto/asn1/a_bool.cc", "crypto/rand/urandom.cc", "ssl/ssl_stat.cc"])
+def test_the_precompiled_header_changes_neither_code_nor_symbols(tmp_path: Path, source: str) -> None:
+    folder = tmp_path / "CNIOBoringSSL.build"
+    folder.mkdir()
+    arguments = ["-O2", "-std=c++17", "-D_GNU_SOURCE", "-I", BORINGSSL / "include", "-c", BORINGSSL / source, "-o", folder / "object.o"]
+
+    def code(*compiler: str | Path) -> str:
+        run(*compiler, *arguments)
+        return run("objdump", "--disassemble", "--reloc", folder / "object.o")
+
+    plain = code("clang")
+    assert "CNIOBoringSSL_" in plain
+    assert code("env", "MARTLET_CLANG=clang", ROOT / "scripts/lib/clang") == plain
+    assert len(list(folder.glob("*.pch"))) == 1
+
+
+@pytest.mark.timeout(180)
+def test_quickstart_builds_quickly_until_there_is_an_optimised_build(tmp_path: Path) -> None:
+    if shutil.which("martlet", path="/usr/sbin:/usr/bin"):
+        pytest.skip("quickstart builds nothing where Martlet is installed")
+    for folder in ("scripts", "cluster"):
+        shutil.copytree(ROOT / folder, tmp_path / folder)
+    # Compiling would take many minutes: each kind of build is a link to the program under test.
+    (tmp_path / "scripts/build").write_text(f"""#!/bin/sh
+        echo "build $1"
+        [ "$1" = quick ] && into='{tmp_path}/.build/quick/release' || into='{tmp_path}/.build/release'
+        mkdir -p "$into" && ln -sf '{binary()}' "$into/martlet"
+        """)
+
+    def quickstart(*options: str) -> str:
+        """In a network of its own, where the default ports are free."""
+        script = """ip link set lo up; trap '"$0" --down' EXIT; "$0" "$@" """
+        return run("env", "-i", "PATH=/usr/sbin:/usr/bin", "unshare", "--net", "bash", "-ec", script, tmp_path / "scripts/quickstart", *options)
+
+    said = quickstart()
+    assert "build quick\n" in said and "build martlet\n" not in said and "not optimised" in said and "\nhello\n" in said
+    for said in (quickstart("--build"), quickstart()):
+        assert "build martlet\n" in said and "build quick\n" not in said and "not optimised" not in said and "\nhello\n" in said
