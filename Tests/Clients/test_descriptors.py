@@ -38,7 +38,8 @@ def test_connections_leave_a_node_what_its_files_need(new_node):
 def test_a_listener_that_gets_no_connection_rests(new_node):
     node = new_node()
     most = resource.prlimit(node.pid, resource.RLIMIT_NOFILE)[0]
-    allow(node, len(os.listdir(f"/proc/{node.pid}/fd")))
+    # Not as many as it has now: one of those may be about to close, such as the connection that asked whether it is ready.
+    allow(node, 0)
     with socket.create_connection((node.host, node.port), 10):
         time.sleep(0.5)
         before = used(node)

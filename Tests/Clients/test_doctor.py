@@ -1,8 +1,10 @@
 """`martlet doctor` against real nodes with real faults: each is named, with the node that it is about."""
 
 import json
+import ssl
 import subprocess
 import time
+from pathlib import Path
 
 import pytest
 
@@ -119,6 +121,10 @@ def test_what_keeps_tls_from_working_is_named(new_node, tmp_path):
         """With a new certificate, which the node takes up within a second."""
         made.make("node", "node-1", host, "127.0.0.1" if host == "localhost" else host, days=days)
         end = time.monotonic() + 20
+        # Not while the doctor is at work: it would be let in under one certificate, and then refused under the other.
+        while ssl.get_server_certificate((node.host, node.tls_port), timeout=10) not in Path(made.certificate("node-1")).read_text():
+            assert time.monotonic() < end, "the node keeps its former certificate"
+            time.sleep(0.1)
         while kinds(found := doctor(secure, "--tls-ca", made.ca))[:1] not in ([(kind, None)], [(kind, 1)]):
             assert time.monotonic() < end, found
             time.sleep(0.1)
