@@ -19,10 +19,10 @@ def test_the_precompiled_header_changes_neither_code_nor_symbols(tmp_path: Path,
 
     def code(*compiler: str | Path) -> str:
         run(*compiler, *arguments)
-        return run("objdump", "--disassemble", "--reloc", folder / "object.o")
+        return run("objdump", "--disassemble", "--reloc", folder / "object.o").partition("file format")[2]
 
     plain = code("clang")
-    assert "CNIOBoringSSL_" in plain
+    assert "CNIOBoringSSL" in plain
     assert code("env", "MARTLET_CLANG=clang", ROOT / "scripts/lib/clang") == plain
     assert len(list(folder.glob("*.pch"))) == 1
 
