@@ -1,49 +1,148 @@
-"""Whoever runs the released version can go on with this one: with its data, its clients, its scripts, and node by node."""
+"""Users of each release can move to this version: with their data, their scripts, and by a rolling upgrade."""
 
 import contextlib
+import json
+import pathlib
 import shutil
+import subprocess
 import time
+from collections.abc import Callable
+from typing import Any
 
 import pytest
+from confluent_kafka import KafkaError
+from confluent_kafka.admin import AdminClient
+from kafka.errors import KafkaError as KafkaPythonError
 
 from harness import released
 from harness.cluster import Cluster
+from harness.contents import contents, differences, read_to_end, summary
+from harness.faulty_store import FaultyStore
 from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
+from harness.logins import SCRAM_256, SCRAM_512, Login, ask_kafka_python
 from harness.members import Group
-from harness.node import Node
+from harness.node import Node, binary
+from harness.released import ARCHIVE, RELEASES, V0_2, Release, restore_archive
+from harness.store import VARIABLES
+from harness.transactional import ConfluentWriter, TransactionalLoad
 from harness.upgrading import Upgrade
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
 pytestmark = pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
 
-
-def test_everything_that_users_write_against_the_release_is_there():
-    assert not released.missing_surface()
+each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 
 
+def recorded(release: Release, case: str) -> dict[str, Any]:
+    """See record_contents.py."""
+    return json.loads((release.recordings / "contents.json").read_text())[case]
+
+
+def assert_contents(expected: dict[str, Any], found: dict[str, Any]) -> None:
+    wrong = list(differences(expected, found))
+    assert not wrong, "\n".join(wrong)
+
+
+def assert_access(node: Node, release: Release) -> None:
+    """The users, ACLs and quotas are listed as the release listed them. An entry may have gained JSON keys."""
+    for command, expected in release.access().items():
+        found = json.loads(node.martlet(command, "list", "--output", "json"))
+        assert [{key: entry.get(key) for key in expected[0]} for entry in found] == expected
+
+
+def assert_stored(node: Node, release: Release, data_set: str) -> None:
+    """A client that bootstraps from this node finds exactly what the release stored."""
+    assert_contents({**release.stored(data_set), **recorded(release, data_set)}, contents(node.address))
+    if release is V0_2:
+        assert_access(node, release)
+
+
+@each_release
+def test_everything_that_users_write_against_the_release_is_there(release: Release) -> None:
+    assert not release.missing_surface()
+
+
+@each_release
 @pytest.mark.timeout(240)
-def test_the_data_of_a_released_node_opens_whole(new_node, tmp_path):
-    released.unpack_data("one-node", tmp_path)
-    node = new_node(start=False)
-    shutil.move(tmp_path / "one", node.directory / "data")
-    node.start()
-    assert not released.differing_data(node.address, "one-node")
-    # And again from what this version has made of it.
+def test_the_data_of_a_released_node_opens_whole(new_node: Callable[..., Node], release: Release) -> None:
+    node = new_node(release.config, start=False)
+    release.start_node(node)
+    assert_stored(node, release, "one-node")
+    # Again from the checkpoints that this version writes.
     assert node.stop() == 0
     node.start()
-    assert not released.differing_data(node.address, "one-node")
+    assert_stored(node, release, "one-node")
+
+
+@each_release
+@pytest.mark.timeout(240)
+def test_the_data_of_released_nodes_opens_whole(new_cluster: Callable[..., Cluster], release: Release) -> None:
+    cluster = new_cluster(config=release.config, start=False)
+    release.start_cluster(cluster)
+    for node in cluster.nodes:
+        assert_stored(node, release, "three-nodes")
+
+
+def test_the_stored_user_authenticates_and_the_stored_acls_apply(new_node: Callable[..., Node]) -> None:
+    node = new_node(V0_2.config, start=False)
+    V0_2.start_node(node)
+    address = f"127.0.0.1:{node.login_port}"
+    stored = V0_2.stored("one-node")["topics"]["ledger"]["partitions"][0]
+    for mechanism in (SCRAM_256, SCRAM_512):
+        alice = Login(mechanism, "alice", "alice-secret").librdkafka
+        records = read_to_end(address, [("ledger", 0)], "read_committed", {**alice, "group.id": "ledger-app"})
+        assert summary(records["ledger", 0]).items() <= stored.items()
+        admin = AdminClient({"bootstrap.servers": address, **alice})
+        assert list(admin.list_topics(timeout=30).topics) == ["ledger"]
+        assert admin.delete_topics(["ledger"])["ledger"].exception(30).args[0].code() == KafkaError.TOPIC_AUTHORIZATION_FAILED
+    del admin  # or it reconnects for as long as the traceback below keeps this frame
+    with pytest.raises(KafkaPythonError):
+        ask_kafka_python(address, Login(SCRAM_256, "alice", "another-secret"))
+
+
+def test_a_stored_transactional_id_keeps_its_producer_id_and_continues(new_node: Callable[..., Node]) -> None:
+    node = new_node(V0_2.config, start=False)
+    V0_2.start_node(node)
+
+    def transactions() -> list[tuple[str, int, str]]:
+        return [(each["id"], each["producer"], each["state"]) for each in json.loads(node.martlet("transactions", "list", "--output", "json"))]
+
+    assert transactions() == [("ledger-1", 1002, "CompleteCommit")]
+    writer = ConfluentWriter(node.address, "ledger", "ledger-1")
+    writer.transact(["aborted"], commit=False)
+    writer.transact(["committed"], commit=True)
+    deadline = time.monotonic() + 20
+    while (found := transactions()) != [("ledger-1", 1002, "CompleteCommit")]:
+        assert time.monotonic() < deadline, found
+    *old, new = read_to_end(node.address, [("ledger", 0)], "read_committed")["ledger", 0]
+    assert summary(old).items() <= V0_2.stored("one-node")["topics"]["ledger"]["partitions"][0].items()
+    assert new.value() == b"committed"
 
 
 @pytest.mark.timeout(240)
-def test_the_data_of_released_nodes_opens_whole(new_cluster, tmp_path):
-    released.unpack_data("three-nodes", tmp_path)
-    cluster = new_cluster(start=False)
-    for number, node in enumerate(cluster.nodes, 1):
-        shutil.move(tmp_path / f"node-{number}", node.directory / "data")
-    cluster.start()
-    for node in cluster.nodes:
-        assert not released.differing_data(node.address, "three-nodes")
+def test_a_released_node_reads_from_its_archive(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    node = new_node(V0_2.archive_config(store.endpoint), start=False)
+    V0_2.start_with_archive(node, store.endpoint, with_data=True)
+    assert not list(node.directory.glob(f"data/partitions/*/{0:020}*.log")), "each partition's first records must be in the archive only"
+    assert_stored(node, V0_2, "archived")
+    assert node.stop() == 0
+    node.start()
+    assert_stored(node, V0_2, "archived")
+
+
+@pytest.mark.timeout(240)
+def test_a_released_archive_is_restored_into_an_empty_node(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    node = new_node(V0_2.archive_config(store.endpoint), start=False)
+    V0_2.start_with_archive(node, store.endpoint, with_data=False)
+    verify = [binary(), "archive", "verify", "--archive", ARCHIVE, "--archive-endpoint", store.endpoint]
+    subprocess.run(verify, env=VARIABLES, check=True, timeout=60)
+    restore_archive(node, store.endpoint)
+    stored, found = V0_2.stored("archived"), contents(node.address)
+    assert found["topics"]["ledger"]["partitions"] == stored["topics"]["ledger"]["partitions"]
+    del found["topic_ids"]  # a restore creates the topics again
+    # The topics differ from the listing: they gain `archive.origin`, and the archive is compacted further than the node's segments were.
+    assert_contents({"groups": stored["groups"], **recorded(V0_2, "restored")}, found)
 
 
 class Commits:
@@ -79,9 +178,24 @@ class Commits:
             time.sleep(0.1)
 
 
+def supported_feature_level(node: Node) -> int:
+    """The highest feature level that all nodes of its cluster support."""
+    status = json.loads(node.martlet("cluster", "status", "--output", "json", status=None))
+    return min(each["knowsFeatureLevel"] for each in status["nodes"])
+
+
+@each_release
 @pytest.mark.timeout(400)
-def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_cluster, tmp_path):
-    old = released.unpack_program(tmp_path)
+def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(
+    new_cluster: Callable[..., Cluster], new_node: Callable[..., Node], tmp_path: pathlib.Path, release: Release
+) -> None:
+    level = release.feature_level
+    # From the program, so that this test needs no change when a feature level is added.
+    probe = new_node()
+    newest_level = supported_feature_level(probe)
+    assert newest_level >= RELEASES[-1].feature_level and probe.stop() == 0
+
+    old = release.unpack_program(tmp_path)
     cluster = new_cluster(start=False)
     for node in cluster.nodes:
         node.program = old
@@ -96,33 +210,46 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_clu
         ]
         members = [member for commits in groups for member in commits.members]
         generations = [member.generation() for member in members]
+        # Release 0.1.0 has no transactions.
+        transactions = stack.enter_context(contextlib.closing(TransactionalLoad(cluster))) if release is V0_2 else None
 
-        def change(program: str | None, *, anew: Node | None = None) -> str:
-            """All nodes go on with another program; one may have to get all that it has from the others."""
+        def change(program: str | None, *, emptied: Node | None = None) -> str:
+            """Restarts each node with another program. The emptied node loses its data and gets snapshots from the others."""
 
             def restart(node: Node) -> None:
                 wait_for_progress(loads)
+                if transactions:
+                    transactions.wait_for_progress()
                 assert node.stop() == 0
-                if node is anew:
+                if node is emptied:
                     shutil.rmtree(node.directory / "data")
                 node.program = program
                 node.launch()
 
+            if transactions:
+                transactions.open_long_transactions()
             said = upgrade.run(how=restart)
             assert upgrade.asked == [1, 2, 3]
+            if transactions:
+                transactions.end_long_transactions()
+                transactions.wait_for_progress()
             for commits in groups:
                 commits.check()
             return said
 
         # While one node holds the level, each can go back: with what this version wrote, or with snapshots that it sends.
-        third.environment = {"MARTLET_FEATURE_LEVEL_MAX": "1"}
-        assert "the feature level is 1, as before" in change(None)
-        assert "the feature level is 1, as before" in change(old, anew=first)
+        third.environment = {"MARTLET_FEATURE_LEVEL_MAX": str(level)}
+        assert f"the feature level is {level}, as before" in change(None)
+        assert f"the feature level is {level}, as before" in change(old, emptied=first)
         third.environment = {}
-        assert "the feature level has risen from 1" in change(None)
+        outcome = f"has risen from {level} to {newest_level}" if newest_level > level else f"is {level}, as before"
+        assert f"the feature level {outcome}" in change(None)
         for member in members:
             assert not member.all("refused", "error", "lost"), member.library
             print(f"{member.library}: {len(member.all('ack'))} commits, the slowest in {max(e['took'] for e in member.all('ack')):.2f} s")
         assert [member.generation() for member in members] == generations
+        if transactions:
+            transactions.finish()
+            print(f"transactions: {transactions.counts}, none failed")
     finish(cluster, loads)
     print({load.name: load.sent for load in loads})

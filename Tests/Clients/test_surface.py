@@ -1,12 +1,12 @@
-"""Scripts, settings, dashboards and clients that were written for the released version go on working."""
+"""Scripts, settings, dashboards and clients that were written for a release keep working. This test needs no files from outside the repository."""
 
-import pathlib
-
+from harness.node import Node
+from harness.released import RELEASES
 from harness.surface import surface
 
-RELEASED = pathlib.Path(__file__).parent / "released/surface.txt"
 
-
-def test_everything_that_users_write_against_the_release_is_there(martlet):
-    gone = set(RELEASED.read_text().splitlines()) - surface(martlet)
-    assert not gone, f"{len(gone)} promises of the release are broken: {sorted(gone)[:20]}"
+def test_everything_that_users_write_against_the_release_is_there(martlet: Node) -> None:
+    found = surface(martlet)
+    for release in RELEASES:
+        gone = set((release.recordings / "surface.txt").read_text().splitlines()) - found
+        assert not gone, f"{len(gone)} promises of release {release.name} are broken: {sorted(gone)[:20]}"

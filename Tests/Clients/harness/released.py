@@ -1,48 +1,121 @@
-"""The released version: its program, data that it wrote, and what users write against it.
+"""The releases: their programs, the data that they wrote, and their surface.
 
-They lie outside this repository, beside Kafka's recorded behaviour: in MARTLET_SHARED or ../shared.
+These files are outside the repository, in MARTLET_SHARED or ../shared. What the tests compare beyond them is in Tests/Clients/released.
 """
 
+import dataclasses
+import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tarfile
+from typing import Any
 
 import zstandard
 
-from harness.node import ROOT, binary
+from harness import store
+from harness.cluster import Cluster
+from harness.logins import SCRAM_256, SCRAM_512
+from harness.node import ROOT, Node, binary
 
 FOLDER = pathlib.Path(os.environ.get("MARTLET_SHARED", ROOT.parent / "shared")) / "released"
 
-
-def unpack_program(directory: pathlib.Path) -> str:
-    """The released program, unpacked there."""
-    program = directory / "martlet-released"
-    with open(FOLDER / "martlet.zst", "rb") as packed, open(program, "wb") as file:
-        zstandard.ZstdDecompressor().copy_stream(packed, file)
-    program.chmod(0o755)
-    return str(program)
+ARCHIVE = "s3://store/martlet"
+"""The archive of the data set `archived`."""
 
 
-def unpack_data(name: str, directory: pathlib.Path) -> None:
-    """The data directories of an archive, each under its own name."""
-    with open(FOLDER / f"{name}.tar.zst", "rb") as packed, zstandard.ZstdDecompressor().stream_reader(packed) as stream:
-        with tarfile.open(fileobj=stream, mode="r|") as archive:
-            archive.extractall(directory, filter="data")
+@dataclasses.dataclass(frozen=True)
+class Release:
+    """A release, identified by its folder. Its program's version string does not identify it: 0.2.0 prints 0.1.0."""
+
+    name: str
+    folder: pathlib.Path
+    feature_level: int
+    """The highest that it supports."""
+    config: dict[str, object]
+    """The node settings that its stored data needs."""
+
+    @property
+    def recordings(self) -> pathlib.Path:
+        """Its directory in the repository."""
+        return ROOT / "Tests/Clients/released" / self.name
+
+    def unpack_program(self, directory: pathlib.Path) -> str:
+        """Returns the program's path."""
+        program = directory / f"martlet-{self.name}"
+        with open(self.folder / "martlet.zst", "rb") as packed, open(program, "wb") as file:
+            zstandard.ZstdDecompressor().copy_stream(packed, file)
+        program.chmod(0o755)
+        return str(program)
+
+    def unpack_data(self, data_set: str, directory: pathlib.Path) -> None:
+        """Extracts the directories of a data set, each under its own name."""
+        with open(self.folder / f"{data_set}.tar.zst", "rb") as packed, zstandard.ZstdDecompressor().stream_reader(packed) as stream:
+            with tarfile.open(fileobj=stream, mode="r|") as archive:
+                archive.extractall(directory, filter="data")
+
+    def stored(self, data_set: str) -> dict[str, Any]:
+        """The topics and groups of a data set, as they were listed when it was written."""
+        return json.loads((self.folder / f"{data_set}.json").read_text())
+
+    def access(self) -> dict[str, list[dict[str, Any]]]:
+        """The users, ACLs and quotas of its data sets, by the command that lists them."""
+        lines = (self.folder / "access.json").read_text().splitlines()
+        return dict(zip(("users", "acls", "quotas"), map(json.loads, lines), strict=True))
+
+    def missing_surface(self) -> str:
+        """Lists the release's commands, flags, settings, metrics, routes and requests that the program under test lacks. Empty if it has all."""
+        command = [sys.executable, str(FOLDER / "surface.py"), binary(), str(self.folder / "surface.json")]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=100)
+        return "" if done.returncode == 0 else f"surface.py: status {done.returncode}\n{done.stdout[-4000:]}{done.stderr[-2000:]}"
+
+    def start_node(self, node: Node) -> None:
+        """Starts a new node on the data set `one-node`."""
+        self.unpack_data("one-node", node.directory)
+        shutil.move(node.directory / "one", node.directory / "data")
+        node.start()
+
+    def start_cluster(self, cluster: Cluster) -> None:
+        """Starts a new cluster on the data set `three-nodes`."""
+        unpacked = cluster.directory / "unpacked"
+        self.unpack_data("three-nodes", unpacked)
+        for number, node in enumerate(cluster.nodes, 1):
+            shutil.move(unpacked / f"node-{number}", node.directory / "data")
+        cluster.start()
+
+    def archive_config(self, endpoint: str) -> dict[str, object]:
+        """The settings of a node for `start_with_archive`."""
+        return {**self.config, "archive": ARCHIVE, "archive.endpoint": endpoint}
+
+    def start_with_archive(self, node: Node, endpoint: str, *, with_data: bool) -> None:
+        """Uploads the objects of the data set `archived`, and starts a new node on its data directory or on an empty one."""
+        self.unpack_data("archived", node.directory)
+        objects, s3 = node.directory / "bucket", store.client(endpoint)
+        s3.create_bucket(Bucket="store")
+        for path in sorted(path for path in objects.rglob("*") if path.is_file()):
+            s3.put_object(Bucket="store", Key=str(path.relative_to(objects)), Body=path.read_bytes())
+        if with_data:
+            shutil.move(node.directory / "archived", node.directory / "data")
+        node.environment = store.VARIABLES
+        node.start()
 
 
-def complaints(script: str, *words: str) -> str:
-    """Runs a program of the folder; what it says if it is not content, else nothing."""
-    done = subprocess.run([sys.executable, str(FOLDER / script), *words], capture_output=True, text=True, timeout=200)
-    return "" if done.returncode == 0 else f"{script}: status {done.returncode}\n{done.stdout[-4000:]}{done.stderr[-2000:]}"
+def restore_archive(node: Node, endpoint: str) -> str:
+    """Runs `martlet archive restore` against the node, and returns its output."""
+    return node.martlet("archive", "restore", "--archive", ARCHIVE, "--archive-endpoint", endpoint, **store.VARIABLES)
 
 
-def missing_surface() -> str:
-    """Commands, flags, settings, metrics, routes and requests of the release that the program under test lacks."""
-    return complaints("surface.py", binary(), str(FOLDER / "surface.json"))
-
-
-def differing_data(address: str, name: str) -> str:
-    """What a server holds otherwise than the archive of that name was written with."""
-    return complaints("verify.py", address, str(FOLDER / f"{name}.json"))
+V0_1 = Release("0.1.0", FOLDER, feature_level=1, config={})
+V0_2 = Release(
+    "0.2.0",
+    FOLDER / "7960661",
+    feature_level=9,
+    config={
+        "sasl.enabled.mechanisms": f"{SCRAM_256},{SCRAM_512}",
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "super.users": "User:ANONYMOUS",
+    },
+)
+RELEASES = [V0_1, V0_2]

@@ -1,6 +1,6 @@
 """What users write against a version: its commands and flags, settings, metrics, HTTP routes and requests, each a line of text.
 
-usage: surface.py RELEASED.txt      writes it down, by hand when something is released; MARTLET_BIN names the program
+usage: python -m harness.surface released/RELEASE/surface.txt      records it; run it by hand for a new release, with its program in MARTLET_BIN
 """
 
 import json
