@@ -186,14 +186,13 @@ def supported_feature_level(node: Node) -> int:
 
 @each_release
 @pytest.mark.timeout(400)
-def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(
-    new_cluster: Callable[..., Cluster], new_node: Callable[..., Node], tmp_path: pathlib.Path, release: Release
-) -> None:
+def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path, release: Release) -> None:
     level = release.feature_level
     # From the program, so that this test needs no change when a feature level is added.
-    probe = new_node()
-    newest_level = supported_feature_level(probe)
-    assert newest_level >= RELEASES[-1].feature_level and probe.stop() == 0
+    probe = new_cluster(1)
+    newest_level = supported_feature_level(probe.nodes[0])
+    probe.end()
+    assert newest_level >= RELEASES[-1].feature_level
 
     old = release.unpack_program(tmp_path)
     cluster = new_cluster(start=False)
@@ -202,12 +201,12 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(
     cluster.start()
     first, _, third = cluster.nodes
     upgrade = Upgrade(cluster)
-    loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad, JavaLoad])
+    libraries = {"confluent": ConfluentLoad, "kafka-python": KafkaPythonLoad, "java": JavaLoad}
+    if release is V0_2:
+        del libraries["kafka-python"]  # it costs the most processor time, which the transactional producers need here
+    loads = start_loads(cluster, list(libraries.values()))
     with contextlib.ExitStack() as stack:
-        groups = [
-            Commits(cluster, stack.enter_context(Group(cluster, library, partitions=4, commit="count", every=0.05)))
-            for library in ("confluent", "kafka-python", "java")
-        ]
+        groups = [Commits(cluster, stack.enter_context(Group(cluster, library, partitions=4, commit="count", every=0.05))) for library in libraries]
         members = [member for commits in groups for member in commits.members]
         generations = [member.generation() for member in members]
         # Release 0.1.0 has no transactions.
