@@ -41,8 +41,8 @@ def reachable(modules: Modules, library: str, conformers: list[list[str]]) -> li
             raise ValueError(f"no type of {module} conforms to {protocol}")
         found |= roots
     while True:
-        types = {usr for each in found for usr in (each.owner, *each.mentions) if usr}
-        names = ({module_of(usr) for usr in types} & modules.names) | {each.module for each in found}
+        types = {usr for each in found for usr in (each.owner, *each.mentions) if module_of(usr) in modules.names}
+        names = {module_of(usr) for usr in types} | {each.module for each in found}
         more = {each for name in sorted(names) for each in read(name) if each.owner in types} - found
         if not more:
             return without_implied(found)
