@@ -10,14 +10,14 @@ let settings: [SwiftSetting] =
         .enableUpcomingFeature("InternalImportsByDefault"),
     ] + (strict ? [.treatAllWarnings(as: .error)] : [])
 
-// Optimising commands and tests would take minutes of the first build. What is to be quick belongs in a room below them.
+// Optimising commands and tests would take minutes of the first build. What is to be quick belongs in a module below them.
 // The second flag keeps the compiler from type-checking each of these modules twice: once for its interface and once for its code.
 let settingsUnoptimised = settings + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"])]
 
 let bytes: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 
-// Lowest first: a target may depend only on targets above it (ARCHITECTURE.md, "Rooms").
+// Lowest first: a target may depend only on targets above it (ARCHITECTURE.md).
 let package = Package(
     name: "martlet",
     products: [.executable(name: "martlet", targets: ["martlet"]), .library(name: "KafkaClient", targets: ["KafkaClient"])],
@@ -116,11 +116,19 @@ let package = Package(
                 "CPCRE2", .product(name: "DequeModule", package: "swift-collections"),
             ],
             swiftSettings: settings),
+        .target(name: "NetworkErrors", dependencies: [bytes, .product(name: "NIOPosix", package: "swift-nio")], swiftSettings: settings),
         .target(
             name: "Platform",
             dependencies: [
-                "Environment", "KafkaProtocol", "Replication", "PeerProtocol", "Storage", "Gateway", "CChecksums", "CLinuxFiles", logging,
+                "Environment", "KafkaProtocol", "Replication", "PeerProtocol", "NetworkErrors", "CChecksums", "CLinuxFiles", logging,
                 bytes, .product(name: "NIOPosix", package: "swift-nio"), .product(name: "DequeModule", package: "swift-collections"),
+            ],
+            swiftSettings: settings),
+        .target(
+            name: "ClientListeners",
+            dependencies: [
+                "Environment", "KafkaProtocol", "Storage", "Gateway", "NetworkErrors", "Platform", bytes,
+                .product(name: "NIOPosix", package: "swift-nio"), .product(name: "DequeModule", package: "swift-collections"),
             ],
             swiftSettings: settings),
         .target(
@@ -133,7 +141,7 @@ let package = Package(
         .target(
             name: "ObjectStorage",
             dependencies: [
-                "Environment", "Platform", "COpenSSL", bytes, .product(name: "NIOPosix", package: "swift-nio"),
+                "Environment", "NetworkErrors", "COpenSSL", bytes, .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
             ],
@@ -141,7 +149,7 @@ let package = Package(
         .target(
             name: "SeaweedMQ",
             dependencies: [
-                "Environment", "Platform", bytes, .product(name: "NIOPosix", package: "swift-nio"),
+                "Environment", "NetworkErrors", bytes, .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOHTTP2", package: "swift-nio-http2"),
                 .product(name: "NIOHPACK", package: "swift-nio-http2"), .product(name: "SwiftProtobuf", package: "swift-protobuf"),
             ],
@@ -159,7 +167,8 @@ let package = Package(
             name: "AdminAPI",
             dependencies: [
                 "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
-                "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "Platform", logging, bytes,
+                "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors", "Platform", logging,
+                bytes,
                 .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "Metrics", package: "swift-metrics"), "CConsoleFiles",
             ],
@@ -194,7 +203,7 @@ let package = Package(
             name: "martlet",
             dependencies: [
                 "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway", "Node", "Platform",
-                "Simulator", "KafkaClient",
+                "ClientListeners", "Simulator", "KafkaClient",
                 "KafkaProtocol", "ObjectStorage", "SeaweedMQ", "Browsing",
                 "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
                 "TransportSecurity", logging, bytes,
@@ -318,7 +327,8 @@ let package = Package(
         .testTarget(
             name: "PlatformTests",
             dependencies: [
-                "Platform", "Environment", "Gateway", "KafkaProtocol", "PeerProtocol", "Raft", "Replication", logging, bytes,
+                "Platform", "ClientListeners", "Environment", "Gateway", "KafkaProtocol", "PeerProtocol", "Raft", "Replication", logging,
+                bytes,
                 .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOEmbedded", package: "swift-nio"),
             ],
             swiftSettings: settingsUnoptimised),
@@ -332,3 +342,44 @@ let package = Package(
     ],
     swiftLanguageModes: [.v6]
 )
+
+// The scripts choose parts of this package through the environment (docs/development.md). Without these variables it is an ordinary package.
+
+/// The name of a dependency that is a product of another package.
+func productName(_ dependency: Target.Dependency) -> String? {
+    guard case .productItem(let name, _, _, _) = dependency else { return nil }
+    return name
+}
+
+/// The names of a target and of all targets that it depends on, directly or not.
+func closure(of name: String, in targets: [Target]) -> Set<String> {
+    var found: Set<String> = []
+    var open = [name]
+    while let next = open.popLast() {
+        guard found.insert(next).inserted else { continue }
+        for case .byNameItem(let dependency, _) in targets.first(where: { $0.name == next })?.dependencies ?? [] { open.append(dependency) }
+    }
+    return found
+}
+
+// SwiftPM links all test targets into one program. scripts/test-module therefore hides everything that its one test target does not need.
+if let name = Context.environment["MARTLET_TEST_TARGET"] {
+    let needed = closure(of: name, in: package.targets)
+    package.targets.removeAll { !needed.contains($0.name) }
+    package.products = []
+}
+
+switch Context.environment["MARTLET_THIRD_PARTY"] {
+case "only":
+    // scripts/third-party builds every product that a target uses into one static library.
+    let used = package.targets.flatMap(\.dependencies).compactMap { dependency in productName(dependency).map { ($0, dependency) } }
+    let products = Dictionary(used) { first, _ in first }.sorted { $0.key < $1.key }.map(\.value)
+    package.targets = [.target(name: "ThirdParty", dependencies: products)]
+    package.products = [.library(name: "ThirdParty", type: .static, targets: ["ThirdParty"])]
+case "prebuilt":
+    // scripts/swift passes that library and its modules to the compiler and the linker.
+    package.dependencies = []
+    for target in package.targets { target.dependencies.removeAll { productName($0) != nil } }
+default:
+    break
+}

@@ -5,7 +5,7 @@ public import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
-import Platform
+import NetworkErrors
 import Synchronization
 
 /// A store that speaks S3: SeaweedFS, MinIO, Amazon's own. Each call blocks its thread until the answer is there.

@@ -2,7 +2,7 @@ import Environment
 public import NIOCore
 import NIOHTTP1
 import NIOPosix
-import Platform
+import NetworkErrors
 
 /// What a server says to one question by HTTP: a node's own, or that of a provider of logins.
 public struct HTTPAnswer: Hashable, Sendable {

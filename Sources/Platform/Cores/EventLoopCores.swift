@@ -31,7 +31,7 @@ public final class EventLoopCores: CoreHost {
     public func wake(core: Int) { cores[core].wake() }
 
     /// A socket of the core has been read. Only on that core's loop.
-    func hasRead(core: Int) { cores[core].hasRead() }
+    public func hasRead(core: Int) { cores[core].hasRead() }
 
     /// The body of a core; nil before ``start(_:)``. Only on that core's loop.
     public func body(of core: Int) -> (any CoreBody)? { cores[core].body }

@@ -1,6 +1,6 @@
 import Environment
 import Glibc
-import NIOCore
+public import NIOCore
 import NIOPosix
 
 /// How many files and sockets this process may have open. One that has none left cannot write what clients were promised, and ends.
@@ -20,7 +20,7 @@ public enum OpenFiles {
 
     /// Says whether a connection of a client has come so far.
     /// - Returns: how many files and sockets there may be; nil if there is room.
-    static func shortage(for connection: any Channel) throws -> Int? {
+    public static func shortage(for connection: any Channel) throws -> Int? {
         let limit = UInt(limit().rlim_cur)
         // The system gives each the lowest number that is free.
         let number = try connection.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { $0 } ?? 0

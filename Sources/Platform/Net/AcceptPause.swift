@@ -1,4 +1,5 @@
 public import NIOCore
+import NetworkErrors
 
 /// Has a listener rest for a moment when the system gives it no more connections, for want of descriptors or of memory; and, if asked to, after each one that it
 /// accepts.

@@ -1,3 +1,5 @@
+import NetworkErrors
+
 /// A listener that could not be opened, and what to do about it.
 public struct ListenError: Error, CustomStringConvertible {
     public let host: String

@@ -1,6 +1,7 @@
 import Environment
 import NIOCore
 import NIOPosix
+import NetworkErrors
 import PeerProtocol
 import Replication
 

@@ -1,6 +1,7 @@
 import Environment
 import KafkaProtocol
 import NIOCore
+import NetworkErrors
 import PeerProtocol
 import Replication
 

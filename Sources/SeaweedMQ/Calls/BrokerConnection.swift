@@ -1,7 +1,7 @@
 import NIOCore
 import NIOHTTP2
 import NIOPosix
-import Platform
+import NetworkErrors
 import SwiftProtobuf
 
 /// The one connection to a broker, for all calls. Lives on one event loop.

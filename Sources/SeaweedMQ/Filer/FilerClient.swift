@@ -1,7 +1,7 @@
 import NIOCore
 import NIOHTTP1
 import NIOPosix
-import Platform
+import NetworkErrors
 import SwiftProtobuf
 
 /// Reads directories and files of SeaweedFS. Each request has a connection of its own: there are few. Lives on one event loop.

@@ -1,3 +1,4 @@
+import ClientListeners
 import ClusterMetadata
 import Environment
 import Foundation

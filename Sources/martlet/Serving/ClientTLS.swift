@@ -1,3 +1,4 @@
+import ClientListeners
 import Environment
 import Gateway
 import NIOCore

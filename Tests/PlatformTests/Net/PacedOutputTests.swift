@@ -4,7 +4,7 @@ import NIOCore
 import NIOEmbedded
 import Testing
 
-@testable import Platform
+@testable import ClientListeners
 
 /// An encrypting handler's part is played by the embedded channel: it takes buffers only.
 @Suite struct PacedOutputTests {

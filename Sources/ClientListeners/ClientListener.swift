@@ -2,6 +2,7 @@ public import Environment
 public import Gateway
 import NIOCore
 import NIOPosix
+public import Platform
 
 /// A socket that accepts client connections and spreads them over the cores, in turn.
 public final class ClientListener: Sendable {

@@ -4,7 +4,8 @@ import NIOPosix
 
 /// Errors of sockets in words an operator can act on.
 public enum NetworkErrorText {
-    static func advice(_ error: any Error, option: String) -> String {
+    /// Why a socket could not listen, and what to do about it. `option` is the flag that chooses the address.
+    public static func advice(_ error: any Error, option: String) -> String {
         guard let code = (error as? IOError)?.errnoCode else {
             return error is SocketAddressError || error is SocketAddressError.UnknownHost
                 ? "this machine does not know the host name: choose an address of its own, or 0.0.0.0 for all, with \(option)" : "\(error)"
@@ -34,7 +35,7 @@ public enum NetworkErrorText {
     }
 
     /// Whether a machine was reached that has nobody who listens: at each address, if there are several.
-    static func isRefusal(_ error: any Error) -> Bool {
+    public static func isRefusal(_ error: any Error) -> Bool {
         switch error {
         case let error as NIOConnectionError: !error.connectionErrors.isEmpty && error.connectionErrors.allSatisfy { isRefusal($0.error) }
         case let error as IOError: error.errnoCode == ECONNREFUSED
@@ -43,7 +44,7 @@ public enum NetworkErrorText {
     }
 
     /// Whether an error on a connection is only the peer's way of ending it.
-    static func isDisconnect(_ error: any Error) -> Bool {
+    public static func isDisconnect(_ error: any Error) -> Bool {
         guard let code = (error as? IOError)?.errnoCode else { return false }
         return code == ECONNRESET || code == EPIPE
     }

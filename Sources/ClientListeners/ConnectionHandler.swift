@@ -2,6 +2,8 @@ import Environment
 import Gateway
 import KafkaProtocol
 import NIOCore
+import NetworkErrors
+import Platform
 
 /// Ties a socket to its ``Gateway/Connection``: bytes in, pieces out, nothing decided here. Confined to the socket's loop.
 final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
