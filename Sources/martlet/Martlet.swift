@@ -3,7 +3,7 @@ import ArgumentParser
 /// The one binary.
 @main
 struct Martlet: AsyncParsableCommand {
-    static let version = "0.1.0"
+    static let version = "0.3.0-dev"
 
     /// `packaging/stamp` overwrites the 32 bytes after the colon in the linked program, so that a new commit compiles nothing. They are read
     /// at run time because this target is not optimised.
