@@ -14,8 +14,8 @@ WORKDIR /martlet
 COPY . .
 # Of .git only the references are here. Git reads them if there is a folder for objects.
 RUN --mount=type=cache,target=/martlet/.build,sharing=locked \
-    swift build -c release --product martlet \
-    && packaging/link-static /tmp/martlet \
+    MARTLET_CACHE=/martlet/.build/cache scripts/build martlet \
+    && cp .build/bin/martlet /tmp/martlet \
     && if [ -d .git ]; then mkdir -p .git/objects .git/refs && packaging/stamp /tmp/martlet "$(git rev-parse --short=12 HEAD)"; fi \
     && packaging/image-root /tmp/martlet /out \
     && install -d /home/martlet

@@ -11,6 +11,7 @@ import subprocess
 import tempfile
 
 from harness.cluster import Cluster
+from harness.node import ROOT
 
 SLOW_SYNC = """
 #include <sys/syscall.h>
@@ -24,6 +25,8 @@ def measure(directory: pathlib.Path, delay_ms: int) -> None:
         library = str(directory / "slow-sync.so")
         subprocess.run(["cc", "-shared", "-fPIC", f"-DDELAY={delay_ms * 1000}", "-o", library, "-xc", "-"], input=SLOW_SYNC, text=True, check=True)
         os.environ["LD_PRELOAD"] = library
+        # The shipped program is static and ignores LD_PRELOAD. This is the same code, linked dynamically.
+        os.environ.setdefault("MARTLET_BIN", str(ROOT / ".build/release/martlet"))
     cluster = Cluster(directory)
     try:
         cluster.start()

@@ -46,3 +46,7 @@ need_packages() {
         DEBIAN_FRONTEND=noninteractive quietly apt-get install -y -q --no-install-recommends "${missing[@]}"
     fi
 }
+
+# SwiftPM's options for a release build without optimisation, as settingsUnoptimised in Package.swift. Asserts stay off, as in the optimised program.
+# shellcheck disable=SC2034
+UNOPTIMISED=(-debug-info-format none -Xswiftc -Onone -Xswiftc -no-emit-module-separately-wmo -Xswiftc -assert-config -Xswiftc Release)

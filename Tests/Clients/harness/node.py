@@ -22,16 +22,16 @@ NODES: pytest.StashKey[list["Node"]] = pytest.StashKey()
 
 
 def binary() -> str:
-    """The program under test: MARTLET_BIN, else the newest build of this checkout."""
+    """The program under test: MARTLET_BIN, else the one that scripts/build has made, which is the one that ships."""
     named = os.environ.get("MARTLET_BIN")
     if named:
         if not os.access(named, os.X_OK):
             raise RuntimeError(f"MARTLET_BIN={named} is not a program")
         return named
-    built = [p for p in (ROOT / ".build/release/martlet", ROOT / ".build/debug/martlet") if os.access(p, os.X_OK)]
-    if not built:
-        raise RuntimeError("no martlet program: build one (swift build -c release) or name it in MARTLET_BIN")
-    return str(max(built, key=lambda p: p.stat().st_mtime))
+    built = ROOT / ".build/bin/martlet"
+    if not os.access(built, os.X_OK):
+        raise RuntimeError("no martlet program: run scripts/build martlet, or name one in MARTLET_BIN")
+    return str(built)
 
 
 @functools.cache
