@@ -71,9 +71,9 @@ def martlet(request, shared_node):
 
 
 @pytest.fixture(scope="module")
-def pace(shared_node):
-    """How slow the machine is while a module's tests measure what the shared node does."""
-    with Pace(shared_node.port) as pace:
+def pace() -> Iterator[Pace]:
+    """How slow the machine is while a module's tests measure what a node does."""
+    with Pace() as pace:
         yield pace
 
 

@@ -21,11 +21,11 @@ HOLD_MAX = 2.9
 
 @pytest.fixture(scope="module")
 def watched(tmp_path_factory):
-    """A node whose clients all come through a proxy, and its pace, seen through it too."""
+    """A node whose clients all come through a proxy, and the machine's pace meanwhile."""
     front = free_ports(1)[0]
     node = Node(tmp_path_factory.mktemp("watched"), {"advertised": f"127.0.0.1:{front}"})
     node.start()
-    with Proxy(front, node.port) as proxy, Pace(front) as pace:
+    with Proxy(front, node.port) as proxy, Pace() as pace:
         yield node, proxy, pace
     node.check_alive()
     node.stop()

@@ -239,9 +239,9 @@ def serial_shown(node: Node, context: ssl.SSLContext) -> str:
             return secure.getpeercert()["serialNumber"]
 
 
-def within_a_second(node: Node, condition) -> None:
+def within_a_second(condition) -> None:
     """Waits for a change of files to be taken up, and holds it against the promise, less what the machine adds at the moment."""
-    with Pace(node.port) as pace:
+    with Pace() as pace:
         began = time.time()
         while not condition():
             assert time.time() - began < 30, "the change was not taken up"
@@ -255,7 +255,7 @@ def test_a_renewed_certificate_is_shown_at_once_and_no_connection_ends(node, cer
         caller.start()
     for _ in range(5):
         certificates.make("renew", "node-1")
-        within_a_second(node, lambda: serial_shown(node, certificates.context()) == certificates.serial("node-1"))
+        within_a_second(lambda: serial_shown(node, certificates.context()) == certificates.serial("node-1"))
     node.process.send_signal(signal.SIGHUP)
     time.sleep(0.5)
     calls = [caller.calls for caller in callers]
@@ -285,13 +285,13 @@ def test_two_cas_are_accepted_while_one_takes_over(new_node, tmp_path):
     # The new CA signs carol's certificate; the client's is the old one's.
     certificates.make("new-ca")
     certificates.make("renew", "carol")
-    within_a_second(node, lambda: is_served("carol"))
+    within_a_second(lambda: is_served("carol"))
     assert is_served("client")
     # The old CA goes: the node's certificate must be the new one's by then.
     certificates.make("renew", "node-1")
     certificates.make("drop-old-ca")
-    within_a_second(node, lambda: not is_served("client"))
-    within_a_second(node, lambda: is_served("carol"))
+    within_a_second(lambda: not is_served("client"))
+    within_a_second(lambda: is_served("carol"))
 
 
 def test_certificates_that_cannot_be_used_change_nothing(node, certificates):
@@ -299,7 +299,7 @@ def test_certificates_that_cannot_be_used_change_nothing(node, certificates):
     good = path.read_bytes()
     path.write_text("rubbish")
     try:
-        within_a_second(node, lambda: "the certificates in use stay" in node.log.read_text())
+        within_a_second(lambda: "the certificates in use stay" in node.log.read_text())
         with Wire("127.0.0.1", node.tls_port, security=certificates.context()) as wire:
             assert wire.metadata([])["brokers"]
     finally:
