@@ -3,13 +3,18 @@
 usage: behaviour.py [FAMILY...]      env MARTLET_SHARED, MARTLET_BIN, WARM (see replay.py; group while transactions are not served)
 """
 
+import concurrent.futures
+import dataclasses
 import os
 import pathlib
 import re
 import subprocess
 import sys
 import tempfile
+import threading
+from collections.abc import Callable
 
+from harness import skips
 from harness.node import ROOT, Node
 from harness.wire import Wire
 
@@ -56,24 +61,25 @@ FAMILY_CONFIG = {
 CLUSTER_DEFAULTS = {"min.insync.replicas": "1"}
 
 DIFFERENCES = pathlib.Path(__file__).with_name("differences.txt")
+RACY = pathlib.Path(__file__).with_name("racy.txt")
 LINE = re.compile(r"^(ok  |DIFF) (\w+) \| (.*?)(?: \(other order: .*\))?$")
 
 
-def explained() -> dict[tuple[str, str], str]:
-    """(family, scenario) -> reason, from differences.txt: a reason, then, indented, the scenarios that it explains."""
-    found: dict[tuple[str, str], str] = {}
+def listed(path: pathlib.Path, family: str) -> set[str]:
+    """The scenarios of a family that a file lists. It has a reason and then, indented, the scenarios that the reason applies to."""
+    found: set[tuple[str, str]] = set()
     reason = None
-    for number, text in enumerate(DIFFERENCES.read_text().splitlines(), 1):
+    for number, text in enumerate(path.read_text().splitlines(), 1):
         if not text.strip() or text.startswith("#"):
             continue
         if not text.startswith(" "):
             reason = text
             continue
-        family, bar, scenario = text.strip().partition(" | ")
-        if reason is None or not bar or family not in FAMILIES or (family, scenario) in found:
-            sys.exit(f"behaviour: {DIFFERENCES.name}:{number}: expected a new 'family | scenario' below a reason")
-        found[family, scenario] = reason
-    return found
+        name, bar, scenario = text.strip().partition(" | ")
+        if reason is None or not bar or name not in FAMILIES or (name, scenario) in found:
+            sys.exit(f"behaviour: {path.name}:{number}: expected a new 'family | scenario' below a reason")
+        found.add((name, scenario))
+    return {scenario for name, scenario in found if name == family}
 
 
 class TwiceListening(Node):
@@ -92,11 +98,16 @@ def set_cluster_defaults(node: Node) -> None:
                 sys.exit(f"behaviour: {name}={value} was refused with error {error}")
 
 
-# Scenarios with requests open on several connections do not say which the server reads first. One that differs is asked again.
+# For the scenarios in racy.txt. All others have one attempt.
 ATTEMPTS = 3
 
+PORTS = threading.Lock()
+"""Held while a node chooses its ports: free_port keeps processes apart, but not threads."""
 
-def replay(shared: pathlib.Path, node: Node, family: str, only: str | None = None) -> tuple[dict[str, bool], dict[str, str]]:
+Replayed = tuple[dict[str, bool], dict[str, str]]
+
+
+def replay(shared: pathlib.Path, node: Node, family: str, only: str | None = None) -> Replayed:
     """Scenario -> whether it is as recorded, and for the others what differs. With `only`: of those with that text in their names."""
     behaviour = shared / "kafka-behaviour"
     environment = {**os.environ, "KAFKA_DEFS": str(shared / "kafka-protocol"), "PYTHONPATH": str(behaviour)}
@@ -126,50 +137,73 @@ def replay(shared: pathlib.Path, node: Node, family: str, only: str | None = Non
     return same, details
 
 
+@dataclasses.dataclass
+class Verdict:
+    """What the replay of one family came to."""
+
+    passed: int = 0
+    failures: list[str] = dataclasses.field(default_factory=list)
+    notes: list[str] = dataclasses.field(default_factory=list)
+
+
+def judge(family: str, replay_family: Callable[[str | None], Replayed]) -> Verdict:
+    """Replays a family through `replay_family`, which takes the name of one scenario or None for all, and compares the result with the two lists."""
+    verdict, known, racy = Verdict(), listed(DIFFERENCES, family), listed(RACY, family)
+    same, details = replay_family(None)
+    for scenario in sorted(racy & same.keys() - known):
+        for attempt in range(2, ATTEMPTS + 1):
+            if not same[scenario] and replay_family(scenario)[0].get(scenario):
+                verdict.notes.append(f"-- {family} | {scenario}: as recorded at attempt {attempt}")
+                same[scenario] = True
+    for scenario, as_recorded in same.items():
+        if as_recorded and scenario in known:
+            verdict.failures.append(f"{family} | {scenario}\n       listed in {DIFFERENCES.name}, but no longer different")
+        elif not as_recorded and scenario not in known:
+            verdict.failures.append(f"{family} | {scenario}\n{details.get(scenario, '').rstrip()}")
+        else:
+            verdict.passed += 1
+    for path, scenarios in ((DIFFERENCES, known), (RACY, racy)):
+        for scenario in sorted(scenarios - same.keys()):
+            verdict.failures.append(f"{family} | {scenario}\n       listed in {path.name}, but no such scenario was recorded")
+    verdict.notes.append(f"-- {family}: {sum(same.values())} as Kafka, {sum(not x for x in same.values())} different, {len(known)} explained")
+    return verdict
+
+
+def run_family(shared: pathlib.Path, family: str) -> Verdict:
+    """Replays a family against a node of its own."""
+    with tempfile.TemporaryDirectory(prefix="martlet-behaviour-") as directory:
+        config = {**CONFIG, **FAMILY_CONFIG.get(family, {})}
+        with PORTS:
+            node = TwiceListening(pathlib.Path(directory), {name: value for name, value in config.items() if value is not None})
+        node.start()
+        try:
+            set_cluster_defaults(node)
+            verdict = judge(family, lambda only: replay(shared, node, family, only))
+            if not node.alive:
+                verdict.failures.append(f"{family}: the node ended by itself\n{node.log_tail()}")
+        finally:
+            node.stop()
+    return verdict
+
+
 def main() -> int:
     families = sys.argv[1:] or FAMILIES
+    if unknown := sorted(set(families) - set(FAMILIES)):
+        sys.exit(f"behaviour: no family is named {', '.join(unknown)}; the families are {', '.join(FAMILIES)}")
     shared = pathlib.Path(os.environ.get("MARTLET_SHARED", ROOT.parent / "shared"))
     if not (shared / "kafka-behaviour/replay.py").exists():
-        print(f"behaviour: no recordings at {shared}: {len(families)} families are not replayed")
-        print(f"behaviour: 0 passed, 0 failed, {len(families)} skipped")
-        return 0
-    reasons = explained()
+        reason = f"no recordings at {shared}"
+        failed = len(families) if skips.is_forbidden(reason) else 0
+        print(f"behaviour: {reason}: {len(families)} families are not replayed")
+        print(f"0 passed, {failed} failed, {len(families) - failed} skipped")
+        return 1 if failed else 0
     passed = failed = 0
-    for family in families:
-        with tempfile.TemporaryDirectory(prefix="martlet-behaviour-") as directory:
-            config = {**CONFIG, **FAMILY_CONFIG.get(family, {})}
-            node = TwiceListening(pathlib.Path(directory), {name: value for name, value in config.items() if value is not None})
-            node.start()
-            try:
-                set_cluster_defaults(node)
-                same, details = replay(shared, node, family)
-                for scenario in [s for s, as_recorded in same.items() if not as_recorded and (family, s) not in reasons]:
-                    for attempt in range(2, ATTEMPTS + 1):
-                        if node.alive and not same[scenario] and replay(shared, node, family, scenario)[0].get(scenario):
-                            print(f"-- {family} | {scenario}: as recorded at attempt {attempt}")
-                            same[scenario] = True
-                died = not node.alive
-            finally:
-                node.stop()
-            if died:
-                print(f"FAILED {family}: the node ended by itself\n{node.log_tail()}")
-                failed += 1
-        known = {scenario for f, scenario in reasons if f == family}
-        for scenario, as_recorded in same.items():
-            if as_recorded and scenario in known:
-                print(f"FAILED {family} | {scenario}\n       listed in {DIFFERENCES.name}, but no longer different")
-                failed += 1
-            elif not as_recorded and scenario not in known:
-                print(f"FAILED {family} | {scenario}\n{details.get(scenario, '')}", end="")
-                failed += 1
-            else:
-                passed += 1
-        for scenario in sorted(known - same.keys()):
-            print(f"FAILED {family} | {scenario}\n       listed in {DIFFERENCES.name}, but no such scenario was recorded")
-            failed += 1
-        as_kafka = sum(same.values())
-        print(f"-- {family}: {as_kafka} as Kafka, {sum(not x for x in same.values())} different, {len(known)} explained")
-    print(f"behaviour: {passed} passed, {failed} failed, 0 skipped")
+    # The families mostly wait for the node's timers, so they all run at once.
+    with concurrent.futures.ThreadPoolExecutor(len(families)) as pool:
+        for verdict in pool.map(lambda family: run_family(shared, family), families):
+            print(*(f"FAILED {failure}" for failure in verdict.failures), *verdict.notes, sep="\n", flush=True)
+            passed, failed = passed + verdict.passed, failed + len(verdict.failures)
+    print(f"{passed} passed, {failed} failed, 0 skipped")
     return 1 if failed else 0
 
 
