@@ -38,6 +38,6 @@ public enum CoordinatorEntry {
 
     @usableFromInline
     static func unknown(_ format: UInt8) -> EntryCodingError {
-        EntryCodingError(description: "an entry of format \(format): written by a newer Martlet; upgrade this node")
+        EntryCodingError(description: "an entry has format \(format): written by a newer Martlet; upgrade this node")
     }
 }

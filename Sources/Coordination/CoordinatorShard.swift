@@ -187,7 +187,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         logic.resign(error)
         logic.lead(pending, at: decision.now)
         for answer in decision.answers { answer(error) }
-        environment.log(.warning, "coordinator shard \(group): a decision was taken back: \(error)")
+        environment.log(.warning, "coordinator shard \(group): a state change was rolled back: \(error)")
     }
 
     // MARK: - Time
@@ -325,7 +325,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
                     replayed = mark.index
                 })
         } catch {
-            environment.log(.error, "coordinator shard \(group): a snapshot from another node: \(error)")
+            environment.log(.error, "coordinator shard \(group): cannot load a snapshot from another node: \(error)")
             return nil
         }
     }

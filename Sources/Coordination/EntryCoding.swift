@@ -115,5 +115,5 @@ public struct EntryReader {
     /// Something that came with this level was read.
     public mutating func note(featureLevel: Int16) { self.featureLevel = max(self.featureLevel, featureLevel) }
 
-    @usableFromInline static let short = EntryCodingError(description: "a record ends too early")
+    @usableFromInline static let short = EntryCodingError(description: "a record is truncated")
 }

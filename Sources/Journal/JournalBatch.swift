@@ -52,9 +52,9 @@ public struct JournalBatch: Sendable {
     /// A group's new entries, consecutive; whatever the group has at or above the first of them is void. Nothing happens if there are none.
     public mutating func append(_ group: GroupID, _ entries: [LogEntry]) {
         guard let first = entries.first else { return }
-        invariant(first.index > .zero, "a log's first index is 1")
+        invariant(first.index > .zero, "log indexes must start at 1")
         for (offset, entry) in entries.enumerated() {
-            invariant(entry.index.rawValue == first.index.rawValue &+ UInt64(offset), "entries handed to the journal are consecutive")
+            invariant(entry.index.rawValue == first.index.rawValue &+ UInt64(offset), "entries passed to the journal must be consecutive")
             bytes += entry.payload.readableBytes + 16
         }
         bytes += 64

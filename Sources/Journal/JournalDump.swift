@@ -58,7 +58,7 @@ public enum JournalDump {
         guard header.length <= scan.window.size - position, let length = Int(exactly: header.length),
             let bytes = try scan.window.bytes(at: position, count: length)
         else {
-            lines.append(Line(file: scan.path, position: position, item: .damaged(reason: "a flush is cut off")))
+            lines.append(Line(file: scan.path, position: position, item: .damaged(reason: "a flush is truncated")))
             return false
         }
         var reader = FlushReader(header, bytes, segment: scan.segment, position: position)

@@ -26,18 +26,19 @@ public enum JournalError: Error, Sendable, Equatable, CustomStringConvertible {
         case .disk(let text): text
         case .damaged(let file, let offset, let reason):
             """
-            \(file): damaged at offset \(offset) (\(reason)), below what was known to be durable. Acknowledged entries may be lost here, so this \
-            node does not start. Start it with an empty data directory: the other nodes give it everything. A node without others needs a backup.
+            \(file): damaged at offset \(offset) (\(reason)), in data that was known to be durable. Acknowledged entries may be lost, so \
+            this node does not start. Start it with an empty data directory: it then replicates everything from the other nodes. Restore \
+            a single-node cluster from a backup.
             """
         case .missing(let file):
             """
-            \(file): missing. Acknowledged entries may be lost, so this node does not start. Start it with an empty data directory: the other \
-            nodes give it everything. A node without others needs a backup.
+            \(file): missing. Acknowledged entries may be lost, so this node does not start. Start it with an empty data directory: it \
+            then replicates everything from the other nodes. Restore a single-node cluster from a backup.
             """
         case .notUnderstood(let file, let offset, let reason):
             "\(file): at offset \(offset): \(reason). Was this written by a newer version?"
-        case .inconsistent(let group, let reason): "journal of group \(group): \(reason)"
-        case .noSpace(let free): "the disk has only \(free) bytes left, which is under the reserve"
+        case .inconsistent(let group, let reason): "journal of Raft group \(group): \(reason)"
+        case .noSpace(let free): "the disk has only \(free) bytes free, which is below the reserve"
         case .entryTooLarge(let bytes): "an entry of \(bytes) bytes is larger than the journal can hold"
         case .stopped(let reason): "the journal has stopped: \(reason)"
         }

@@ -186,7 +186,7 @@ public final class Node: Sendable {
         let (isOpen, isRegistered, isFull) = progress.withLock {
             ($0.coresOpened == environment.cores.coreCount, $0.isRegistered, !$0.coresWithoutSpace.isEmpty)
         }
-        guard isOpen else { return "what is on the disk is being opened" }
+        guard isOpen else { return "the data on disk is being loaded" }
         let image = gateway.metadata.current
         guard isRegistered, image.shards != nil, image.nodes[configuration.id] == record else {
             return
@@ -195,12 +195,12 @@ public final class Node: Sendable {
         // By the metadata of its former life it might let in whom the cluster has shut out since. Without rules it is better to serve than to wait for a
         // majority that may not come.
         guard hasCaughtUp || configuration.authorization == nil && (isFull || !needsLeaders) else {
-            return "this node has not heard yet what the newest rules and settings are: a majority of the metadata's nodes must be there"
+            return "this node has not received the latest ACLs and settings yet: a majority of the metadata quorum must be available"
         }
         if isFull || !needsLeaders { return nil }
         let groups = image.groups(on: configuration.id)
         let open = zip(groups, gateway.leaders.leaders(of: groups)).filter { $1 == nil }.map(\.0)
-        return open.min().map { "\(open.count) groups have no leader, among them group \($0)" }
+        return open.min().map { "\(open.count) Raft groups have no leader, including Raft group \($0)" }
     }
 
     /// Nothing that was posted, or will be, is done any more: for hosts in which a process outlives its nodes. What was posted holds on to those who

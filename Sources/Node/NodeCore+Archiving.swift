@@ -69,7 +69,7 @@ extension NodeCore {
         } done: { [weak self] failure in
             guard let self else { return }
             if let failure {
-                node.environment.log(.warning, "of a deleted topic \(place.prefix) is left in the archive, and tried again: \(failure)")
+                node.environment.log(.warning, "cannot remove \(place.prefix) of a deleted topic from the archive, will retry: \(failure)")
                 archiving.pausedUntil = node.environment.clock.now + ArchivingSchedule.pause
             } else {
                 archiving.discarded.removeFirst()

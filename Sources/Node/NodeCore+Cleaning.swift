@@ -103,7 +103,7 @@ extension Node {
                 inboxes[gateway.owner(of: group)].post { $0.engine.partition(group)?.noteCleaned(upTo: end, by: voter) }
             }
         } catch {
-            environment.log(.warning, "node \(peer) tells of compacted logs what this one does not know: \(error)")
+            environment.log(.warning, "cannot decode the compaction progress report from node \(peer): \(error)")
         }
     }
 }

@@ -56,7 +56,7 @@ extension NodeCore {
         }
         let gone = Set((node.unclaimedGroups() + groupsOnDisk()).filter(isGone)).sorted()
         guard !gone.isEmpty else { return }
-        node.environment.log(.info, "removing what is left of \(gone.count) deleted partitions")
+        node.environment.log(.info, "removing the leftover files of \(gone.count) deleted partitions")
         for group in gone { discard(group) }
     }
 
@@ -66,7 +66,7 @@ extension NodeCore {
             guard try disk.exists(Node.partitionsDirectory) else { return [] }
             return try disk.list(Node.partitionsDirectory).compactMap { UInt64($0).map { GroupID($0) } }
         } catch {
-            node.environment.log(.warning, "leftovers of deleted partitions were not looked for: \(error)")
+            node.environment.log(.warning, "cannot check for leftover files of deleted partitions: \(error)")
             return []
         }
     }

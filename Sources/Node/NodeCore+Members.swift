@@ -114,7 +114,7 @@ extension NodeCore {
         guard hasLookedForLeftovers else { return }
         let kept = image.groupsKept(by: node.configuration.id)
         for group in replication.groups where group != .metadata && !kept.contains(group) && replication.isDispensable(group) {
-            node.environment.log(.info, "group \(group) stands on other nodes now: its replica here is removed")
+            node.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its replica from this node")
             engine.remove(group)
             gateway.coordinators.remove(group)
             gateway.transactions.remove(group)

@@ -123,7 +123,7 @@ extension NodeCore {
         }
         if opened.applied != .none, journaled.isForgotten {
             // A live group's place always stands in the journal. This is what an earlier replica left: it goes first, see ``openMissing(_:of:_:)``.
-            return node.environment.log(.info, "\(directory) is left of an earlier replica of \(topic.name)")
+            return node.environment.log(.info, "\(directory) is left over from an earlier replica of \(topic.name)")
         }
         var configuration = Configuration(voters: image.firstVoters(of: record))
         var partitionImage = PartitionImage()
@@ -189,8 +189,9 @@ extension NodeCore {
         guard journaled.released.index <= mark.index else {
             throw .group(
                 group,
-                "its checkpoint ends at entry \(mark.index), but the journal has released all through \(journaled.released.index):"
-                    + " start this node with an empty data directory, or, if it has no others beside it, from a backup")
+                "its checkpoint ends at entry \(mark.index), but the journal has released all entries through "
+                    + "\(journaled.released.index): start this node with an empty data directory, or restore a single-node cluster from "
+                    + "a backup")
         }
         let continues = journaled.term(at: mark.index) == mark.term
         if !continues {

@@ -123,7 +123,7 @@ extension Node {
         do throws(EntryCodingError) {
             return try read(question)
         } catch {
-            environment.log(.warning, "node \(peer) asks in a way that this one does not know: \(error)")
+            environment.log(.warning, "cannot decode a request from node \(peer): \(error)")
             return nil
         }
     }

@@ -171,7 +171,7 @@ public final class NodeCore: CoreBody {
         do throws(StartError) {
             try openPartition(partition, of: topic, image, isNewcomer: isNewcomer)
         } catch {
-            node.environment.crash("a partition of \(topic), group \(partition.group): \(error)")
+            node.environment.crash("a partition of \(topic), Raft group \(partition.group): \(error)")
         }
     }
 

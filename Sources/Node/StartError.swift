@@ -18,13 +18,13 @@ public enum StartError: Error, Sendable, CustomStringConvertible {
         switch self {
         case .disk(let error): error.description
         case .unreadableIdentity(let path):
-            "the file `\(path)` in the data directory does not read: is this a Martlet data directory? Choose another with --data-dir"
+            "the file `\(path)` in the data directory cannot be parsed: is this a Martlet data directory? Choose another with --data-dir"
         case .foreignDirectory(let owner, let node):
             "the data directory belongs to node \(owner), but this is node \(node): choose another with --data-dir, or set node.id to \(owner)"
         case .journal(let error): error.description
         case .checkpoint(let error): error.description
         case .featureLevel(let objection): objection
-        case .group(let group, let reason): "group \(group): \(reason)"
+        case .group(let group, let reason): "Raft group \(group): \(reason)"
         }
     }
 }

@@ -37,7 +37,7 @@ extension RecordLogError: CustomStringConvertible {
         case .segmentMissing(let file, let offset): "\(file) (from offset \(offset)) is missing"
         case .manifestCorrupt(let file, let reason): "\(file) is damaged: \(reason)"
         case .notReplayable(let directory, let needs, let journalBegins):
-            "the log in \(directory) needs entries from index \(needs) on, but the journal begins at \(journalBegins)"
+            "the log in \(directory) needs entries from index \(needs), but the journal starts at \(journalBegins)"
         }
     }
 }

@@ -33,7 +33,7 @@ extension ReplicationCore {
         environment.backgroundLane.run {
             let outcome = checkpoint.work()
             if let failure = outcome.failure, failure.kind == .syncFailed {
-                return environment.crash("checkpoint of group \(group): \(failure)")
+                return environment.crash("checkpoint of Raft group \(group) failed: \(failure)")
             }
             inbox.post { $0.finishCheckpoint(group, mark, outcome) }
         }
@@ -44,7 +44,7 @@ extension ReplicationCore {
         replica.checkpointing = false
         replica.machine.finishCheckpoint(mark, outcome)
         if let failure = outcome.failure, !replica.hasToldOfCheckpoint {
-            environment.log(.error, "checkpoint of group \(group) will be tried again: \(failure)")
+            environment.log(.error, "checkpoint of Raft group \(group) failed and will be retried: \(failure)")
         }
         replica.hasToldOfCheckpoint = outcome.failure != nil
         guard outcome.isDurable else { return }

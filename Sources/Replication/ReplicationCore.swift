@@ -103,7 +103,7 @@ public final class ReplicationCore {
     public func add(
         _ group: GroupID, machine: any StateMachine, recovered: Recovered, restartsJournal: Bool = false
     ) throws(RecoveryError) -> Replica {
-        invariant(replicas[group] == nil, "a group is added once")
+        invariant(replicas[group] == nil, "a Raft group must be added only once")
         let raft = try RaftGroup(id: voter, recovered: recovered, limits: limits.raft, random: random.fork(), mutant: mutant)
         let replica = Replica(group: group, machine: machine, raft: raft, checkpointed: recovered.mark, core: self)
         replicas[group] = replica
@@ -138,7 +138,7 @@ public final class ReplicationCore {
     /// Forgets in the journal what it has of a group that is not driven here and never will be.
     /// - Parameter then: called once that is durable.
     public func discard(_ group: GroupID, then: @escaping () -> Void) {
-        invariant(replicas[group] == nil, "a driven group is removed, not discarded")
+        invariant(replicas[group] == nil, "a running Raft group must be removed, not discarded")
         submissions.remove(group, then: then)
         askForTurn()
     }
@@ -195,7 +195,7 @@ public final class ReplicationCore {
         guard before.hasReady else { return announceRole(replica, before, at: now) }
         replica.raft.takeReady(into: &ready)
         if let violation = ready.violation {
-            environment.crash("group \(replica.group): a law of Raft was broken around this node: \(violation)")
+            environment.crash("Raft group \(replica.group): this node detected a violation of a Raft invariant: \(violation)")
             return
         }
         if let observer, let leadership = ready.leadership { observer.changed(leadership, of: replica.group) }
@@ -231,12 +231,13 @@ public final class ReplicationCore {
             replica.stalled = Array(entries[count...])
             stalledUntil = now + Self.stallRetry
             if !replica.hasToldOfStall {
-                environment.log(.error, "group \(replica.group): the disk is full; committed entries wait in the journal")
+                environment.log(.error, "Raft group \(replica.group): the disk is full; committed entries wait in the journal")
             }
             replica.hasToldOfStall = true
         } else if replica.hasToldOfStall {
             replica.hasToldOfStall = false
-            environment.log(.info, "group \(replica.group): the disk has space again; what waited in the journal is applied")
+            environment.log(
+                .info, "Raft group \(replica.group): the disk has space again; the entries that waited in the journal are applied")
         }
     }
 
@@ -307,14 +308,15 @@ public final class ReplicationCore {
     /// Whether an entry of this size would be journaled now: asked before it is proposed, since what is in the log must reach the disk.
     func hasSpace(for bytes: Int) -> Bool {
         if !submissions.isBlocked, journal.hasSpace(for: bytes) {
-            if warnedOfFullDisk { environment.log(.info, "the disk has space again: records are taken") }
+            if warnedOfFullDisk { environment.log(.info, "the disk has space again: records are accepted") }
             warnedOfFullDisk = false
             return true
         }
         if !warnedOfFullDisk {
             environment.log(
                 .error,
-                "the disk is below its reserve: records are refused until there is space (delete records or topics, or shorten retention)")
+                "free disk space is below the reserve: records are rejected until there is space (delete records or topics, or shorten retention)"
+            )
         }
         warnedOfFullDisk = true
         return false

@@ -15,7 +15,7 @@ public struct Tickets {
     public mutating func issue<Value: Sendable>(_ receive: @escaping (Value) -> Void) -> UInt64 {
         defer { next += 1 }
         open[next] = { answer in
-            guard let answer = answer as? Value else { violated("an answer has the type that was asked for") }
+            guard let answer = answer as? Value else { violated("a result must have the requested type") }
             receive(answer)
         }
         return next

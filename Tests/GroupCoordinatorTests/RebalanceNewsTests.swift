@@ -14,7 +14,7 @@ struct RebalanceNewsTests {
         var news = RebalanceNews()
         let lines = (0..<50).compactMap { _ in news.line("g", fact(5)) }
         #expect(lines == Array(repeating: "group g rebalanced after sessionExpired m-1: generation 7, 2 members, 320 ms", count: 10))
-        #expect(news.line("h", fact(6))?.hasSuffix("; 40 rebalances before it were not told") == true)
+        #expect(news.line("h", fact(6))?.hasSuffix("; 40 earlier rebalances were not logged") == true)
         #expect(news.line("h", fact(6))?.hasSuffix("320 ms") == true)
     }
 }

@@ -227,7 +227,7 @@ import Testing
         opened.lane.drain()
         try opened.journal.submit(batch(2) { $0.append(group, [Self.entry(3)]) })
         opened.lane.drain()
-        #expect(opened.client.failure?.contains("entry 3 follows 1") == true)
+        #expect(opened.client.failure?.contains("entry 3 leaves a gap after 1") == true)
         #expect(try Self.open(disk.crash()).groups[group]?.entries == [Self.entry(1)])
     }
 

@@ -73,12 +73,12 @@ import Testing
         new.disk.fill(leaving: 100)
         run([leader, new], turns: 300)
         #expect(new.machine.numbers.isEmpty && new.world.crashReason == nil)
-        #expect(new.world.logged.count { $0.contains("cannot be put in place") } == 1)
+        #expect(new.world.logged.count { $0.contains("cannot be installed") } == 1)
         new.disk.faults.capacity = .max
         run([leader, new], turns: 300, until: { new.machine.numbers.count == 100 })
         #expect(new.machine.numbers.count == 100)
-        #expect(new.world.logged.count { $0.contains("held up") } == 1)
-        #expect(new.world.logged.count { $0.contains("cannot be put in place") } == 1)
+        #expect(new.world.logged.count { $0.contains("after a delay") } == 1)
+        #expect(new.world.logged.count { $0.contains("cannot be installed") } == 1)
     }
 
     @Test(arguments: 1...20 as ClosedRange<UInt64>)

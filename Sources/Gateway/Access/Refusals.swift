@@ -51,8 +51,8 @@ final class Refusals: Sendable {
         if isNew {
             environment.log(
                 .info,
-                "\(refusal.principal.text) at \(refusal.address) \(isTrial ? "would be" : "is") refused: no rule allows \(refusal.operation) on "
-                    + "\(ResourcePattern(refusal.type, refusal.name.text))")
+                "\(refusal.principal.text) at \(refusal.address) \(isTrial ? "would be" : "is") denied: no ACL allows "
+                    + "\(refusal.operation) on \(ResourcePattern(refusal.type, refusal.name.text))")
         }
         return !isTrial
     }

@@ -38,9 +38,9 @@ struct AnswerQueue {
 
     /// Fills a place. Each is filled once: a second answer would be sent to the next request.
     mutating func fill(_ slot: AnswerSlot, _ state: State) {
-        invariant(slot.rawValue &- first < UInt64(count), "an answer belongs to a request that waits")
+        invariant(slot.rawValue &- first < UInt64(count), "a response must belong to a pending request")
         let index = place(slot.rawValue)
-        guard case .waiting = ring[index]?.state else { violated("a request is answered once") }
+        guard case .waiting = ring[index]?.state else { violated("a request must get only one response") }
         if case .ready(let output) = state {
             heldBytes += output.count
             heldBytesInMemory += output.bytesInMemory
@@ -68,7 +68,9 @@ struct AnswerQueue {
     /// Takes the first place, not yet filled, whose answer leaves at once: the common case, without a stay in the ring.
     /// - Returns: the bytes of its request.
     mutating func popWaiting() -> Int {
-        guard count > 0, let entry = ring[place(first)], case .waiting = entry.state else { violated("a request is answered once") }
+        guard count > 0, let entry = ring[place(first)], case .waiting = entry.state else {
+            violated("a request must get only one response")
+        }
         removeFirst(entry.requestBytes)
         return entry.requestBytes
     }

@@ -26,15 +26,15 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .peer: "closed by the client"
-        case .transport(let text): "broken: \(text)"
+        case .transport(let text): "transport error: \(text)"
         case .idle: "idle for too long"
         case .stalledFrame: "a request stayed incomplete for too long"
         case .frameLength(let length): "a frame of \(length) bytes is not a Kafka request\(Self.guess(length))"
         case .malformedHeader(let text): "malformed request header: \(text)"
-        case .unservedApi(let key): "API key \(key) is not served"
-        case .unservedVersion(let key, let version): "\(key) v\(version) is not served"
+        case .unservedApi(let key): "API key \(key) is not supported"
+        case .unservedVersion(let key, let version): "\(key) v\(version) is not supported"
         case .server(let text): text
-        case .shutdown: "the node stops"
+        case .shutdown: "the node is shutting down"
         }
     }
 

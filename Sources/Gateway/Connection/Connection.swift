@@ -375,7 +375,9 @@ extension Connection {
         let quiet = now - lastReceived
         // Not while it is we who do not read; a client that does not read its answers has only itself to wait for.
         if splitter.isMidFrame, !isPaused || !isWritable, quiet > limits.stalledFrameMax { return close(.stalledFrame) }
-        if let login, !login.hasEnded, now - openedAt > limits.handshakeMax { return close(.server("its client did not log in in time")) }
+        if let login, !login.hasEnded, now - openedAt > limits.handshakeMax {
+            return close(.server("the client did not authenticate in time"))
+        }
         if answers.count == 0 {
             if let idleMax = limits.idleMax, quiet > idleMax, restsUntil == nil { return close(.idle) }
             answers.trim()

@@ -32,7 +32,7 @@ struct ConnectionCounts {
 
     /// The end of a connection that was admitted.
     mutating func release(_ address: String) {
-        guard let here = byAddress[address] else { violated("a connection released was admitted") }
+        guard let here = byAddress[address] else { violated("a released connection must have been admitted") }
         byAddress[address] = here == 1 ? nil : here - 1
         count -= 1
     }

@@ -15,10 +15,10 @@ public final class ConnectionRegistry: Sendable {
         public var description: String {
             switch self {
             case .admitted: "admitted"
-            case .nodeFull(let limit): "the node has \(limit) connections, as many as it may"
+            case .nodeFull(let limit): "the node has reached its limit of \(limit) connections"
             case .filesFull(let limit):
-                "the process may have \(limit) files and sockets open, and the last of them are for the node's own: raise the limit (ulimit -n, LimitNOFILE)"
-            case .addressFull(let limit): "its address has \(limit) connections, as many as it may"
+                "the process may open \(limit) files and sockets, and the remaining ones are reserved for the node itself: raise the limit (ulimit -n, LimitNOFILE)"
+            case .addressFull(let limit): "the client's address has reached its limit of \(limit) connections"
             }
         }
     }

@@ -189,7 +189,7 @@ extension CoreDoor {
         do {
             return try writer.takeFrame()
         } catch {
-            violated("numbers always fit their fields: \(error)")
+            violated("numbers must fit their fields: \(error)")
         }
     }
 }

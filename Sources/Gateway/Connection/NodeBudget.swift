@@ -28,7 +28,7 @@ public final class NodeBudget: Sendable {
 
     func give(_ bytes: Int) {
         let (_, left) = used.wrappingSubtract(bytes, ordering: .sequentiallyConsistent)
-        invariant(left >= 0, "a request's bytes are given back once")
+        invariant(left >= 0, "a request's bytes must be released only once")
         if left <= bytesMax / 2, hasWaiters.load(ordering: .sequentiallyConsistent) { wakeWaiters() }
     }
 

@@ -26,7 +26,7 @@ public struct PrincipalRules: Sendable {
             do {
                 expression = Mutex(try Regex(String(text)).matchingSemantics(.unicodeScalar))
             } catch {
-                throw Problem(description: "\(text) is no regular expression: \(error)")
+                throw Problem(description: "\(text) is not a valid regular expression: \(error)")
             }
             self.replacement = replacement
             self.letters = letters
@@ -121,6 +121,6 @@ public struct PrincipalRules: Sendable {
     }
 
     private static func malformed(_ rule: Substring) -> Problem {
-        Problem(description: "DEFAULT, or RULE:PATTERN/REPLACEMENT/ with L or U behind it; this is neither: \(rule)")
+        Problem(description: "expected DEFAULT, or RULE:PATTERN/REPLACEMENT/ optionally followed by L or U, but got: \(rule)")
     }
 }

@@ -46,7 +46,7 @@ extension Request {
             door.meter.answered(apiKey, receivedAt: receivedAt, error: door.writer.firstError)
             connection.answer(slot, frame)
         } catch {
-            connection.close(.server("an answer of \(type(of: message)) v\(version) cannot be written: \(error)"))
+            connection.close(.server("cannot encode the response \(type(of: message)) v\(version): \(error)"))
         }
     }
 

@@ -29,6 +29,6 @@ extension Request {
     /// Sends the client to another node, by the only way that all libraries understand: librdkafka asks the node again that it used last, for as long as that
     /// answers, and would never hear of the leaders that the others have.
     func turnAway() {
-        connection.close(.server("this node is cut off from the majority of its cluster, and does not know who leads"))
+        connection.close(.server("this node is cut off from the majority of its cluster, and does not know the current leaders"))
     }
 }

@@ -72,7 +72,8 @@ extension GatewayCore {
         disconnects.news = []
         let closed = disconnects.closed
         if closed > shared.limits.groups.disconnectStormMin, closed * 5 > disconnects.speaking + closed {
-            return environment.log(.info, "\(closed) members' connections were closed within a second: none is taken for dead by that")
+            return environment.log(
+                .info, "\(closed) connections of group members closed within a second: no member is considered dead because of that")
         }
         for disconnect in news { tell(disconnect, isGone: false) }
         _ = setTimer(at: now + max(.zero, shared.limits.groups.disconnectNotice - Self.disconnectDelay)) { [weak self] in

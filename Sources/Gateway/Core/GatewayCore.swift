@@ -198,7 +198,7 @@ extension GatewayCore: RequestServer {
 
     public func connectionOpened(_ connection: Connection) {
         connection.login = shared.logins[connection.listener].map { Login($0) }
-        if !takeConnection(connection) { connection.close(.server("its address opens more connections than its quota allows")) }
+        if !takeConnection(connection) { connection.close(.server("the client's address exceeded its connection rate quota")) }
     }
 
     public func connectionClosed(_ connection: Connection, _ reason: CloseReason) {

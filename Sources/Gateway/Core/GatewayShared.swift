@@ -68,7 +68,7 @@ public final class GatewayShared: Sendable {
     private static func quotaWindow(_ settings: [String: String]) -> Duration {
         let (count, seconds) = ("quota.window.num", "quota.window.size.seconds")
         guard let count = BrokerConfigs.number(count, in: settings), let seconds = BrokerConfigs.number(seconds, in: settings) else {
-            violated("both have defaults")
+            violated("both quota window settings must have defaults")
         }
         return .seconds(max(1, count - 1) * seconds)
     }

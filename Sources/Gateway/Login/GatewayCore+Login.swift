@@ -21,7 +21,9 @@ extension GatewayCore {
         }
         let isLate = connection.login?.hasEnded ?? false
         connection.close(
-            .server("\(request.apiKey) came \(isLate ? "after the end of its client's login" : "before its client had logged in")"))
+            .server(
+                "\(request.apiKey) arrived \(isLate ? "after the client's SASL session had ended" : "before the client had authenticated")")
+        )
         return false
     }
 
@@ -62,13 +64,13 @@ extension GatewayCore {
 
     public func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
         logIn(connection, token) { [unowned self] result in
-            guard case .success(let answer) = result else { return connection.close(.server("its login failed")) }
+            guard case .success(let answer) = result else { return connection.close(.server("authentication failed")) }
             door.writer.beginFrame()
             door.writer.raw(ByteBuffer(bytes: answer))
             do {
                 connection.answer(slot, try door.writer.takeFrame())
             } catch {
-                violated("any bytes can be sent: \(error)")
+                violated("encoding raw bytes must not fail: \(error)")
             }
         }
     }

@@ -22,7 +22,7 @@ extension RequestHandler {
         do throws(ProtocolError) {
             message = try Message.decode(prefixOf: request.body, version: request.version)
         } catch {
-            return request.connection.close(.server("\(request.apiKey) v\(request.version) does not decode: \(error)"))
+            return request.connection.close(.server("\(request.apiKey) v\(request.version) cannot be decoded: \(error)"))
         }
         if core.authorizer != nil {
             switch admit(&message, for: core.access(of: request)) {

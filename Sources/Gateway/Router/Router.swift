@@ -4,7 +4,7 @@ import KafkaProtocol
 /// Which handler serves which API: the one place that knows all of them. ApiVersions and the check of versions at the door are derived from it.
 enum Router {
     static func serve(_ request: Request, on core: GatewayCore) {
-        guard let handler = handler(for: request.apiKey) else { violated("the connection lets no unserved API through") }
+        guard let handler = handler(for: request.apiKey) else { violated("the connection must reject unsupported APIs") }
         handler.serve(request, on: core)
     }
 

@@ -78,7 +78,7 @@ final class LiveGroup {
 
     /// The member's parked requests stay with it: the caller answers them.
     func remove(_ member: LiveMember) {
-        invariant(members[member.id] === member, "only a member of the group is removed from it")
+        invariant(members[member.id] === member, "only a member of the group may be removed from it")
         members[member.id] = nil
         inOrder.remove(at: position(of: member))
         if let instance = member.info.instanceID, instances[instance] == member.id { instances[instance] = nil }

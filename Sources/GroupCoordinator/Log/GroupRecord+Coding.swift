@@ -85,7 +85,7 @@ extension GroupRecord {
             for _ in 0..<(try packed.count(elementBytes: 2)) {
                 let member = try packed.text()
                 guard byMember.updateValue(try packed.bytes(), forKey: member) == nil else {
-                    throw EntryCodingError(description: "an assignment that names a member twice")
+                    throw EntryCodingError(description: "an assignment lists a member twice")
                 }
             }
             change = .assignment(generation: generation, byMember: byMember, syncMilliseconds: syncMilliseconds)

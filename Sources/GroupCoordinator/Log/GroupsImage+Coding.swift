@@ -19,7 +19,7 @@ extension GroupsImage {
 
     public init(from reader: inout EntryReader) throws(EntryCodingError) {
         (groups, transactional) = try PackedReader.read(from: &reader) { packed throws(EntryCodingError) in
-            try packed.begin(GroupRecord.versions, "an image of groups")
+            try packed.begin(GroupRecord.versions, "a snapshot of consumer groups")
             let count = try packed.count(elementBytes: 8)
             var groups = NameTable<GroupImage>()
             groups.reserveCapacity(count)
@@ -116,7 +116,7 @@ extension PackedReader {
         group.generation = try int32()
         let number = try byte()
         guard let phase = GroupPhase(rawValue: number) else {
-            throw EntryCodingError(description: "a group's phase \(number), which this version of Martlet does not know")
+            throw EntryCodingError(description: "group state \(number), which this version of Martlet does not know")
         }
         group.phase = phase
         group.protocolType = try optionalText()
@@ -163,5 +163,5 @@ extension PackedReader {
 
 /// Whoever writes an image sorts it; anything else is damage, and names that stand twice would be lost in silence.
 private func inOrder<Name: Comparable>(_ previous: Name?, _ name: Name) throws(EntryCodingError) {
-    if let previous, previous >= name { throw EntryCodingError(description: "an image of groups that is not in order") }
+    if let previous, previous >= name { throw EntryCodingError(description: "a snapshot of consumer groups is not sorted") }
 }

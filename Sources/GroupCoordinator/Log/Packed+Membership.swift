@@ -100,7 +100,7 @@ extension PackedReader {
     private mutating func cause() throws(EntryCodingError) -> RebalanceCause {
         let number = try byte()
         guard let kind = RebalanceCause.Kind(rawValue: number) else {
-            throw EntryCodingError(description: "a rebalance's cause of kind \(number), which this version of Martlet does not know")
+            throw EntryCodingError(description: "a rebalance cause of kind \(number), which this version of Martlet does not know")
         }
         let member = try text()
         let clientID = try commonText()

@@ -39,7 +39,7 @@ struct PackedReader {
     mutating func begin(_ versions: FormatVersions, _ what: @autoclosure () -> String) throws(EntryCodingError) {
         version = Int(try byte())
         guard let level = versions.level(of: version) else {
-            throw EntryCodingError(description: "\(what()) in version \(version): written by a newer Martlet; upgrade this node")
+            throw EntryCodingError(description: "\(what()) has version \(version): written by a newer Martlet; upgrade this node")
         }
         featureLevel = level
     }
@@ -56,7 +56,7 @@ struct PackedReader {
         switch try byte() {
         case 0: false
         case 1: true
-        case let other: throw EntryCodingError(description: "a flag of \(other)")
+        case let other: throw EntryCodingError(description: "invalid boolean value \(other)")
         }
     }
 
@@ -68,10 +68,10 @@ struct PackedReader {
         while true {
             let next = try byte()
             // The tenth byte has room for one bit.
-            guard shift < 63 || next <= 1 else { throw EntryCodingError(description: "a number above 64 bits") }
+            guard shift < 63 || next <= 1 else { throw EntryCodingError(description: "a number exceeds 64 bits") }
             value |= UInt64(next & 0x7F) << shift
             if next < 0x80 {
-                guard next != 0 else { throw EntryCodingError(description: "a number with needless bytes") }
+                guard next != 0 else { throw EntryCodingError(description: "a number is encoded with redundant bytes") }
                 return value
             }
             shift += 7
@@ -85,7 +85,7 @@ struct PackedReader {
 
     /// A number written with `signed` that must fit a narrower type.
     mutating func int32() throws(EntryCodingError) -> Int32 {
-        guard let value = Int32(exactly: try signed()) else { throw EntryCodingError(description: "a number above 32 bits") }
+        guard let value = Int32(exactly: try signed()) else { throw EntryCodingError(description: "a number exceeds 32 bits") }
         return value
     }
 
@@ -116,7 +116,7 @@ struct PackedReader {
 
     private mutating func text(length: Int) throws(EntryCodingError) -> String {
         guard let text = String(strictUTF8: try take(length)) else {
-            throw EntryCodingError(description: "a text that is not UTF-8")
+            throw EntryCodingError(description: "a string is not valid UTF-8")
         }
         return text
     }
@@ -127,5 +127,5 @@ struct PackedReader {
         return UnsafeRawBufferPointer(rebasing: source[position..<position + length])
     }
 
-    private static let short = EntryCodingError(description: "a record ends too early")
+    private static let short = EntryCodingError(description: "a record is truncated")
 }

@@ -112,7 +112,7 @@ extension ConsumerGroups {
         member.touch(from: join.client, for: .joining, at: decision.now)
         let cause: RebalanceCause
         switch group.phase {
-        case .empty: violated("an empty group has no members")
+        case .empty: violated("an empty group must have no members")
         case .preparing:
             park(join, of: member, group, &decision)
             completeIfReady(group, &decision)

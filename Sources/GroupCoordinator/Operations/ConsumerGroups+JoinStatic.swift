@@ -26,7 +26,7 @@ extension ConsumerGroups {
         deadlines.armSession(of: member, in: group)
 
         switch group.phase {
-        case .empty: violated("an empty group has no members")
+        case .empty: violated("an empty group must have no members")
         case .preparing:
             park(join, of: member, group, &decision)
             completeIfReady(group, &decision)

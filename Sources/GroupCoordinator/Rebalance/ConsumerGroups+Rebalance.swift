@@ -14,7 +14,7 @@ extension ConsumerGroups {
         switch group.phase {
         case .empty:
             gathering = LivePhase.Gathering(quietUntil: now + limits.joinQuiet, until: now + limits.joinWaitMax)
-        case .preparing: violated("a rebalance is begun once")
+        case .preparing: violated("a rebalance must not start while one is being prepared")
         case .completing: group.formerAssignments = [:]
         case .stable: break
         }
@@ -88,7 +88,7 @@ extension ConsumerGroups {
         } else {
             group.leader = members.first { $0.join != nil }?.id
         }
-        guard let leader = group.leader else { violated("a generation has a member that joined") }
+        guard let leader = group.leader else { violated("a generation must have a member that joined") }
         let former = image.groups[group.name]
         let generation = Self.next(former?.generation ?? 0)
         let protocolName = group.chooseProtocol()

@@ -19,7 +19,7 @@ extension ConsumerGroups {
             return
         }
         switch group.phase {
-        case .empty: violated("an empty group has no members to remove")
+        case .empty: violated("an empty group must have no members to remove")
         case .preparing(var preparing):
             for (_, cause) in leavers { preparing.draft.note(cause) }
             group.phase = .preparing(preparing)

@@ -21,7 +21,7 @@ struct RebalanceNews {
         defer { untold = 0 }
         // The words are those of `martlet groups explain --output json`, which tells the whole story.
         let cause = fact.causes.first.map { " after \($0.kind)\($0.member.isEmpty ? "" : " \($0.member)")" } ?? ""
-        let others = untold > 0 ? "; \(untold) rebalances before it were not told" : ""
+        let others = untold > 0 ? "; \(untold) earlier rebalances were not logged" : ""
         return
             "group \(group) rebalanced\(cause): generation \(fact.generation), \(fact.members) members, \(fact.joinMilliseconds) ms\(others)"
     }

@@ -27,13 +27,13 @@ struct JournalIndex: Sendable {
 
     /// Adds a segment behind the others.
     mutating func begin(segment: UInt64) {
-        invariant(segments.last.map { $0.number + 1 == segment } ?? true, "segments are numbered without gaps")
+        invariant(segments.last.map { $0.number + 1 == segment } ?? true, "journal segments must be numbered without gaps")
         segments.append(SegmentUse(number: segment))
     }
 
     /// Lets the oldest segment go.
     mutating func forgetOldestSegment() {
-        invariant(segments.first?.liveRecords == 0, "a segment that goes holds nothing live")
+        invariant(segments.first?.liveRecords == 0, "a journal segment that is removed must hold no live records")
         segments.removeFirst()
     }
 
@@ -56,8 +56,10 @@ struct JournalIndex: Sendable {
             guard let first = entries.first, let last = entries.last else { return nil }
             let slot = slot(group)
             let log = places[slot]?.admitted ?? (.zero, .zero)
-            if first.index > log.last.next { return "group \(group): entry \(first.index) follows \(log.last)" }
-            if first.index <= log.released { return "group \(group): entry \(first.index) was released with \(log.released)" }
+            if first.index > log.last.next { return "Raft group \(group): entry \(first.index) leaves a gap after \(log.last)" }
+            if first.index <= log.released {
+                return "Raft group \(group): entry \(first.index) was already released (the journal is released through \(log.released))"
+            }
             places[slot]?.admitted.last = last.index
         case .released(let group, let mark):
             let slot = slot(group)

@@ -26,7 +26,7 @@ struct FlushReader {
     /// The next record and its position in the segment; nil after the last.
     mutating func next() throws(RecordView.Fault) -> (record: RecordView, position: Int64)? {
         guard left > 0 else { return nil }
-        guard offset <= bytes.count else { throw .damaged("a flush has fewer records than it says") }
+        guard offset <= bytes.count else { throw .damaged("a flush has fewer records than its header declares") }
         let at = recordPosition
         let record = try RecordView(
             UnsafeRawBufferPointer(rebasing: bytes[offset...]), generation: header.generation, segment: segment, position: at,

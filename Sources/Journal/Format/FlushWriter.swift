@@ -222,7 +222,7 @@ struct FlushWriter {
         mutating func finish(length: Int) {
             pad(to: FlushHeader.alignment)
             closePiece()
-            invariant(offset == length, "a flush is as long as was measured")
+            invariant(offset == length, "a flush must have its precomputed length")
         }
     }
 }

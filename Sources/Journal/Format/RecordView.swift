@@ -33,9 +33,11 @@ struct RecordView {
     init(
         _ source: UnsafeRawBufferPointer, generation: UInt64, segment: UInt64, position: Int64, checksumWaived: Bool = false
     ) throws(Fault) {
-        guard source.count >= RecordFormat.headerBytes else { throw .damaged("a record's header is cut off") }
+        guard source.count >= RecordFormat.headerBytes else { throw .damaged("a record header is truncated") }
         let length = Int(source.integer(at: 4, as: UInt32.self))
-        guard length >= RecordFormat.headerBytes, length <= source.count else { throw .damaged("a record's length is \(length)") }
+        guard length >= RecordFormat.headerBytes, length <= source.count else {
+            throw .damaged("a record has the invalid length \(length)")
+        }
         bytes = UnsafeRawBufferPointer(rebasing: source[..<length])
         self.length = length
         if !checksumWaived {
@@ -45,8 +47,8 @@ struct RecordView {
         }
         let kind: UInt8 = source.integer(at: 8)
         let version: UInt8 = source.integer(at: 9)
-        guard let kind = RecordFormat.Kind(rawValue: kind) else { throw .notUnderstood("a record of the unknown kind \(kind)") }
-        guard version == RecordFormat.version else { throw .notUnderstood("a record of the unknown version \(version)") }
+        guard let kind = RecordFormat.Kind(rawValue: kind) else { throw .notUnderstood("unknown record kind \(kind)") }
+        guard version == RecordFormat.version else { throw .notUnderstood("unknown record version \(version)") }
         self.kind = kind
         group = GroupID(source.integer(at: 16))
         index = LogIndex(source.integer(at: 24))
@@ -54,22 +56,26 @@ struct RecordView {
         self.count = count
         let body = length - RecordFormat.headerBytes
         switch kind {
-        case .hardState: guard body == RecordFormat.hardStateBytes else { throw .notUnderstood("a hard state of \(body) bytes") }
-        case .released, .restarted: guard body == RecordFormat.markBytes else { throw .notUnderstood("a mark of \(body) bytes") }
-        case .removed: guard body == 0 else { throw .notUnderstood("a removal of \(body) bytes") }
+        case .hardState:
+            guard body == RecordFormat.hardStateBytes else {
+                throw .notUnderstood("a hard state record has the unexpected size of \(body) bytes")
+            }
+        case .released, .restarted:
+            guard body == RecordFormat.markBytes else { throw .notUnderstood("a mark record has the unexpected size of \(body) bytes") }
+        case .removed: guard body == 0 else { throw .notUnderstood("a removal record has the unexpected size of \(body) bytes") }
         case .entries:
             guard count > 0, count <= body / RecordFormat.entryBytes, index > .zero,
                 !index.rawValue.addingReportingOverflow(UInt64(count)).overflow
-            else { throw .notUnderstood("\(count) entries from \(index) in \(body) bytes") }
+            else { throw .notUnderstood("an invalid record of \(count) entries from index \(index) in \(body) bytes") }
             var rest = body - count * RecordFormat.entryBytes
             for entry in 0..<count {
                 let place = RecordFormat.headerBytes + entry * RecordFormat.entryBytes
                 rest -= Int(bytes.integer(at: place + 8, as: UInt32.self))
-                guard rest >= 0 else { throw .notUnderstood("payloads that are longer than their record") }
+                guard rest >= 0 else { throw .notUnderstood("the entry payloads are longer than their record") }
                 let kind: UInt8 = bytes.integer(at: place + 12)
-                guard LogEntry.Kind(rawValue: kind) != nil else { throw .notUnderstood("an entry of the unknown kind \(kind)") }
+                guard LogEntry.Kind(rawValue: kind) != nil else { throw .notUnderstood("unknown entry kind \(kind)") }
             }
-            guard rest == 0 else { throw .notUnderstood("payloads that are shorter than their record") }
+            guard rest == 0 else { throw .notUnderstood("the entry payloads are shorter than their record") }
         }
     }
 

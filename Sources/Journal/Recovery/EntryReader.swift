@@ -93,7 +93,9 @@ struct EntryReader {
                 let record = try RecordView(
                     UnsafeRawBufferPointer(rebasing: bytes[offset..<offset + place.length]), generation: 0, segment: place.segment,
                     position: place.position, checksumWaived: true)
-                guard record.kind == .entries, record.group == wanted.group else { throw .damaged("another record than was there") }
+                guard record.kind == .entries, record.group == wanted.group else {
+                    throw .damaged("found a different record than the one that was written here")
+                }
                 record.forEachEntry { entry in
                     guard entry.index >= place.first, entry.index <= place.last else { return }
                     let payload = buffer.getSlice(at: offset + entry.offset, length: entry.length) ?? ByteBuffer()

@@ -42,7 +42,7 @@ struct SegmentScan {
         } catch let error as DiskError {
             throw JournalError(error)
         } catch FlushHeader.Fault.unknownVersion(let version) {
-            throw .notUnderstood(file: path, offset: position, reason: "a flush of the unknown version \(version)")
+            throw .notUnderstood(file: path, offset: position, reason: "unknown flush version \(version)")
         } catch { return nil }
     }
 
@@ -53,7 +53,7 @@ struct SegmentScan {
         while true {
             guard let header = try header(at: position) else { return Stop(position: position, reason: "no flush header") }
             if let nextSequence, header.sequence != nextSequence {
-                return Stop(position: position, reason: "flush \(header.sequence) where \(nextSequence) should be")
+                return Stop(position: position, reason: "found flush \(header.sequence), expected flush \(nextSequence)")
             }
             found.removeAll(keepingCapacity: true)
             if let fault = try read(header, at: position, into: &found) {
@@ -72,10 +72,10 @@ struct SegmentScan {
     /// Reads the records of one flush.
     /// - Returns: what is wrong with it; nil if it is whole.
     private func read(_ header: FlushHeader, at position: Int64, into found: inout [Found]) throws(JournalError) -> String? {
-        guard header.length <= window.size - position, let length = Int(exactly: header.length) else { return "a flush is cut off" }
+        guard header.length <= window.size - position, let length = Int(exactly: header.length) else { return "a flush is truncated" }
         let bytes: UnsafeRawBufferPointer?
         do { bytes = try window.bytes(at: position, count: length) } catch { throw JournalError(error) }
-        guard let bytes else { return "a flush is cut off" }
+        guard let bytes else { return "a flush is truncated" }
         var reader = FlushReader(header, bytes, segment: segment, position: position, checksumWaived: acceptsTornTail)
         do throws(RecordView.Fault) {
             while let (record, position) = try reader.next() {

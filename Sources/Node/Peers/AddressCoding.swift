@@ -36,7 +36,7 @@ enum AddressCoding {
     static func troubles(_ answer: ByteBuffer) throws(EntryCodingError) -> [String] {
         var reader = EntryReader(answer)
         guard try reader.int(UInt8.self) == QuestionKind.addresses.rawValue else {
-            throw EntryCodingError(description: "this is the answer to another question")
+            throw EntryCodingError(description: "the response belongs to a different request")
         }
         return try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in try reader.text() }
     }

@@ -50,7 +50,7 @@ public final class AddressDesk: Sendable {
         do throws(EntryCodingError) {
             addresses = try AddressCoding.addresses(question)
         } catch {
-            return environment.log(.warning, "node \(peer) asks to try addresses in a way that this one does not know: \(error)")
+            return environment.log(.warning, "cannot decode an address check request from node \(peer): \(error)")
         }
         let visit = state.withLock { state in state.visit.flatMap { state.asking.insert(peer).inserted ? $0 : nil } }
         visit?(Array(addresses.prefix(Self.addressesMax)), peer) { [self] troubles in

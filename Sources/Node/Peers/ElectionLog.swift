@@ -15,6 +15,6 @@ final class ElectionLog: Sendable {
     func end(_ node: NodeID, groups: Int) {
         guard let since = begun.withLock({ $0.removeValue(forKey: node) }) else { return }
         let took = (environment.clock.now - since).milliseconds
-        environment.log(.info, "others lead what node \(node) led, \(groups) groups, after \(took) ms")
+        environment.log(.info, "the Raft groups that node \(node) led have new leaders: \(groups) groups, after \(took) ms")
     }
 }

@@ -62,7 +62,7 @@ enum GroupLeaveCoding {
     static func response(_ answer: ByteBuffer) throws(EntryCodingError) -> LeaveGroupResponse? {
         var reader = EntryReader(answer)
         let kind = try reader.int(UInt8.self)
-        guard kind == QuestionKind.leave.rawValue else { throw EntryCodingError(description: "an answer of kind \(kind)") }
+        guard kind == QuestionKind.leave.rawValue else { throw EntryCodingError(description: "unexpected response kind \(kind)") }
         guard try reader.flag() else { return nil }
         var response = LeaveGroupResponse()
         response.errorCode = ErrorCode(rawValue: try reader.int(Int16.self))
@@ -89,7 +89,7 @@ extension Node {
                 }
             }
         } catch {
-            environment.log(.warning, "node \(peer) has members leave a group in a way that this one does not know: \(error)")
+            environment.log(.warning, "cannot decode a forwarded LeaveGroup request from node \(peer): \(error)")
         }
     }
 }

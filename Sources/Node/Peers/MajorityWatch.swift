@@ -38,7 +38,7 @@ struct MajorityWatch {
         if lines.isEmpty {
             guard hasTold else { return [] }
             hasTold = false
-            return ["every group has a majority of its nodes again"]
+            return ["every Raft group has a majority of its nodes again"]
         }
         guard !hasTold, now - since >= Self.patience else { return [] }
         hasTold = true
@@ -81,8 +81,8 @@ struct MajorityWatch {
         let nodes = "node\(missing.count == 1 ? "" : "s") \(missing.map { "\($0)" }.joined(separator: ", "))"
         let consequence =
             lack.mayBeLedElsewhere
-            ? "if those nodes live, they lead them without this one, and clients are sent there"
-            : "nothing of them can be written until enough of those nodes are back; committed records can be read"
-        return "\(groups.joined(separator: ", ")) lack the majority of their nodes, since \(nodes) cannot be reached: \(consequence)"
+            ? "if those nodes are running, they lead these groups without this node, and clients are directed to them"
+            : "writes to them fail until enough of those nodes are back; committed records can be read"
+        return "\(groups.joined(separator: ", ")) lack a majority of their nodes, because \(nodes) cannot be reached: \(consequence)"
     }
 }

@@ -76,7 +76,7 @@ extension Node {
 
     private func came(_ peer: NodeID) {
         noteStanding(of: peer)
-        environment.log(.info, "node \(peer) is heard from")
+        environment.log(.info, "node \(peer) is reachable")
         for inbox in replicationInboxes { inbox.post { $0.peerCame(peer) } }
     }
 
@@ -84,7 +84,7 @@ extension Node {
     func lost(_ peer: NodeID) {
         elections.begin(peer)
         noteStanding(of: peer)
-        environment.log(.warning, "node \(peer) is not heard from any more: what it led elects others")
+        environment.log(.warning, "node \(peer) is unresponsive: the Raft groups that it led elect new leaders")
         for inbox in replicationInboxes { inbox.post { $0.peerLost(peer) } }
         questions.lost(peer)
     }

@@ -76,7 +76,7 @@ extension NodeCore {
             if !hasToldOfRemoval {
                 node.environment.log(
                     .warning,
-                    "this node was removed from the cluster; `martlet cluster activate \(record.id)`, asked of another node, takes it in again"
+                    "this node was removed from the cluster; to add it back, run `martlet cluster activate \(record.id)` against another node"
                 )
             }
             hasToldOfRemoval = true

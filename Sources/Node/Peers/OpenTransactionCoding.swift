@@ -30,7 +30,7 @@ enum OpenTransactionCoding {
     static func isOpen(_ answer: ByteBuffer) throws(EntryCodingError) -> Bool? {
         var reader = EntryReader(answer)
         let kind = try reader.int(UInt8.self)
-        guard kind == QuestionKind.openTransaction.rawValue else { throw EntryCodingError(description: "an answer of kind \(kind)") }
+        guard kind == QuestionKind.openTransaction.rawValue else { throw EntryCodingError(description: "unexpected response kind \(kind)") }
         return try reader.flag() ? try reader.flag() : nil
     }
 }

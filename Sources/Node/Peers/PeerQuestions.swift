@@ -46,7 +46,7 @@ final class PeerQuestions: Sendable {
                 do throws(EntryCodingError) {
                     done(try read(answer))
                 } catch {
-                    environment.log(.debug, "node \(node) gives an answer that this one does not know: \(error)")
+                    environment.log(.debug, "cannot decode a response from node \(node): \(error)")
                     done(nil)
                 }
             }

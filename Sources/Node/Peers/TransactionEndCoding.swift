@@ -40,7 +40,7 @@ enum TransactionEndCoding {
     static func isWritten(_ answer: ByteBuffer) throws(EntryCodingError) -> Bool {
         var reader = EntryReader(answer)
         let kind = try reader.int(UInt8.self)
-        guard kind == QuestionKind.endTransaction.rawValue else { throw EntryCodingError(description: "an answer of kind \(kind)") }
+        guard kind == QuestionKind.endTransaction.rawValue else { throw EntryCodingError(description: "unexpected response kind \(kind)") }
         return try reader.flag()
     }
 }

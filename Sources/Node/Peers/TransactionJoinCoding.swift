@@ -45,7 +45,7 @@ enum TransactionJoinCoding {
     static func number(_ answer: ByteBuffer) throws(EntryCodingError) -> TransactionNumber? {
         var reader = EntryReader(answer)
         let kind = try reader.int(UInt8.self)
-        guard kind == QuestionKind.joinTransaction.rawValue else { throw EntryCodingError(description: "an answer of kind \(kind)") }
+        guard kind == QuestionKind.joinTransaction.rawValue else { throw EntryCodingError(description: "unexpected response kind \(kind)") }
         guard try reader.flag() else { return nil }
         let error = ErrorCode(rawValue: try reader.int(Int16.self))
         return error.isNone ? .success(try reader.int()) : .failure(error)

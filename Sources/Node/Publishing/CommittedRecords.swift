@@ -43,7 +43,7 @@ struct CommittedRecords: Sendable {
             switch piece {
             case .bytes(let part): bytes.writeImmutableBuffer(part)
             case .file(let region):
-                guard let region = region as? DiskRegion else { violated("a file piece of what was read is a DiskRegion") }
+                guard let region = region as? DiskRegion else { violated("a file region in a read result must be a DiskRegion") }
                 bytes.writeImmutableBuffer(try region.read())
             }
         }

@@ -104,7 +104,7 @@ extension NodeCore {
         guard now >= begun + PublishingSchedule.courtesy, now >= publishing.pauses[group]?.until ?? now, let published = partition.target
         else { return }
         guard let publisher = node.configuration.publisher else {
-            return pausePublishing(group, "this node is not told of a SeaweedMQ: set seaweedmq.broker as on the others")
+            return pausePublishing(group, "this node has no SeaweedMQ broker configured: set seaweedmq.broker as on the other nodes")
         }
         let number = publishing.nextNumber
         publishing.nextNumber += 1
@@ -165,7 +165,7 @@ extension NodeCore {
         let place = partition.settings.place
         node.environment.log(
             .warning,
-            "\(place.topic)-\(place.partition) is not published from offset \(partition.publishedTo) on, and tried again; some records may come twice: \(why)"
+            "publishing \(place.topic)-\(place.partition) failed and will be retried from offset \(partition.publishedTo); some records may be delivered twice: \(why)"
         )
     }
 }

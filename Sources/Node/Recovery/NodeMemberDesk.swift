@@ -74,7 +74,7 @@ final class NodeMemberDesk: MemberDesk {
             case .refound(let group, let term): refound(group, after: term)
             }
         } catch {
-            environment.log(.warning, "node \(peer) asks for groups in a way that this one does not know: \(error)")
+            environment.log(.warning, "cannot decode a request about Raft group members from node \(peer): \(error)")
         }
     }
 

@@ -50,7 +50,7 @@ extension Node {
         do throws(EntryCodingError) {
             clients = try ClientTraceCoding.clients(question)
         } catch {
-            return environment.log(.warning, "node \(peer) asks for clients in a way that this one does not know: \(error)")
+            return environment.log(.warning, "cannot decode a request about clients from node \(peer): \(error)")
         }
         ask({ core in core.gateway.traces(of: clients) }) { [questions] (traces: [[ClientTrace]]) in
             let together = clients.indices.map { position in

@@ -66,7 +66,7 @@ extension Node {
         do throws(EntryCodingError) {
             groups = try LogEndsCoding.groups(question)
         } catch {
-            return environment.log(.warning, "node \(peer) asks for partitions in a way that this one does not know: \(error)")
+            return environment.log(.warning, "cannot decode a request about partitions from node \(peer): \(error)")
         }
         ask({ core in
             groups.compactMap { group in

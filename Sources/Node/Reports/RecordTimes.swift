@@ -74,7 +74,7 @@ extension Node {
                 questions.answer(number, of: peer, RecordTimesCoding.answer(times))
             }
         } catch {
-            environment.log(.warning, "node \(peer) asks when records were written in a way that this one does not know: \(error)")
+            environment.log(.warning, "cannot decode a request for record timestamps from node \(peer): \(error)")
         }
     }
 }

@@ -14,7 +14,7 @@ struct SlowSyncs {
         longest = max(longest, took)
         guard now >= next else { return nil }
         defer { (next, count, longest) = (now + Self.interval, 0, .zero) }
-        let before = count > 1 ? "; \(count) times since this was told last, for up to \(longest.milliseconds) ms" : ""
-        return "the disk took \(took.milliseconds) ms to make the journal durable, and whoever wrote has waited\(before)"
+        let before = count > 1 ? "; \(count) slow syncs since the last such message, the longest \(longest.milliseconds) ms" : ""
+        return "the disk took \(took.milliseconds) ms to sync the journal, which delayed writes\(before)"
     }
 }

@@ -69,7 +69,7 @@ extension Node {
             let (core, lacking) = try SyncCoding.decode(bytes)
             gateway.sync.note(lacking, from: peer, core: core)
         } catch {
-            environment.log(.warning, "node \(peer) tells of its replicas what this one does not know: \(error)")
+            environment.log(.warning, "cannot decode the replica status report from node \(peer): \(error)")
         }
     }
 }

@@ -33,7 +33,7 @@ struct EntryLog: Sendable {
 
     /// Appends what follows `last`.
     mutating func append(_ entry: LogEntry) {
-        invariant(entry.index == last.index.next, "entries follow each other in the log")
+        invariant(entry.index == last.index.next, "log entries must have consecutive indexes")
         storage.append(entry)
         byteCount += entry.cost
         last = entry.position
@@ -42,7 +42,7 @@ struct EntryLog: Sendable {
     /// Removes `index` and everything after it.
     mutating func truncate(from index: LogIndex) {
         guard index <= last.index else { return }
-        invariant(index > start.index, "only entries in memory are truncated")
+        invariant(index > start.index, "only entries in memory may be truncated")
         let before = index.previous
         let term = term(at: before) ?? start.term
         let first = offset(of: index)
@@ -91,7 +91,7 @@ struct EntryLog: Sendable {
     /// Appends the entries `first...through` to `list`.
     func copy(from first: LogIndex, through: LogIndex, into list: inout [LogEntry]) {
         guard first <= through else { return }
-        invariant(first > start.index && through <= last.index, "entries asked for are in memory")
+        invariant(first > start.index && through <= last.index, "the requested entries must be in memory")
         if first == through {
             list.append(storage[offset(of: first)])
         } else {

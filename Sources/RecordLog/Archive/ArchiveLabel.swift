@@ -79,12 +79,14 @@ public struct ArchiveLabel: Hashable, Sendable {
         guard let length = Self.byteCount(endOf: object), length <= object.readableBytes,
             let bytes = object.getBytes(at: object.writerIndex - length, length: length - 4), var reader = ByteReader(checksummed: bytes),
             reader.read(UInt32.self) == Self.magic, let version = reader.read(UInt16.self)
-        else { throw ArchiveObjectError("it does not end as an archived segment does") }
+        else { throw ArchiveObjectError("the object does not end with the footer of an archived segment") }
         guard Self.versions.contains(version) else {
-            throw ArchiveObjectError("it has version \(version), and this Martlet knows those up to \(Self.versions.upperBound)")
+            throw ArchiveObjectError(
+                "the object has format version \(version), but this version of Martlet supports only versions up to \(Self.versions.upperBound)"
+            )
         }
         guard let label = ArchiveLabel(&reader, version), reader.left == 0 else {
-            throw ArchiveObjectError("what it says of itself does not read")
+            throw ArchiveObjectError("the object's footer cannot be decoded")
         }
         self = label
     }

@@ -42,11 +42,13 @@ public struct ArchiveObject: Sendable {
         label = try ArchiveLabel(endOf: content)
         guard label.segment.size > 0, let batches = content.getSlice(at: content.readerIndex, length: Int(clamping: label.segment.size))
         else {
-            throw ArchiveObjectError("it is shorter than it says")
+            throw ArchiveObjectError("the object is shorter than its footer declares")
         }
         let said = label.segment
         let contents = try Contents(batches, said.epoch, said.generation > 0 ? (said.baseOffset, said.generation) : nil)
-        guard contents.label(label.place, label.topic) == label else { throw ArchiveObjectError("it holds something else than it says") }
+        guard contents.label(label.place, label.topic) == label else {
+            throw ArchiveObjectError("the object's content does not match its footer")
+        }
         index = contents.index
         self.content = content
     }
@@ -57,7 +59,7 @@ public struct ArchiveObject: Sendable {
         let name = place.name(of: segment)
         let content = try store.read(name)
         do throws(ArchiveObjectError) { self = try ArchiveObject(content) } catch { throw ArchiveObjectError("\(name): \(error)") }
-        guard self.segment == segment else { throw ArchiveObjectError("\(name) is another segment than the one that was archived") }
+        guard self.segment == segment else { throw ArchiveObjectError("\(name) is not the segment that was archived") }
     }
 
     /// What batches say.
@@ -92,7 +94,7 @@ public struct ArchiveObject: Sendable {
         private static func next(_ bytes: ByteBuffer) throws(ArchiveObjectError) -> RecordBatch {
             let batch: RecordBatch
             do throws(RecordsError) { batch = try RecordBatch(parsing: bytes) } catch {
-                throw ArchiveObjectError("a batch does not read: \(error)")
+                throw ArchiveObjectError("a batch cannot be decoded: \(error)")
             }
             guard batch.hasValidChecksum else {
                 throw ArchiveObjectError("the checksum of the batch at offset \(batch.header.baseOffset) is wrong")
@@ -102,7 +104,9 @@ public struct ArchiveObject: Sendable {
 
         private mutating func take(_ header: RecordBatchHeader) throws(ArchiveObjectError) {
             guard header.baseOffset >= segment.endOffset, header.nextOffset > header.baseOffset else {
-                throw ArchiveObjectError("the batch at offset \(header.baseOffset) comes after \(segment.endOffset)")
+                throw ArchiveObjectError(
+                    "the batch at offset \(header.baseOffset) is out of order or has an invalid offset range: the previous batch ends at \(segment.endOffset)"
+                )
             }
             index.note(
                 relativeOffset: header.baseOffset - segment.baseOffset, size: header.sizeInBytes, maxTimestamp: header.maxTimestamp)

@@ -51,10 +51,14 @@ extension Manifest {
     init(decoding bytes: [UInt8], file: String) throws(RecordLogError) {
         guard var reader = ByteReader(checksummed: bytes) else { throw .manifestCorrupt(file: file, reason: "its checksum does not match") }
         guard reader.read(UInt32.self) == Self.magic, let version = reader.read(UInt16.self), reader.read(UInt16.self) != nil else {
-            throw .manifestCorrupt(file: file, reason: "it is no manifest")
+            throw .manifestCorrupt(file: file, reason: "it is not a manifest")
         }
         guard Self.versions.contains(version) else {
-            throw .manifestCorrupt(file: file, reason: "it has version \(version), and this Martlet knows \(Self.versions.upperBound)")
+            throw .manifestCorrupt(
+                file: file,
+                reason:
+                    "it has format version \(version), but this version of Martlet supports only versions up to \(Self.versions.upperBound)"
+            )
         }
         guard let manifest = Manifest(&reader, hasHoles: version >= 2), reader.left == 0 else {
             throw .manifestCorrupt(file: file, reason: "its fields contradict each other")

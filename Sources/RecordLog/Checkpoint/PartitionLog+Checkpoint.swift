@@ -10,7 +10,7 @@ extension PartitionLog {
     /// - Precondition: no other checkpoint of this log is under way.
     /// - Throws: only if the directory of a partition without records cannot be made, or the file of a segment cannot be opened.
     public func beginCheckpoint(applied: AppliedPosition, ownerState: ByteBuffer) throws(RecordLogError) -> CheckpointJob {
-        invariant(!checkpointInFlight, "a log has one checkpoint at a time")
+        invariant(!checkpointInFlight, "only one checkpoint of a log may run at a time")
         if !hasDirectory {
             try onDisk { () throws(DiskError) in try disk.createDirectory(directory) }
             hasDirectory = true
@@ -32,7 +32,7 @@ extension PartitionLog {
 
     /// Takes note of a checkpoint that has run.
     public func finishCheckpoint(_ result: CheckpointResult) {
-        invariant(checkpointInFlight, "a checkpoint that ends has begun")
+        invariant(checkpointInFlight, "a checkpoint must begin before it finishes")
         checkpointInFlight = false
         for reader in result.indexed {
             adopt(reader)

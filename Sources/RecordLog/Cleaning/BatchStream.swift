@@ -31,7 +31,9 @@ struct BatchStream {
                 let batch = try RecordBatch(parsing: piece)
                 guard batch.header.baseOffset >= offset, batch.header.nextOffset > batch.header.baseOffset,
                     batch.header.nextOffset <= endOffset
-                else { throw .corrupt("a batch says it has the offsets from \(batch.header.baseOffset) to \(batch.header.lastOffset)") }
+                else {
+                    throw .corrupt("a batch declares the invalid offset range \(batch.header.baseOffset) to \(batch.header.lastOffset)")
+                }
                 guard batch.hasValidChecksum else { throw .corrupt("the batch's checksum does not match") }
                 piece.moveReaderIndex(forwardBy: batch.header.sizeInBytes)
                 offset = batch.header.nextOffset

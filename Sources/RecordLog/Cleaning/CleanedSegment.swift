@@ -70,7 +70,7 @@ struct CleanedSegment {
 
     private func header(of batch: ByteBuffer) throws(RecordLogError) -> RecordBatchHeader {
         do throws(RecordsError) { return try RecordBatchHeader(parsing: batch) } catch {
-            violated("a batch that was read or made is one: \(error)")
+            violated("a batch that compaction read or built must be valid: \(error)")
         }
     }
 

@@ -28,7 +28,7 @@ public struct CleaningJob: Sendable {
                 let size = group.reduce(0) { $0 + $1.size }
                 let free = try onDisk { () throws(DiskError) in try disk.freeBytes() }
                 guard free - size >= rules.freeBytesMin else {
-                    throw .disk(DiskError(.noSpace, operation: "clean \(size) bytes of", path: directory))
+                    throw .disk(DiskError(.noSpace, operation: "compact \(size) bytes of", path: directory))
                 }
                 if let cleaned = try clean(group, &cleaner) { result.groups.append(cleaned) }
                 result.bytesRead += size

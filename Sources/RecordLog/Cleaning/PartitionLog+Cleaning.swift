@@ -69,7 +69,7 @@ extension PartitionLog {
     /// - Returns: by how many bytes the log became smaller.
     @discardableResult
     public func finishCleaning(_ result: CleaningResult) -> Int64 {
-        invariant(cleaning != nil, "a cleaning that ends has begun")
+        invariant(cleaning != nil, "a compaction must begin before it finishes")
         cleaning = nil
         let before = byteCount
         for group in result.groups { put(group) }
@@ -88,7 +88,7 @@ extension PartitionLog {
             return
         }
         let place = first..<first + left.count
-        invariant(segments[place].map(\.id) == Array(left), "a log loses segments only at its beginning")
+        invariant(segments[place].map(\.id) == Array(left), "segments may be removed only from the start of a log")
         let end = segments[place.upperBound - 1].endOffset
         hasHoles = true
         obsolete += left

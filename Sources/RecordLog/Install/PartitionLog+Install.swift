@@ -8,10 +8,12 @@ extension PartitionLog {
     ///   ``advanceStage(_:)``), or where the snapshot begins, if that is later; it ends where the snapshot ends.
     /// - Throws: only if the directory of a partition without records cannot be made, or a segment cannot be opened.
     public func beginInstall(_ snapshot: LogSnapshot, of stage: PartitionLog) throws(RecordLogError) -> InstallJob {
-        invariant(!checkpointInFlight && !stage.checkpointInFlight, "a snapshot is put in place while no checkpoint runs")
-        invariant(stage.segments.first.map { $0.baseOffset >= endOffset } ?? true, "a staged segment takes no other's place")
-        invariant(stage.coveredFrom.map { $0 <= max(endOffset, snapshot.startOffset) } ?? true, "staged records leave no gap")
-        invariant(snapshot.endOffset >= endOffset && snapshot.startOffset >= startOffset, "a snapshot goes on from what was committed")
+        invariant(!checkpointInFlight && !stage.checkpointInFlight, "a snapshot must not be installed while a checkpoint runs")
+        invariant(stage.segments.first.map { $0.baseOffset >= endOffset } ?? true, "a staged segment must not overlap an existing segment")
+        invariant(stage.coveredFrom.map { $0 <= max(endOffset, snapshot.startOffset) } ?? true, "staged records must leave no gap")
+        invariant(
+            snapshot.endOffset >= endOffset && snapshot.startOffset >= startOffset,
+            "a snapshot must not move the log start offset or the log end offset backwards")
         if !hasDirectory {
             try onDisk { () throws(DiskError) in try disk.createDirectory(directory) }
             hasDirectory = true
@@ -36,7 +38,7 @@ extension PartitionLog {
 
     /// The snapshot is in place: this log has its state. `stage` is no log any more.
     public func finishInstall(_ result: InstallResult, _ snapshot: LogSnapshot, of stage: PartitionLog) {
-        invariant(result.isDurable, "only what is durable is in place")
+        invariant(result.isDurable, "an installed snapshot must be durable")
         let gone = segments.filter { $0.endOffset <= snapshot.startOffset }.map(\.id)
         segments.removeAll { $0.endOffset <= snapshot.startOffset }
         for segment in stage.segments {

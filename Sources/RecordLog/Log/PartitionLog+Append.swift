@@ -44,8 +44,8 @@ extension PartitionLog {
         var end = endOffset
         for (number, batch) in batches.enumerated() {
             let bytes = batch.size
-            invariant(batch.baseOffset >= end && batch.lastOffset >= batch.baseOffset, "the offsets of appended batches ascend")
-            invariant(bytes >= BatchPrefix.byteCount, "an appended batch has a header")
+            invariant(batch.baseOffset >= end && batch.lastOffset >= batch.baseOffset, "the offsets of appended batches must increase")
+            invariant(bytes >= BatchPrefix.byteCount, "an appended batch must have a header")
             end = batch.lastOffset + 1
             if segment?.mustRoll(before: batch, of: bytes, at: size, firstTimestamp: firstTimestamp, configuration) ?? true {
                 let new = Segment(SegmentID(baseOffset: batch.baseOffset))

@@ -87,7 +87,7 @@ extension PartitionLog {
     private func readManifest() throws(RecordLogError) -> Manifest {
         let path = path(SegmentFiles.manifest)
         guard let bytes = try onDisk({ () throws(DiskError) in try disk.contents(path, max: Self.manifestBytesMax) }) else {
-            throw .manifestCorrupt(file: path, reason: "it is longer than any manifest")
+            throw .manifestCorrupt(file: path, reason: "it exceeds the maximum size of a manifest")
         }
         return try Manifest(decoding: bytes, file: path)
     }

@@ -21,7 +21,7 @@ extension PartitionLog {
     ///
     /// - Precondition: `offset` is not below ``endOffset``.
     public func restart(at offset: Int64) {
-        invariant(offset >= endOffset, "committed records are not taken back")
+        invariant(offset >= endOffset, "committed records must not be truncated")
         drop { _ in true }
         startOffset = offset
         endOffset = offset

@@ -40,7 +40,7 @@ public struct SegmentRegion: Sendable {
         }
         if let failure { throw .disk(failure) }
         guard done == count else {
-            throw .corrupt(file: file.path, position: position + Int64(done), offset: -1, reason: "the file ends inside of a stored batch")
+            throw .corrupt(file: file.path, position: position + Int64(done), offset: -1, reason: "the file ends inside a stored batch")
         }
     }
 }

@@ -59,10 +59,12 @@ struct BatchScanner {
             throw corrupt("\(error)")
         }
         guard header.baseOffset >= offset, header.baseOffset < endOffset, header.nextOffset <= endOffset else {
-            throw corrupt("a batch says it has the offsets from \(header.baseOffset), \(Int64(header.lastOffsetDelta) + 1) of them")
+            throw corrupt(
+                "a batch declares an invalid offset range: base offset \(header.baseOffset), offset count \(Int64(header.lastOffsetDelta) + 1)"
+            )
         }
         guard Int64(header.sizeInBytes) <= limit - position else {
-            throw corrupt("a batch of \(header.sizeInBytes) bytes reaches beyond the segment's end at \(limit)")
+            throw corrupt("a batch of \(header.sizeInBytes) bytes extends past the end of the segment at byte \(limit)")
         }
         let frame = Frame(position: position, header: header)
         position = frame.end
@@ -89,7 +91,7 @@ struct BatchScanner {
             }
         }
         if let failure { throw .disk(failure) }
-        if chunkCount < wanted { throw corrupt("the file ends, but \(limit) bytes belong to the segment") }
+        if chunkCount < wanted { throw corrupt("the file is shorter than the segment's \(limit) bytes") }
         return 0
     }
 

@@ -54,7 +54,7 @@ public struct SegmentDump {
                 }
             }
             if let failure { throw .disk(failure) }
-            if count < wanted { throw scanner.corrupt("the file ends inside of the batch at byte \(frame.position)") }
+            if count < wanted { throw scanner.corrupt("the file ends inside the batch at byte \(frame.position)") }
             position += Int64(count)
         }
         return checksum

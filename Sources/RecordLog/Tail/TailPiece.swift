@@ -53,7 +53,7 @@ struct TailPiece {
                     do throws(RecordsError) {
                         return try RecordBatchHeader(parsing: UnsafeRawBufferPointer(rebasing: raw[position...]))
                     } catch {
-                        violated("what is in memory was checked when it was produced: \(error)")
+                        violated("a batch in memory must be valid, because it was validated when it was produced: \(error)")
                     }
                 }
                 position += batch.size

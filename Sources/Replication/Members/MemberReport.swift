@@ -38,7 +38,8 @@ extension ReplicationCore {
         guard let replica = replicas[group], replica.raft.leader == nil, !replica.isBusyWithSnapshot else { return }
         environment.log(
             .warning,
-            "group \(group) goes on with the \(replica.raft.last.index) entries that this node has of it: what only lost disks had is gone")
+            "Raft group \(group) continues with the \(replica.raft.last.index) entries on this node: entries that only the lost disks held are lost"
+        )
         replica.raft.refound(after: term)
         markDirty(replica)
     }

@@ -95,10 +95,10 @@ extension ReplicationCore {
         do throws(ConfigurationError) {
             _ = try replica.raft.proposeConfiguration(voters: voters, learners: learners)
             let list = voters.map { "\($0.node)" }.joined(separator: ", ")
-            environment.log(.info, "group \(replica.group): voters \(list)\(learners.isEmpty ? "" : ", \(learners.count) learn")")
+            environment.log(.info, "Raft group \(replica.group): voters \(list)\(learners.isEmpty ? "" : "; learners: \(learners.count)")")
             markDirty(replica)
         } catch {
-            environment.log(.debug, "group \(replica.group): its members are not changed now: \(error)")
+            environment.log(.debug, "Raft group \(replica.group): the membership change is postponed: \(error)")
         }
     }
 
@@ -136,7 +136,7 @@ extension ReplicationCore {
             markDirty(replica)
             return true
         } catch {
-            environment.log(.debug, "group \(replica.group): its leadership is not handed over now: \(error)")
+            environment.log(.debug, "Raft group \(replica.group): the leadership transfer is postponed: \(error)")
             return false
         }
     }

@@ -89,13 +89,13 @@ extension ReplicationCore {
 
     private func problem(of replica: Replica, _ group: RaftInspection, _ lost: Set<NodeID>) -> String? {
         guard let leader = group.leader else { return "no leader is known" }
-        if lost.contains(NodeID(leader)) { return "its leader, node \(leader), is not heard from" }
-        if !replica.stalled.isEmpty { return "\(replica.stalled.count) committed entries wait for space on the disk" }
-        if group.snapshot != nil { return "it gets a snapshot, since it lacks what the leader's log no longer has" }
-        if group.votersBefore != nil { return "its members are being changed" }
+        if lost.contains(NodeID(leader)) { return "its leader, node \(leader), is unresponsive" }
+        if !replica.stalled.isEmpty { return "\(replica.stalled.count) committed entries are waiting for disk space" }
+        if group.snapshot != nil { return "it is receiving a snapshot, because the leader's log no longer has the entries that it needs" }
+        if group.votersBefore != nil { return "a membership change is in progress" }
         for follower in group.followers {
-            if !follower.isHeard { return "node \(follower.node) is not heard from" }
-            if follower.lag > Self.lagMax { return "node \(follower.node) lacks \(follower.lag) entries" }
+            if !follower.isHeard { return "node \(follower.node) is unresponsive" }
+            if follower.lag > Self.lagMax { return "node \(follower.node) lags by \(follower.lag) entries" }
         }
         return nil
     }

@@ -46,9 +46,9 @@ extension ReplicationCore {
         wantsFetchRound = true
         let group = replica.group
         let serial = replica.fetch?.serial
-        runOnLane(checkpoint, "removing a snapshot of group \(group)") { core, outcome in
+        runOnLane(checkpoint, "removing a snapshot of Raft group \(group)") { core, outcome in
             if let failure = outcome.failure {
-                core.environment.log(.warning, "group \(group): a snapshot that is not needed was not removed: \(failure)")
+                core.environment.log(.warning, "Raft group \(group): cannot remove an obsolete snapshot: \(failure)")
             }
             guard let replica = core.replica(group), let fetch = replica.fetch, fetch.serial == serial else { return }
             // Whoever offered one meanwhile is asked now.
@@ -161,9 +161,9 @@ extension ReplicationCore {
         case .head(nil): return .head(atLeast: fetch.wanted)
         case .head(let head?): return .headPart(head.mark.position, from: head.bytes.readableBytes)
         case .records(let intake), .installing(let intake):
-            guard let needs = intake.needs else { violated("records are asked for only while some are missing") }
+            guard let needs = intake.needs else { violated("snapshot records may be requested only while some are missing") }
             return .records(from: needs.lowerBound, upTo: needs.upperBound)
-        case .clearing: violated("nothing is asked for while files are being removed")
+        case .clearing: violated("no snapshot request may be sent while files are being removed")
         }
     }
 
@@ -197,7 +197,8 @@ extension ReplicationCore {
     }
 
     private func refuse(_ reason: String, of replica: Replica, at now: Instant) {
-        environment.log(.warning, "group \(replica.group): a snapshot from \(replica.fetch?.source?.description ?? "?"): \(reason)")
+        environment.log(
+            .warning, "Raft group \(replica.group): rejected snapshot data from \(replica.fetch?.source?.description ?? "?"): \(reason)")
         again(replica, at: now)
     }
 
@@ -210,7 +211,7 @@ extension ReplicationCore {
             bytes.readableBytes <= total - from, bytes.readableBytes > 0, known != nil || mark.index >= replica.fetch?.wanted ?? .zero
         else {
             replica.fetch?.phase = .head(nil)
-            return refuse("a head that does not fit", of: replica, at: now)
+            return refuse("an unexpected or oversized part of the snapshot header", of: replica, at: now)
         }
         head.bytes.writeImmutableBuffer(bytes)
         replica.fetch?.attempts = 0
@@ -260,7 +261,7 @@ extension ReplicationCore {
         // What is saved follows what the machine has now: that is made durable first, on the same lane.
         self.checkpoint([group])
         let serial = fetch.serial
-        runOnLane(checkpoint, "saving a snapshot of group \(group)") { core, outcome in
+        runOnLane(checkpoint, "saving a snapshot of Raft group \(group)") { core, outcome in
             guard let replica = core.replica(group), replica.fetch?.serial == serial else { return }
             replica.fetch?.isSaving = false
             if let failure = outcome.failure { core.heldUp(replica, "saved", failure.description) }
@@ -273,7 +274,7 @@ extension ReplicationCore {
     func heldUp(_ replica: Replica, _ what: String, _ reason: String) {
         guard replica.fetch?.isHeldUp == false else { return }
         replica.fetch?.isHeldUp = true
-        environment.log(.error, "group \(replica.group): a snapshot cannot be \(what), and is tried again: \(reason)")
+        environment.log(.error, "Raft group \(replica.group): a snapshot cannot be \(what) and will be retried: \(reason)")
     }
 
     /// Runs work that the node stops for if it leaves the disk in doubt. What else fails, `then` is told.

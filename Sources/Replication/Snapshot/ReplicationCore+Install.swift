@@ -21,20 +21,20 @@ extension ReplicationCore {
         } catch {
             replica.raft.abandonInstall()
             replica.fetch?.due = now + Self.stallRetry
-            return heldUp(replica, "put in place", error.reason)
+            return heldUp(replica, "installed", error.reason)
         }
         replica.fetch?.phase = .installing(intake)
         replica.fetch?.due = nil
         let group = replica.group
         let serial = fetch.serial
-        runOnLane(checkpoint, "putting a snapshot of group \(group) in place") { core, outcome in
+        runOnLane(checkpoint, "installing a snapshot of Raft group \(group)") { core, outcome in
             guard let replica = core.replica(group), replica.fetch?.serial == serial else { return }
             core.finishInstall(of: replica, outcome)
         }
     }
 
     private func finishInstall(of replica: Replica, _ outcome: CheckpointOutcome) {
-        guard let intake = replica.fetch?.intake else { violated("what is being put in place is there") }
+        guard let intake = replica.fetch?.intake else { violated("the snapshot being installed must exist") }
         let now = environment.clock.now
         if outcome.isDurable {
             adopt(intake, of: replica, outcome)
@@ -42,7 +42,7 @@ extension ReplicationCore {
             replica.raft.abandonInstall()
             replica.fetch?.phase = .records(intake)
             replica.fetch?.due = now + Self.stallRetry
-            heldUp(replica, "put in place", outcome.failure?.description ?? "it is not durable")
+            heldUp(replica, "installed", outcome.failure?.description ?? "it is not durable")
         }
         let entries = replica.stalled
         replica.stalled = []
@@ -56,7 +56,9 @@ extension ReplicationCore {
         intake.finishInstall(outcome)
         replica.stalled.removeAll { $0.index <= mark.index }
         guard replica.raft.installSnapshot(mark) else {
-            return environment.crash("group \(replica.group): a law of Raft was broken around this node: a snapshot at \(mark.position)")
+            return environment.crash(
+                "Raft group \(replica.group): this node detected a violation of a Raft invariant: cannot install the snapshot at \(mark.position)"
+            )
         }
         replica.appliedTerm = mark.term
         replica.checkpointed = mark
@@ -64,9 +66,9 @@ extension ReplicationCore {
         releaseFetch(of: replica)
         tally.snapshotsInstalled += 1
         environment.log(
-            .info, "group \(replica.group): caught up to \(mark.position) by a snapshot\(wasHeldUp ? ", which was held up" : "")")
+            .info, "Raft group \(replica.group): caught up to \(mark.position) from a snapshot\(wasHeldUp ? ", after a delay" : "")")
         if let failure = outcome.failure {
-            environment.log(.warning, "group \(replica.group): files that a snapshot made superfluous were not removed: \(failure)")
+            environment.log(.warning, "Raft group \(replica.group): cannot remove the files that a snapshot made obsolete: \(failure)")
         }
         observer?.installed(mark, of: replica.group)
     }

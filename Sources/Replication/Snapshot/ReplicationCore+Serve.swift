@@ -57,7 +57,7 @@ extension ReplicationCore {
                     let bytes = try read()
                     inbox.post { $0.finishRead(.records(from: from, bytes: bytes), to: question) }
                 } catch {
-                    environment.log(.error, "group \(question.group): records for a snapshot cannot be read: \(error)")
+                    environment.log(.error, "Raft group \(question.group): cannot read records for a snapshot: \(error)")
                     inbox.post { $0.finishRead(.behind, to: question) }
                 }
             }

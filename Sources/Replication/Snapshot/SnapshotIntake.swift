@@ -48,7 +48,9 @@ public enum SnapshotRefused: Error, Sendable {
 
 extension SnapshotIntake {
     public var needs: Range<Int64>? { nil }
-    public func take(_ records: ByteBuffer) throws(SnapshotRefused) { throw .unusable("records for a state that has none") }
+    public func take(_ records: ByteBuffer) throws(SnapshotRefused) {
+        throw .unusable("received records for a state machine that stores none")
+    }
     public func beginSaving() -> Checkpoint? { nil }
     public func finishSaving(_ outcome: CheckpointOutcome) {}
     public func discard() -> Checkpoint? { nil }

@@ -101,8 +101,8 @@ extension Partition {
     }
 
     private func noteCleaningArchive(_ error: StorageError) {
-        let why = "its archive is not compacted: \(error.cause)"
-        if archiving.compaction.backoff.trouble != why { environment.log(.warning, "group \(group): \(why)") }
+        let why = "cannot compact the archived segments: \(error.cause)"
+        if archiving.compaction.backoff.trouble != why { environment.log(.warning, "Raft group \(group): \(why)") }
         archiving.compaction.backoff.failed(why, at: environment.clock.now)
         if case .archiveUnavailable = error, !archiving.compaction.backoff.isAtLongest { return }
         // Other partitions wait for their turn, and the next attempt reads everything again.

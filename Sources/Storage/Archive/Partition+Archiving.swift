@@ -96,7 +96,7 @@ extension Partition {
             trouble: environment.archive == nil ? Self.withoutArchive : archiving.backoff.trouble ?? archiving.compaction.backoff.trouble)
     }
 
-    static let withoutArchive = "this node has no archive: set it as on the others"
+    static let withoutArchive = "this node has no archive (tiered storage) configured: use the same archive settings as on the other nodes"
 
     /// How urgent it is to send something; nil if there is nothing to do now.
     public func archivingUrgency(at now: Instant) -> Int64? {
@@ -173,7 +173,7 @@ extension Partition {
                 let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, mutant: mutant)
                 let needed = restored.snapshot.image.featureLevel
                 guard needed <= level else {
-                    throw .archiveUnavailable("its objects need feature level \(needed), and the cluster has \(level)")
+                    throw .archiveUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)")
                 }
                 return .success(restored.encoded)
             } catch {
@@ -202,7 +202,7 @@ extension Partition {
 
     private func noteArchiving(_ error: StorageError) {
         let why = error.cause
-        if archiving.backoff.trouble != why { environment.log(.warning, "group \(group) is not archived: \(why)") }
+        if archiving.backoff.trouble != why { environment.log(.warning, "Raft group \(group) cannot be archived: \(why)") }
         archiving.backoff.failed(why, at: environment.clock.now)
     }
 

@@ -20,7 +20,7 @@ struct RestoredPartition {
         for name in mutant == .leftoversRestored ? names : ArchivedName.history(names) {
             let path = place.name(of: name)
             let label = try Self.label(path, in: store)
-            guard label.segment.name == name else { throw .corrupt("\(path) is another segment than its name says") }
+            guard label.segment.name == name else { throw .corrupt("\(path) holds a different segment than its name indicates") }
             image.archive.append(label.segment, logStart: image.archive.endOffset ?? name.baseOffset)
             image.featureLevel = max(image.featureLevel, label.segment.featureLevel)
             // What compaction has taken before the first batch may be of any earlier epoch.
@@ -89,7 +89,7 @@ struct RestoredPartition {
                 image.endTransaction(of: try RecordBatchHeader(parsing: marker), serial: 0, commits: false)
                 markers.writeImmutableBuffer(marker)
             } catch {
-                violated("a marker can be written: \(error)")
+                violated("encoding a transaction marker must not fail: \(error)")
             }
             offset += 1
         }

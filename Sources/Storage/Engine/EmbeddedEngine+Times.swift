@@ -34,7 +34,7 @@ extension EmbeddedEngine {
                 searches += 1
                 return partition.search(forTimeAt: place.offset, near: time)
             } catch {
-                violated("a time that is in memory is told without a look at the disk: \(error)")
+                violated("looking up a timestamp in memory must not fail: \(error)")
             }
         }
     }
@@ -58,7 +58,7 @@ extension Partition {
             do throws(RecordLogError) {
                 return try search.time(ofRecordAt: offset)
             } catch {
-                environment.log(.warning, "when a record of partition group \(group) was written cannot be read: \(error)")
+                environment.log(.warning, "Raft group \(group): cannot read the timestamp of a record: \(error)")
                 return near
             }
         }

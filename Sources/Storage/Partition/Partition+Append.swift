@@ -74,7 +74,7 @@ extension Partition {
                     AppendOutcome(baseOffset: original.firstOffset, logStart: logStart, originalTimestamp: original.timestamp)))
         }
         guard let place = leadership?.inFlight.firstIndex(where: { $0.baseOffset == original.firstOffset }) else {
-            violated("a batch beyond the high watermark is in flight")
+            violated("a batch past the high watermark must be in flight")
         }
         leadership?.inFlight[place].done.append { outcome in
             done(outcome.map { AppendOutcome(baseOffset: $0.baseOffset, logStart: $0.logStart, originalTimestamp: original.timestamp) })

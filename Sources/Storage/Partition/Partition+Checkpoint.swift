@@ -16,13 +16,13 @@ extension Partition {
                 return CheckpointOutcome(isDurable: result.isDurable, failure: result.failure, detail: result)
             })
         } catch {
-            environment.log(.error, "checkpoint of group \(group) cannot begin: \(error)")
+            environment.log(.error, "checkpoint of Raft group \(group) cannot start: \(error)")
             return nil
         }
     }
 
     public func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
-        guard let result = outcome.detail as? CheckpointResult else { violated("a partition's checkpoint has the log's result") }
+        guard let result = outcome.detail as? CheckpointResult else { violated("a partition's checkpoint must carry the log's result") }
         log.finishCheckpoint(result)
         proposeCleaned()
         // Nothing came meanwhile: an idle partition keeps no file open.

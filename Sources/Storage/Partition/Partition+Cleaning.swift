@@ -121,13 +121,14 @@ extension Partition {
             cleanings.savedBytes += saved
             if let failure = result.failure { note(failure) } else { (cleanings.last, cleanings.trouble) = (now, nil) }
             environment.log(
-                .debug, "group \(group): compacted \(result.bytesRead) bytes up to offset \(log.cleanedUpTo), \(saved) fewer now")
+                .debug,
+                "Raft group \(group): compacted \(result.bytesRead) bytes up to offset \(log.cleanedUpTo), which saved \(saved) bytes")
             done()
         }
     }
 
     private func note(_ failure: RecordLogError) {
-        if cleanings.trouble == nil { environment.log(.warning, "group \(group) is not compacted: \(failure)") }
+        if cleanings.trouble == nil { environment.log(.warning, "Raft group \(group) cannot be compacted: \(failure)") }
         cleanings.trouble = "\(failure)"
         if case .corrupt = failure { cleanings.isHopeless = true }
     }

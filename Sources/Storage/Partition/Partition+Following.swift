@@ -76,7 +76,7 @@ extension LogEntry {
         do throws(RecordsError) {
             return try RecordBatchHeader(parsing: bytes)
         } catch {
-            violated("an entry that begins with a zero byte is a whole batch, checked when it was proposed: \(error)")
+            violated("an entry that starts with a zero byte must be a complete batch, validated when it was proposed: \(error)")
         }
     }
 }

@@ -21,7 +21,8 @@ extension Partition: StateMachine {
             }
             guard let content = PartitionEntry(decoding: entry.payload) else {
                 environment.crash(
-                    "partition group \(group): entry \(entry.index) is of a kind that this Martlet does not know; upgrade this node")
+                    "partition's Raft group \(group): entry \(entry.index) is of a kind that this version of Martlet does not know; upgrade this node"
+                )
                 return noted
             }
             switch content {
@@ -57,7 +58,7 @@ extension Partition: StateMachine {
                         bytes: bytes, baseOffset: header.baseOffset, lastOffset: header.lastOffset, maxTimestamp: header.maxTimestamp,
                         leaderEpoch: header.partitionLeaderEpoch, applied: AppliedPosition(entry.position)))
             } catch {
-                violated("an entry that begins with a zero byte is a whole batch, checked when it was proposed: \(error)")
+                violated("an entry that starts with a zero byte must be a complete batch, validated when it was proposed: \(error)")
             }
         }
     }
@@ -66,7 +67,8 @@ extension Partition: StateMachine {
     private func restore(_ bytes: ByteBuffer, _ entry: LogEntry) -> Bool {
         guard let restored = RestoredPartition(decoding: bytes) else {
             environment.crash(
-                "partition group \(group): entry \(entry.index) restores it in a way that this Martlet does not know; upgrade this node")
+                "partition's Raft group \(group): entry \(entry.index) is a restore in a format that this version of Martlet does not know; upgrade this node"
+            )
             return false
         }
         // Two leaders may have meant to.
@@ -82,12 +84,12 @@ extension Partition: StateMachine {
                     markers.moveReaderIndex(forwardBy: marker.header.sizeInBytes)
                 }
             } catch {
-                violated("an entry holds the markers that its leader has made: \(error)")
+                violated("an entry must hold the valid transaction markers that its leader created: \(error)")
             }
             do throws(RecordLogError) {
                 try log.append(batches.inLog)
             } catch {
-                if !error.isDiskFull { environment.crash("partition group \(group): \(error)") }
+                if !error.isDiskFull { environment.crash("partition's Raft group \(group): \(error)") }
                 return false
             }
             image = restored.snapshot.image
@@ -103,7 +105,7 @@ extension Partition: StateMachine {
                 try log.append(batches.inLog)
             } catch {
                 guard error.isDiskFull else {
-                    environment.crash("partition group \(group): \(error)")
+                    environment.crash("partition's Raft group \(group): \(error)")
                     return false
                 }
                 return false
@@ -147,7 +149,7 @@ extension Partition: StateMachine {
 
     private func replay(_ command: PartitionEntry, _ entry: LogEntry) {
         switch command {
-        case .batch, .endTransaction, .restore: violated("batches are appended together")
+        case .batch, .endTransaction, .restore: violated("batches must be appended together, not entry by entry")
         case .advanceLogStart(let offset): advanceLogStart(to: min(offset, highWatermark))
         case .expireProducers(let before):
             image.expire(before: before)
@@ -244,7 +246,7 @@ extension Partition: StateMachine {
                 try PartitionLog.remove(environment.disk, directory: stageDirectory(of: directory))
                 try PartitionLog.remove(environment.disk, directory: directory)
             } catch {
-                environment.log(.error, "\(directory) of a deleted partition was not removed: \(error)")
+                environment.log(.error, "cannot remove the directory \(directory) of a deleted partition: \(error)")
             }
             then()
         }

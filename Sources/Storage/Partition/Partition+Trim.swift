@@ -86,7 +86,7 @@ extension Partition {
         do throws(StorageError) {
             try propose(command) { _ in done() }
         } catch {
-            environment.log(.debug, "group \(group): \(command) put off: \(error)")
+            environment.log(.debug, "Raft group \(group): \(command) is postponed: \(error)")
             done()
         }
     }

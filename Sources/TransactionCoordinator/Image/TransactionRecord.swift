@@ -75,9 +75,9 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
     public init(from reader: inout EntryReader) throws(EntryCodingError) {
         let number = try reader.int(UInt8.self)
         guard let kind = Kind(rawValue: number) else {
-            throw EntryCodingError(description: "a transaction's record of kind \(number), which this version of Martlet does not know")
+            throw EntryCodingError(description: "a transaction record of kind \(number), which this version of Martlet does not know")
         }
-        let version = try reader.version(Self.versions, "a transaction's record")
+        let version = try reader.version(Self.versions, "a transaction record")
         name = try reader.text()
         at = WallTime(milliseconds: try reader.int())
         switch kind {
@@ -119,7 +119,7 @@ extension EntryReader {
     mutating func version(_ versions: FormatVersions, _ what: String) throws(EntryCodingError) -> Int {
         let number = Int(try int(UInt8.self))
         guard let level = versions.level(of: number) else {
-            throw EntryCodingError(description: "\(what) of version \(number): written by a newer Martlet; upgrade this node")
+            throw EntryCodingError(description: "\(what) has version \(number): written by a newer Martlet; upgrade this node")
         }
         note(featureLevel: level)
         return number

@@ -46,7 +46,7 @@ public struct TransactionsImage: CoordinatorImage, Equatable {
     }
 
     public init(from reader: inout EntryReader) throws(EntryCodingError) {
-        let version = try reader.version(TransactionRecord.versions, "an image of transactions")
+        let version = try reader.version(TransactionRecord.versions, "a snapshot of transactions")
         let read = try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
             var (name, transaction) = try TransactionImage.read(&reader)
             if version >= 2 { transaction.carried = Set(try reader.groups()) }
@@ -97,7 +97,7 @@ extension TransactionImage {
         transaction.former = former
         let number = try reader.int(UInt8.self)
         guard let phase = Phase(rawValue: number) else {
-            throw EntryCodingError(description: "a transaction's phase \(number), which this version of Martlet does not know")
+            throw EntryCodingError(description: "transaction state \(number), which this version of Martlet does not know")
         }
         transaction.phase = phase
         transaction.serial = try reader.int()

@@ -11,6 +11,6 @@ struct SlowSyncsTests {
         #expect(syncs.note(.milliseconds(3000), at: start + .seconds(10)) == nil)
         #expect(syncs.note(.milliseconds(1100), at: start + .seconds(59)) == nil)
         let later = syncs.note(.milliseconds(1000), at: start + .seconds(60))
-        for words in ["the disk took 1000 ms", "3 times", "3000 ms"] { #expect(later?.contains(words) == true) }
+        for words in ["the disk took 1000 ms", "3 slow syncs", "3000 ms"] { #expect(later?.contains(words) == true) }
     }
 }

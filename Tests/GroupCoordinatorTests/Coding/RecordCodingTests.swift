@@ -62,7 +62,7 @@ struct RecordCodingTests {
         let unknown = #expect(throws: EntryCodingError.self) { try GroupRecord(encoded: ByteBuffer(bytes: [99, 1, 1, 0x67])) }
         #expect(unknown?.description.contains("kind 99") == true)
         let newer = #expect(throws: EntryCodingError.self) { try GroupRecord(encoded: ByteBuffer(bytes: [7, 3, 1, 0x67])) }
-        #expect(newer?.description.contains("kind 7 in version 3") == true)
+        #expect(newer?.description.contains("kind 7 has version 3") == true)
     }
 
     @Test func announcedLengthsAreCheckedBeforeMemoryIsTaken() {

@@ -17,7 +17,7 @@ enum CreateAclsHandler: RequestHandler {
         let isWhole = message.creations.allSatisfy { rule in
             ![rule.resourceType, rule.resourcePatternType, rule.operation, rule.permissionType].contains(0)
         }
-        guard isWhole else { return request.connection.close(.server("CreateAcls has a rule with a part of kind 0, which there is not")) }
+        guard isWhole else { return request.connection.close(.server("CreateAcls has an ACL with a field of type 0 (UNKNOWN)")) }
         func refuse(_ code: ErrorCode, _ text: String) {
             request.respond(answer(Array(repeating: (code, text), count: message.creations.count)))
         }

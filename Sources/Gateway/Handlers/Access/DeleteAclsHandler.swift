@@ -20,7 +20,7 @@ enum DeleteAclsHandler: RequestHandler {
         let isWhole = message.filters.allSatisfy { filter in
             ![filter.resourceTypeFilter, filter.patternTypeFilter, filter.operation, filter.permissionType].contains(0)
         }
-        guard isWhole else { return request.connection.close(.server("DeleteAcls has a filter of kind 0, which there is not")) }
+        guard isWhole else { return request.connection.close(.server("DeleteAcls has a filter with a field of type 0 (UNKNOWN)")) }
         func respond(_ results: [FilterResult]) { request.respond(DeleteAclsResponse.with { $0.filterResults = results }) }
         func refuse(_ code: ErrorCode, _ text: String) { respond(Array(repeating: failure(code, text), count: message.filters.count)) }
         // Each filter is held against all rules.
@@ -43,7 +43,7 @@ enum DeleteAclsHandler: RequestHandler {
                 respond(
                     filters.map { filter in
                         guard filter != nil, let rules = next.next() else {
-                            return failure(.invalidRequest, "Unknown patternFilter or entryFilter: there can be no such rule")
+                            return failure(.invalidRequest, "Unknown patternFilter or entryFilter: no ACL can match it")
                         }
                         return .with { $0.matchingAcls = rules.map(describe) }
                     })

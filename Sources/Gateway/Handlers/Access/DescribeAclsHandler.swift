@@ -15,7 +15,7 @@ enum DescribeAclsHandler: RequestHandler {
 
     static func handle(_ message: DescribeAclsRequest, _ request: Request, on core: GatewayCore) {
         guard ![message.resourceTypeFilter, message.patternTypeFilter, message.operation, message.permissionType].contains(0) else {
-            return request.connection.close(.server("DescribeAcls has a filter of kind 0, which there is not"))
+            return request.connection.close(.server("DescribeAcls has a filter with a field of type 0 (UNKNOWN)"))
         }
         var response = DescribeAclsResponse()
         if let refusal = core.rulesRefusal {

@@ -22,7 +22,7 @@ enum DescribeClusterHandler: RequestHandler {
         var response = DescribeClusterResponse()
         switch message.endpointType {
         case 1: break
-        case 2: return refuse(.mismatchedEndpointType, "This is an endpoint of type BROKER; there are no others", request)
+        case 2: return refuse(.mismatchedEndpointType, "This is an endpoint of type BROKER; Martlet has no other endpoint type", request)
         default: return refuse(.unsupportedEndpointType, "Unsupported endpoint type \(message.endpointType)", request)
         }
         response.clusterId = "\(core.metadata.clusterID)"

@@ -70,7 +70,7 @@ enum DescribeQuorumHandler: RequestHandler {
         var partition = Partition()
         guard let leader = core.shared.leaders.leader(of: .metadata) else {
             (partition.errorCode, partition.leaderId) = (.leaderNotAvailable, -1)
-            partition.errorMessage = "the metadata has no leader: a majority of nodes is needed"
+            partition.errorMessage = "the metadata quorum has no leader: a majority of nodes is needed"
             return partition
         }
         (partition.leaderId, partition.leaderEpoch) = (leader.node.rawValue, leader.term.leaderEpoch)

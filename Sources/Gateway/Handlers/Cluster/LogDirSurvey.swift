@@ -46,7 +46,7 @@ extension GatewayCore {
                 do throws(DiskError) {
                     return VolumeSpace(total: try environment.disk.totalBytes(), usable: try environment.disk.freeBytes())
                 } catch {
-                    environment.log(.warning, "size of the disk: \(error)")
+                    environment.log(.warning, "cannot read the size of the disk: \(error)")
                     return VolumeSpace()
                 }
             }, done: done)

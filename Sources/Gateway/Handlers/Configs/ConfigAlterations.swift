@@ -38,7 +38,7 @@ extension GatewayCore {
             outcomes.append((.none, nil))
             if times[resource.key] != 1 {
                 outcomes[place] = (
-                    .invalidRequest, "Each resource must appear at most once: the request names '\(resource.name)' more often"
+                    .invalidRequest, "Each resource must appear at most once: the request names '\(resource.name)' more than once"
                 )
                 continue
             }

@@ -23,9 +23,9 @@ extension ConfigResource {
             guard let id = Int32(name) else { throw OperationError(.invalidRequest, "Broker id must be an integer, but it is: \(name)") }
             self = .node(NodeID(id))
         case .brokerLogger:
-            throw OperationError(.invalidRequest, "log levels of nodes are changed by their admin HTTP, at /log-level")
+            throw OperationError(.invalidRequest, "change a node's log level on its admin HTTP port, at /log-level")
         case .clientMetrics:
-            throw OperationError(.invalidRequest, "client metrics subscriptions are not served")
+            throw OperationError(.invalidRequest, "client metrics subscriptions are not supported")
         case nil:
             throw OperationError(.invalidRequest, "Unknown resource type \(type)")
         }

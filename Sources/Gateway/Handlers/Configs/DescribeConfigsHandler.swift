@@ -45,7 +45,7 @@ enum DescribeConfigsHandler: RequestHandler {
     }
 
     private static let tooMuch = OperationError(
-        .limitExceeded, "the request asks for more than one answer may hold: ask for fewer resources at a time")
+        .limitExceeded, "the response would be too large: request fewer resources at a time")
 
     private static func entries(
         of resource: DescribeConfigsRequest.DescribeConfigsResource, _ message: DescribeConfigsRequest,
@@ -86,12 +86,13 @@ enum DescribeConfigsHandler: RequestHandler {
             guard let id = Int32(name) else { throw OperationError(.invalidRequest, "Broker id must be an integer, but it is: \(name)") }
             // Static settings are known to their node alone.
             guard NodeID(id) == node else {
-                throw OperationError(.invalidRequest, "Unexpected broker id, expected \(node), but received \(id): ask that node itself")
+                throw OperationError(
+                    .invalidRequest, "Unexpected broker id, expected \(node), but received \(id): send the request to that node")
             }
             return (image.describe(brokerConfigsOf: node, staticConfigs: statics) + image.facts)
                 .sorted { $0.definition.name < $1.definition.name }
         case .group:
-            guard !name.isEmpty else { throw OperationError(.invalidRequest, "groups have no settings in common: name one") }
+            guard !name.isEmpty else { throw OperationError(.invalidRequest, "groups have no default configuration: specify a group") }
             return image.describe(groupConfigsOf: name, node: node, staticConfigs: statics)
         case .brokerLogger, .clientMetrics:
             return []

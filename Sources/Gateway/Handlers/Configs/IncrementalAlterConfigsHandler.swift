@@ -26,7 +26,8 @@ enum IncrementalAlterConfigsHandler: RequestHandler {
                 for config in resource.configs {
                     guard let verb = ConfigOperation.Verb(rawValue: config.configOperation) else {
                         throw OperationError(
-                            .invalidRequest, "operation \(config.configOperation) on \(config.name) is unknown: allowed is 0 to 3")
+                            .invalidRequest,
+                            "operation \(config.configOperation) on \(config.name) is unknown: the valid operations are 0 to 3")
                     }
                     operations.append(ConfigOperation(name: config.name, verb: verb, value: config.value))
                 }

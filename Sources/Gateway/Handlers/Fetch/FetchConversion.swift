@@ -55,7 +55,7 @@ enum FetchConversion {
             switch piece {
             case .bytes(let bytes): all.writeImmutableBuffer(bytes)
             case .file(let region):
-                guard let region = region as? DiskRegion else { violated("a file piece of an answer is a DiskRegion") }
+                guard let region = region as? DiskRegion else { violated("a file region in a response must be a DiskRegion") }
                 do throws(DiskError) {
                     all.writeImmutableBuffer(try region.read())
                 } catch {

@@ -147,7 +147,7 @@ final class PendingFetch {
 
     /// Reads one partition again, with what the others left of the answer.
     private func refill(_ position: Int, bytesMax: Int) {
-        guard case .success(let group) = places[position] else { violated("a partition with records has a place") }
+        guard case .success(let group) = places[position] else { violated("a partition that returned records must have a Raft group") }
         isReading = true
         isRefilled = true
         answers[position].records = .empty

@@ -7,7 +7,7 @@ extension RecordData {
         guard case .pieces(let pieces) = self else { return [] }
         return pieces.compactMap { piece in
             guard case .file(let region) = piece else { return nil }
-            guard let region = region as? DiskRegion else { violated("a file piece of an answer is a DiskRegion") }
+            guard let region = region as? DiskRegion else { violated("a file region in a response must be a DiskRegion") }
             return region
         }
     }
@@ -22,7 +22,7 @@ extension RecordData {
             for region in regions { try region.load() }
             return true
         } catch {
-            environment.log(.error, "records for a client cannot be read: \(error)")
+            environment.log(.error, "cannot read records for a client: \(error)")
             return false
         }
     }

@@ -71,7 +71,7 @@ enum DescribeGroupsHandler: RequestHandler {
         .with {
             $0.groupId = group
             $0.errorCode = .policyViolation
-            $0.errorMessage = "The request asks for more than one answer may hold: ask for fewer groups at a time"
+            $0.errorMessage = "The response would be too large: request fewer groups at a time"
         }
     }
 }

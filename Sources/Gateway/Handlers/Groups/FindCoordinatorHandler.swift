@@ -51,7 +51,7 @@ enum FindCoordinatorHandler: RequestHandler {
             let coordinators = zip(keys, shards.places).map { key, place -> Coordinator in
                 guard let node = leaders[place]?.node,
                     let endpoint = core.metadata.nodes[node]?.endpoint(listener: request.context.listener.rawValue)
-                else { return failure(key, .coordinatorNotAvailable, "No leader of the coordinator is known") }
+                else { return failure(key, .coordinatorNotAvailable, "The coordinator has no known leader") }
                 return .with {
                     $0.key = key
                     $0.nodeId = node.rawValue
@@ -79,7 +79,7 @@ enum FindCoordinatorHandler: RequestHandler {
             default: .invalidRequest
             }
         guard code == .transactionalIdAuthorizationFailed else { return (code, code.message) }
-        return (code, "Transactions are served once every node runs a release that knows them: see martlet cluster status")
+        return (code, "Transactions are available once every node runs a release that supports them: see martlet cluster status")
     }
 
     private static func failure(_ key: String, _ code: ErrorCode, _ text: String?) -> Coordinator {

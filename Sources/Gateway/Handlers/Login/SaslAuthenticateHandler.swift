@@ -23,12 +23,12 @@ enum SaslAuthenticateHandler: RequestHandler {
         }
         switch connection.login?.phase {
         case nil, .loggedIn: return refuse(.illegalSaslState, "SaslAuthenticate request received after successful authentication")
-        case .begun, .asked: return connection.close(.server("its client logs in without having chosen a mechanism"))
+        case .begun, .asked: return connection.close(.server("the client sent SaslAuthenticate without choosing a SASL mechanism"))
         case .proving: break
         }
         core.logIn(connection, message.authBytes) { result in
             switch result {
-            case nil: refuse(.illegalSaslState, "no mechanism was chosen")
+            case nil: refuse(.illegalSaslState, "no SASL mechanism was chosen")
             case .failure(let refusal): refuse(.saslAuthenticationFailed, "\(refusal)")
             case .success(let answer):
                 request.respond(

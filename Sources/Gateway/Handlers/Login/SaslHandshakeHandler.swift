@@ -27,10 +27,10 @@ enum SaslHandshakeHandler: RequestHandler {
         case .unknown:
             answer(.unsupportedSaslMechanism, mechanisms)
             connection.close(
-                .server("its client wants to log in by another mechanism than \(mechanisms.map(\.name).joined(separator: ", "))"))
+                .server("the client requested a SASL mechanism other than \(mechanisms.map(\.name).joined(separator: ", "))"))
         case .outOfTurn(ends: true):
             answer(.illegalSaslState)
-            connection.close(.server("its client begins a second login in the midst of one"))
+            connection.close(.server("the client started a second SASL handshake during authentication"))
         case .outOfTurn, nil: answer(.illegalSaslState)
         }
     }

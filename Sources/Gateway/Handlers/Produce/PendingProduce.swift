@@ -233,6 +233,6 @@ final class PendingProduce {
         let failed = response.responses.lazy.flatMap(\.partitionResponses).first { !$0.errorCode.isNone }
         guard let failed else { return request.respondNothing() }
         request.connection.close(
-            .server("a produce request with acks=0 failed with \(failed.errorCode); closing is the only way to tell"))
+            .server("a produce request with acks=0 failed with \(failed.errorCode); closing the connection is the only way to report that"))
     }
 }

@@ -36,7 +36,7 @@ enum DescribeProducersHandler: RequestHandler {
                 .with {
                     $0.name = topic.name
                     $0.partitions = topic.partitionIndexes.map { index in
-                        guard let place = next.next() else { violated("every partition named has a place") }
+                        guard let place = next.next() else { violated("every requested partition must have a lookup result") }
                         let answer = answers[place]
                         return request.context.take(answerBytes: 16 + wireBytes * answer.activeProducers.count) ? answer : refusal(index)
                     }
@@ -53,7 +53,7 @@ enum DescribeProducersHandler: RequestHandler {
         .with {
             $0.partitionIndex = index
             $0.errorCode = .policyViolation
-            $0.errorMessage = "The request asks for more than one answer may hold: ask for fewer partitions at a time"
+            $0.errorMessage = "The response would be too large: request fewer partitions at a time"
         }
     }
 

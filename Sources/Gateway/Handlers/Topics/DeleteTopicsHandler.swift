@@ -93,7 +93,7 @@ enum DeleteTopicsHandler: RequestHandler {
             case (_?, false):
                 refused.append(
                     failure(
-                        topic, OperationError(.invalidRequest, "The request has both topic name and topic id, of which one is enough"),
+                        topic, OperationError(.invalidRequest, "The request has both topic name and topic id: specify only one"),
                         .invalidRequest))
             }
         }

@@ -41,14 +41,14 @@ extension GatewayCore {
             var made: [String] = []
             switch result {
             case .failure(let error):
-                environment.log(.warning, "topics \(names.joined(separator: ", ")) could not be made: \(error)")
+                environment.log(.warning, "topics \(names.joined(separator: ", ")) could not be created: \(error)")
             case .success(let outcomes):
                 for (topic, outcome) in zip(wanted, outcomes) {
                     switch outcome {
                     case .success: made.append(topic.name)
                     case .failure(let error) where error.kind == .topicExists: made.append(topic.name)
                     case .failure(let error):
-                        environment.log(.warning, "topic \(topic.name) could not be made: \(error.message ?? "\(error.kind)")")
+                        environment.log(.warning, "topic \(topic.name) could not be created: \(error.message ?? "\(error.kind)")")
                         failures[topic.name] = error
                     }
                 }

@@ -23,7 +23,7 @@ struct NamePattern: Sendable {
         }
         defer { pcre2_code_free_8(code) }
         guard let found = pcre2_match_data_create_8(1, nil), let limits = pcre2_match_context_create_8(nil) else {
-            violated("there is memory for a match")
+            violated("allocating memory for a pattern match must not fail")
         }
         defer {
             pcre2_match_data_free_8(found)

@@ -23,7 +23,7 @@ extension Partition {
                 return .bytes(try read.bytes())
             }
         } catch {
-            environment.log(.error, "group \(group): records for a snapshot cannot be read: \(error)")
+            environment.log(.error, "Raft group \(group): cannot read records for a snapshot: \(error)")
             return .behind
         }
         if let finished = finishedSearch.take() { log.adopt(finished) }
@@ -44,18 +44,20 @@ extension Partition {
         _ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?
     ) -> (any SnapshotIntake)? {
         guard let snapshot = PartitionSnapshot(decoding: head) else {
-            environment.log(.error, "group \(group): a snapshot of a form that this Martlet does not know; upgrade this node")
+            environment.log(
+                .error, "Raft group \(group): received a snapshot in a format that this version of Martlet does not know; upgrade this node"
+            )
             return nil
         }
         guard snapshot.startOffset >= log.startOffset, snapshot.endOffset >= highWatermark else {
-            environment.log(.error, "group \(group): a snapshot at \(mark.position) ends before what was committed here")
+            environment.log(.error, "Raft group \(group): the snapshot at \(mark.position) is older than the data committed on this node")
             return nil
         }
         if let previous = previous as? PartitionIntake { return PartitionIntake(mark, snapshot, of: self, stage: previous.stage) }
         do throws(RecordLogError) {
             return PartitionIntake(mark, snapshot, of: self, stage: try openStage().log)
         } catch {
-            environment.log(.warning, "group \(group): what an earlier snapshot left is of no use: \(error)")
+            environment.log(.warning, "Raft group \(group): the files left by an earlier snapshot are unusable: \(error)")
             return begun(mark, snapshot)
         }
     }
@@ -66,7 +68,7 @@ extension Partition {
             try PartitionLog.remove(environment.disk, directory: Self.stageDirectory(of: directory))
             return PartitionIntake(mark, snapshot, of: self, stage: try openStage().log)
         } catch {
-            environment.log(.error, "group \(group): a snapshot cannot be taken: \(error)")
+            environment.log(.error, "Raft group \(group): cannot receive a snapshot: \(error)")
             return nil
         }
     }
@@ -76,7 +78,7 @@ extension Partition {
         do throws(DiskError) {
             guard try environment.disk.exists(stage) else { return nil }
         } catch {
-            environment.log(.warning, "\(stage) was not looked for: \(error)")
+            environment.log(.warning, "cannot check whether \(stage) exists: \(error)")
             return nil
         }
         do throws(RecordLogError) {
@@ -84,12 +86,12 @@ extension Partition {
             if opened.applied != .none, let intake = PartitionIntake(resuming: opened, of: self) { return intake }
         } catch {
             // Its segments may have moved into the partition already.
-            environment.log(.debug, "\(stage) is of no use any more: \(error)")
+            environment.log(.debug, "\(stage) is no longer usable: \(error)")
         }
         do throws(RecordLogError) {
             try PartitionLog.remove(environment.disk, directory: stage)
         } catch {
-            environment.log(.warning, "\(stage) was not removed: \(error)")
+            environment.log(.warning, "cannot remove \(stage): \(error)")
         }
         return nil
     }
@@ -103,7 +105,7 @@ extension Partition {
 
     /// A snapshot is in place.
     func adopt(_ snapshot: PartitionSnapshot) {
-        invariant(leadership == nil, "a leader gets no snapshot")
+        invariant(leadership == nil, "a leader must not receive a snapshot")
         image = snapshot.image
         waiters.wakeAll()
     }

@@ -66,12 +66,12 @@ final class PartitionIntake: SnapshotIntake {
             stage = try partition.openStage().log
             hasRecords = false
         } catch {
-            partition.environment.crash("group \(partition.group): \(stage.directory) cannot be emptied: \(error)")
+            partition.environment.crash("Raft group \(partition.group): cannot empty \(stage.directory): \(error)")
         }
     }
 
     func take(_ records: ByteBuffer) throws(SnapshotRefused) {
-        guard let needs else { throw .unusable("more records than are needed") }
+        guard let needs else { throw .unusable("received more records than are needed") }
         let batches = try parse(records, needs)
         do throws(RecordLogError) {
             if mayHaveHoles { stage.beginWithHoles(at: min(needs.lowerBound, batches.first?.baseOffset ?? needs.lowerBound)) }
@@ -79,7 +79,7 @@ final class PartitionIntake: SnapshotIntake {
             hasRecords = true
         } catch {
             if error.isDiskFull { throw .diskFull }
-            partition.environment.crash("group \(partition.group): \(error)")
+            partition.environment.crash("Raft group \(partition.group): \(error)")
             throw .unusable("the disk failed")
         }
     }
@@ -96,14 +96,14 @@ final class PartitionIntake: SnapshotIntake {
             do throws(RecordsError) {
                 batch = try RecordBatch(parsing: rest)
             } catch {
-                throw .unusable("a batch that does not read: \(error)")
+                throw .unusable("a batch cannot be decoded: \(error)")
             }
             let header = batch.header
-            guard batch.hasValidChecksum else { throw .unusable("a batch with a wrong checksum at \(header.baseOffset)") }
+            guard batch.hasValidChecksum else { throw .unusable("the batch at offset \(header.baseOffset) has a wrong checksum") }
             guard header.baseOffset >= least, header.nextOffset > header.baseOffset, header.nextOffset <= needs.upperBound,
                 !batches.isEmpty || (header.baseOffset <= needs.lowerBound || mayHaveHoles) && header.nextOffset > needs.lowerBound
             else {
-                throw .unusable("a batch \(header.baseOffset)...\(header.lastOffset) where \(needs) was asked for")
+                throw .unusable("received a batch with offsets \(header.baseOffset)...\(header.lastOffset), but requested \(needs)")
             }
             // No entry of ours brought it: the log notes none.
             batches.append(
@@ -132,13 +132,15 @@ final class PartitionIntake: SnapshotIntake {
                 return CheckpointOutcome(isDurable: result.isDurable, failure: result.failure, detail: result)
             })
         } catch {
-            partition.environment.log(.error, "group \(partition.group): a snapshot cannot be saved: \(error)")
+            partition.environment.log(.error, "Raft group \(partition.group): a snapshot cannot be saved: \(error)")
             return nil
         }
     }
 
     func finishSaving(_ outcome: CheckpointOutcome) {
-        guard let result = outcome.detail as? CheckpointResult else { violated("a stage's checkpoint has the log's result") }
+        guard let result = outcome.detail as? CheckpointResult else {
+            violated("the checkpoint of a staged snapshot must carry the log's result")
+        }
         isSaving = false
         stage.finishCheckpoint(result)
     }
@@ -152,7 +154,7 @@ final class PartitionIntake: SnapshotIntake {
                 return CheckpointOutcome(isDurable: true)
             } catch {
                 if case .disk(let failure) = error { return CheckpointOutcome(isDurable: false, failure: failure) }
-                violated("removing a directory fails only for the disk's reasons")
+                violated("removing a directory may fail only with a disk error")
             }
         })
     }
@@ -161,7 +163,7 @@ final class PartitionIntake: SnapshotIntake {
 
     func beginInstall() throws(SnapshotHeldUp) -> Checkpoint {
         guard snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark else {
-            throw SnapshotHeldUp("what it has at \(mark.position) contradicts what was committed here")
+            throw SnapshotHeldUp("the snapshot at \(mark.position) contradicts the data committed on this node")
         }
         do throws(RecordLogError) {
             let job = try partition.log.beginInstall(logSnapshot, of: stage)
@@ -177,7 +179,7 @@ final class PartitionIntake: SnapshotIntake {
     }
 
     func finishInstall(_ outcome: CheckpointOutcome) {
-        guard let result = outcome.detail as? InstallResult else { violated("a partition's snapshot has the log's result") }
+        guard let result = outcome.detail as? InstallResult else { violated("a partition's snapshot must carry the log's result") }
         partition.log.finishInstall(result, logSnapshot, of: stage)
         partition.adopt(snapshot)
     }

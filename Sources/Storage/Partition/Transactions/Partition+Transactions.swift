@@ -106,7 +106,7 @@ extension Partition {
                 producerID: end.producerID, producerEpoch: end.producerEpoch, timestamp: now, baseOffset: leading.nextOffset,
                 leaderEpoch: leading.epoch)
         } catch {
-            violated("a marker can be written: \(error)")
+            violated("encoding a transaction marker must not fail: \(error)")
         }
     }
 
@@ -118,7 +118,7 @@ extension Partition {
             }
             image.endTransaction(of: header, serial: serial, commits: true)
         } catch {
-            violated("a marker was written by a leader: \(error)")
+            violated("a transaction marker that a leader wrote must be valid: \(error)")
         }
     }
 }

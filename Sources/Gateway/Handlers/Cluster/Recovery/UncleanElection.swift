@@ -138,7 +138,7 @@ final class UncleanElection {
             let names = Set(nodes).sorted().map { "\($0)" }.joined(separator: ", ")
             return made(
                 .eligibleLeadersNotAvailable,
-                "node \(names) may have what is missing: start it, or start it with an empty data directory if its disk is lost")
+                "node \(names) may have the missing records: start it, or start it with an empty data directory if its disk is lost")
         }
         return made(core.shared.leaders.leader(of: group) == nil ? .eligibleLeadersNotAvailable : .none)
     }
