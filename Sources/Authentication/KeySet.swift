@@ -25,13 +25,14 @@ public struct KeySet: Sendable {
         do {
             set = try JSONDecoder().decode(PublishedSet.self, from: Data(text.utf8))
         } catch {
-            throw Problem(description: "it holds no keys as JSON (JWKS): expected {\"keys\": [...]}")
+            throw Problem(description: "it is not a JSON Web Key Set (JWKS): expected {\"keys\": [...]}")
         }
         entries = set.keys.compactMap { published in published.entry }
         guard !entries.isEmpty else {
             throw Problem(
                 description:
-                    "none of its \(set.keys.count) keys checks signatures of tokens: RSA with 2048 bits, P-256, P-384, P-521 or Ed25519 do")
+                    "none of its \(set.keys.count) keys can verify token signatures: the supported keys are RSA with at least 2048 bits, P-256, P-384, P-521 and Ed25519"
+            )
         }
     }
 

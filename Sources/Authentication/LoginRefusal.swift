@@ -35,6 +35,6 @@ extension LoginRefusal: CustomStringConvertible {
 extension LoginRefusal {
     /// For the node's log, which may say more than the client learns.
     public var cause: String {
-        if case .token(let refusal) = self { "the token of its client is refused: \(refusal.cause)" } else { description }
+        if case .token(let refusal) = self { "the client's token is rejected: \(refusal.cause)" } else { description }
     }
 }

@@ -47,15 +47,15 @@ public final class ProviderTokens: Sendable {
     public var missesKey: Bool { state.withLock(\.misses) }
 
     func bearer(of token: String, at now: WallTime) throws(TokenRefusal) -> Bearer {
-        guard token.utf8.count <= Self.bytesMax else { throw TokenRefusal("it has more than \(Self.bytesMax) bytes") }
+        guard token.utf8.count <= Self.bytesMax else { throw TokenRefusal("it is larger than \(Self.bytesMax) bytes") }
         let parts = token.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 3, let signature = WebText.bytes(parts[2]) else { throw TokenRefusal("it is no signed token (JWT)") }
+        guard parts.count == 3, let signature = WebText.bytes(parts[2]) else { throw TokenRefusal("it is not a signed token (JWT)") }
         let header = try Claims(parts[0])
         let name = try header.text("alg") ?? ""
         guard let algorithm = SignatureAlgorithm(rawValue: name) else {
-            throw TokenRefusal("it is signed by '\(name)', which is not taken")
+            throw TokenRefusal("it is signed with the algorithm '\(name)', which is not accepted")
         }
-        guard !header.has("crit") else { throw TokenRefusal("it asks for extensions (crit) that are not known") }
+        guard !header.has("crit") else { throw TokenRefusal("it requires unknown extensions (crit)") }
         let id = try header.text("kid")
         let keys = state.withLock { state in
             let keys = state.keys.keys(for: algorithm, id: id)
@@ -65,7 +65,7 @@ public final class ProviderTokens: Sendable {
         guard !keys.isEmpty else { throw TokenRefusal("the provider has no key '\(id ?? "")' for \(name)") }
         let signed = Array("\(parts[0]).\(parts[1])".utf8)
         guard keys.contains(where: { $0.isSignature(signature, of: signed, algorithm) }) else {
-            throw TokenRefusal("its signature is wrong")
+            throw TokenRefusal("its signature is invalid")
         }
         return try bearer(try Claims(parts[1]), at: now)
     }
@@ -73,29 +73,29 @@ public final class ProviderTokens: Sendable {
     private func bearer(_ claims: Claims, at now: WallTime) throws(TokenRefusal) -> Bearer {
         let (seconds, skew) = (Double(now.milliseconds) / 1000, rules.clockSkew / .seconds(1))
         guard let end = try claims.number("exp"), try claims.number("iat") != nil else {
-            throw TokenRefusal("it does not say when it was made and when it ends (iat, exp)")
+            throw TokenRefusal("it lacks an issue time or an expiration time (iat, exp)")
         }
-        guard end + skew > seconds else { throw TokenRefusal("it has ended, \(Int(min(seconds - end, 1e15))) s ago") }
+        guard end + skew > seconds else { throw TokenRefusal("it expired \(Int(min(seconds - end, 1e15))) s ago") }
         if let begin = try claims.number("nbf"), begin - skew > seconds { throw TokenRefusal("it is not valid yet") }
         if let issuer = rules.issuer {
             let made = try claims.text("iss")
-            guard made == issuer else { throw TokenRefusal("it was issued by '\(made ?? "")'; expected is \(issuer)") }
+            guard made == issuer else { throw TokenRefusal("it was issued by '\(made ?? "")', but the expected issuer is \(issuer)") }
         }
         let audiences = try claims.texts("aud")
         guard rules.audiences.isEmpty ? audiences.isEmpty : audiences.contains(where: rules.audiences.contains) else {
             throw TokenRefusal(
-                "it is made for \(audiences.isEmpty ? "nobody in particular" : audiences.joined(separator: ", ")), and sasl.oauthbearer.expected.audience is "
+                "its audience is \(audiences.isEmpty ? "not set" : audiences.joined(separator: ", ")), but sasl.oauthbearer.expected.audience is "
                     + (rules.audiences.isEmpty ? "not set" : rules.audiences.joined(separator: ",")))
         }
         // Providers write scopes as a list, or in one text with spaces between.
         let scopes = try claims.texts(rules.scopeClaim).flatMap { $0.split(separator: " ").map(String.init) }
         guard rules.scopes.allSatisfy(scopes.contains) else {
             throw TokenRefusal(
-                "it has the scopes '\(scopes.joined(separator: " "))', and not all that are needed",
+                "it has the scopes '\(scopes.joined(separator: " "))', but lacks a required scope",
                 lacking: rules.scopes.joined(separator: " "))
         }
         let name = (try claims.text(rules.subjectClaim) ?? "").trimmingCharacters(in: .whitespacesAndNewlines)
-        guard !name.isEmpty else { throw TokenRefusal("it names no user: it has no '\(rules.subjectClaim)'") }
+        guard !name.isEmpty else { throw TokenRefusal("it names no user: the claim '\(rules.subjectClaim)' is missing") }
         return Bearer(name: name, until: WallTime(milliseconds: Int64(min((end + skew) * 1000, 1e17))))
     }
 }
@@ -115,11 +115,11 @@ private struct Claims: Decodable {
     init(from decoder: any Decoder) throws { values = try decoder.container(keyedBy: Name.self) }
 
     init(_ part: Substring) throws(TokenRefusal) {
-        guard let bytes = WebText.bytes(part) else { throw TokenRefusal("it is no signed token (JWT)") }
+        guard let bytes = WebText.bytes(part) else { throw TokenRefusal("it is not a signed token (JWT)") }
         do {
             self = try JSONDecoder().decode(Claims.self, from: Data(bytes))
         } catch {
-            throw TokenRefusal("a part of it is no JSON")
+            throw TokenRefusal("a part of it is not valid JSON")
         }
     }
 
@@ -141,7 +141,7 @@ private struct Claims: Decodable {
         do {
             return try values.decodeIfPresent(Value.self, forKey: Name(stringValue: name))
         } catch {
-            throw TokenRefusal("its '\(name)' is of the wrong kind")
+            throw TokenRefusal("its '\(name)' has the wrong type")
         }
     }
 }

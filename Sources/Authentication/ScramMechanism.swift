@@ -25,7 +25,7 @@ public enum ScramMechanism: UInt8, CaseIterable, Sendable {
 
     func hash(_ bytes: [UInt8]) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: hashBytes) { hash, count in
-            precondition(EVP_Digest(bytes, bytes.count, hash.baseAddress, nil, digest, nil) == 1, "there is memory for a hash")
+            precondition(EVP_Digest(bytes, bytes.count, hash.baseAddress, nil, digest, nil) == 1, "computing a hash must not fail")
             count = hashBytes
         }
     }
@@ -34,7 +34,7 @@ public enum ScramMechanism: UInt8, CaseIterable, Sendable {
     func code(of bytes: [UInt8], key: [UInt8]) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: hashBytes) { code, count in
             let made = HMAC(digest, key, Int32(key.count), bytes, bytes.count, code.baseAddress, nil)
-            precondition(made != nil, "there is memory for a code")
+            precondition(made != nil, "computing an HMAC must not fail")
             count = hashBytes
         }
     }
@@ -48,7 +48,7 @@ public enum ScramMechanism: UInt8, CaseIterable, Sendable {
         return [UInt8](unsafeUninitializedCapacity: hashBytes) { salted, count in
             let isMade = PKCS5_PBKDF2_HMAC(
                 password, Int32(password.count - 1), salt, Int32(salt.count), iterations, digest, Int32(hashBytes), salted.baseAddress)
-            precondition(isMade == 1, "a password can be salted")
+            precondition(isMade == 1, "salting a password must not fail")
             count = hashBytes
         }
     }

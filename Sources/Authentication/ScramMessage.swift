@@ -38,7 +38,7 @@ struct ScramMessage {
     static func nonce() -> String {
         base64(
             [UInt8](unsafeUninitializedCapacity: 18) { bytes, count in
-                precondition(RAND_bytes(bytes.baseAddress, 18) == 1, "the system gives random bytes")
+                precondition(RAND_bytes(bytes.baseAddress, 18) == 1, "the system must provide random bytes")
                 count = 18
             })
     }

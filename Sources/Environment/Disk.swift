@@ -80,7 +80,7 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
         switch kind {
         case .notFound: "\(operation) \(path): no such file or directory"
         case .noSpace: "\(operation) \(path): no space left on the device"
-        case .syncFailed: "\(operation) \(path): sync failed; what was written since the last sync may be lost"
+        case .syncFailed: "\(operation) \(path): sync failed; data written since the last sync may be lost"
         case .tooManyFiles: "\(operation) \(path): too many open files: raise the limit of this process (ulimit -n, LimitNOFILE)"
         case .io(let errno): "\(operation) \(path): input/output error (errno \(errno))"
         }

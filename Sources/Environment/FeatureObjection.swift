@@ -3,6 +3,6 @@
 public func featureObjection(to node: NodeID, knowing oldest: Int16, _ newest: Int16, at level: Int16) -> String? {
     if oldest <= level, level <= newest { return nil }
     let known = oldest == newest ? "level \(newest)" : "levels \(oldest) to \(newest)"
-    return "the cluster has feature level \(level), and node \(node) knows \(known): "
-        + (newest < level ? "upgrade it" : "upgrade the cluster to the release before first")
+    return "the cluster has feature level \(level), but node \(node) supports \(known): "
+        + (newest < level ? "upgrade it" : "upgrade the cluster to the previous release first")
 }

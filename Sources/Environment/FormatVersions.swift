@@ -15,7 +15,7 @@ public struct FormatVersions: Sendable {
 
     /// - Parameter levels: those that version 1, version 2 and so on came with, in order. Clusters begin with level 1.
     public init(since levels: Int16...) {
-        invariant(levels.first == 1 && levels == levels.sorted(), "there is a version to write at every level")
+        invariant(levels.first == 1 && levels == levels.sorted(), "every feature level must have a format version to write")
         self.levels = levels
     }
 

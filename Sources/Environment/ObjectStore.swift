@@ -39,10 +39,10 @@ public enum ObjectStoreError: Error, Hashable, Sendable, CustomStringConvertible
 
     public var description: String {
         switch self {
-        case .exists: "there is an object of that name already"
+        case .exists: "an object with that name already exists"
         case .notFound: "there is no such object"
-        case .refused(let why): "the store refuses: \(why)"
-        case .unavailable(let why): "the store cannot be used now: \(why)"
+        case .refused(let why): "the object store rejected the request: \(why)"
+        case .unavailable(let why): "the object store is unavailable: \(why)"
         }
     }
 }

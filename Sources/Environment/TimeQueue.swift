@@ -62,7 +62,7 @@ public struct TimeQueue<Element> {
             heap[0] = last
             siftDown()
         }
-        guard let element = take(first.slot) else { violated("what the heap names is there") }
+        guard let element = take(first.slot) else { violated("an element in the heap must exist in its slot") }
         return (first.time, element)
     }
 
@@ -71,7 +71,7 @@ public struct TimeQueue<Element> {
     public mutating func removeAll(where isGone: (Instant, Element) -> Bool) {
         var staying: [Entry] = []
         for entry in heap {
-            guard let element = elements[entry.slot] else { violated("what the heap names is there") }
+            guard let element = elements[entry.slot] else { violated("an element in the heap must exist in its slot") }
             if isGone(entry.time, element) { _ = take(entry.slot) } else { staying.append(entry) }
         }
         // What is in order is a heap.

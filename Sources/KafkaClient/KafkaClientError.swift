@@ -41,13 +41,13 @@ extension KafkaClientError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .cannotConnect(let address, let reason): "cannot connect to \(address): \(reason)"
-        case .closed(let address, let reason): "\(address) ended the connection before it answered: \(reason)"
+        case .closed(let address, let reason): "\(address) closed the connection before it responded: \(reason)"
         case .timedOut(let address, let api, let milliseconds):
-            "\(address) gave no answer to \(api) within \(milliseconds) ms; it may still carry it out. Is it overloaded, or without a leader?"
+            "\(address) did not respond to \(api) within \(milliseconds) ms; it may still execute the request. Is it overloaded, or without a leader?"
         case .badAnswer(let address, let api, let error):
-            "\(address) answered \(api) with bytes that cannot be read (\(error)); is that port a Kafka listener, and without TLS? For one with TLS write SSL://\(address)"
-        case .unwritable(let api, let error): "the \(api) request cannot be written: \(error)"
-        case .unsupported(let api, let address): "\(address) serves no version of \(api) that this client has"
+            "\(address) sent a \(api) response that cannot be decoded (\(error)); is that port a Kafka listener without TLS? For a TLS listener, use SSL://\(address)"
+        case .unwritable(let api, let error): "the \(api) request cannot be encoded: \(error)"
+        case .unsupported(let api, let address): "\(address) supports no version of \(api) that this client supports"
         case .refused(let code, let about, let detail):
             "\(about): \(detail.flatMap { $0.isEmpty ? nil : $0 } ?? code.message) (\(code.name))"
         case .invalid(let why): why

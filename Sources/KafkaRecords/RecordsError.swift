@@ -66,7 +66,7 @@ extension RecordsError {
     /// What to tell a person (Produce v8, `ErrorMessage`).
     public var message: String {
         switch self {
-        case .incomplete(let needed): "The record data is cut short: at least \(needed) bytes are needed"
+        case .incomplete(let needed): "The record data is truncated: at least \(needed) bytes are needed"
         case .corrupt(let why), .invalid(let why), .misplaced(let why), .unsupportedCompression(let why), .unsupportedFormat(let why): why
         case .rejected(let faults): "\(faults.count) record(s) have been rejected: \(faults.first?.message ?? "")"
         case .timestampsOutOfRange: "One or more records have been rejected due to invalid timestamp"

@@ -33,7 +33,7 @@ struct RequestSigner: Sendable {
     private static func hash(_ bytes: UnsafeRawBufferPointer) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: 32) { hash, count in
             precondition(
-                EVP_Digest(bytes.baseAddress, bytes.count, hash.baseAddress, nil, EVP_sha256(), nil) == 1, "there is memory for a hash")
+                EVP_Digest(bytes.baseAddress, bytes.count, hash.baseAddress, nil, EVP_sha256(), nil) == 1, "computing a hash must not fail")
             count = 32
         }
     }
@@ -42,7 +42,7 @@ struct RequestSigner: Sendable {
         let text = Array(text.utf8)
         return [UInt8](unsafeUninitializedCapacity: 32) { code, count in
             let made = HMAC(EVP_sha256(), key, Int32(key.count), text, text.count, code.baseAddress, nil)
-            precondition(made != nil, "there is memory for a code")
+            precondition(made != nil, "computing an HMAC must not fail")
             count = 32
         }
     }

@@ -84,7 +84,7 @@ public final class S3Store: ObjectStore {
         // A page may be empty though more follow, as where many objects were deleted from a bucket with versions.
         var tokens: Set<String> = []
         while page.names.isEmpty, let token = page.next {
-            guard tokens.insert(token).inserted else { throw .unavailable("its list of objects goes in a circle") }
+            guard tokens.insert(token).inserted else { throw .unavailable("its object listing repeats a continuation token") }
             page = try ask(.GET, nil, query: "continuation-token=\(Self.escaped(token))&\(query)").page()
         }
         return page.names.compactMap { name in

@@ -23,7 +23,7 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         let parts = place.dropFirst(5).split(separator: "/", omittingEmptySubsequences: true)
         guard let bucket = parts.first.map(String.init), parts.allSatisfy({ $0.utf8.allSatisfy(Self.isPlain) }), !parts.contains("..")
         else {
-            throw Problem(description: "a bucket and a prefix have letters, digits, and . _ - alone")
+            throw Problem(description: "a bucket and a prefix may contain only letters, digits, '.', '_' and '-'")
         }
         self.bucket = bucket
         prefix = parts.dropFirst().map { "\($0)/" }.joined()

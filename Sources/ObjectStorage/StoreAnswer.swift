@@ -9,7 +9,9 @@ struct StoreAnswer {
     /// The names of objects in a list, and the token of the page that follows it.
     /// - Throws: if it is no whole list. S3 may send anything with status 200, and a restore must not take that for an empty archive.
     func page() throws(ObjectStoreError) -> (names: [String], next: String?) {
-        guard String(buffer: content).contains("</ListBucketResult>") else { throw .unavailable("its answer is no whole list of objects") }
+        guard String(buffer: content).contains("</ListBucketResult>") else {
+            throw .unavailable("its response is not a complete object listing")
+        }
         return (texts(of: "Key"), texts(of: "IsTruncated") == ["true"] ? texts(of: "NextContinuationToken").first : nil)
     }
 

@@ -81,13 +81,13 @@ public struct PeerGreeting: Hashable, Sendable {
         features ownFeatures: PeerFeatures = PeerFeatures()
     ) -> String? {
         let (theirs, ours) = (introduction.voter.node, own.voter.node)
-        if theirs.rawValue < 0 { return "\(theirs) is no node's id" }
-        if to != ours { return "node \(theirs) looks for node \(to) where node \(ours) is" }
-        if introduction.voter == own.voter { return "node \(ours) has found itself" }
+        if theirs.rawValue < 0 { return "\(theirs) is not a valid node id" }
+        if to != ours { return "node \(theirs) expected node \(to) at the address of node \(ours)" }
+        if introduction.voter == own.voter { return "node \(ours) has connected to itself" }
         if theirs == ours { return "two nodes have the id \(ours)" }
         if version(with: ownVersions) == nil {
             return
-                "node \(theirs) speaks \(Self.text(versions)) of the peer protocol, node \(ours) \(Self.text(ownVersions)): upgrade release by release"
+                "node \(theirs) supports \(Self.text(versions)) of the peer protocol, but node \(ours) supports \(Self.text(ownVersions)): upgrade one release at a time"
         }
         return introduction.objection(of: own) ?? ownFeatures.objection(to: theirs, knowing: levels)
             ?? levels.objection(to: ours, knowing: ownFeatures)
@@ -103,6 +103,6 @@ extension PeerIntroduction {
     public func objection(of own: PeerIntroduction) -> String? {
         guard cluster != own.cluster, cluster != 0, own.cluster != 0 else { return nil }
         return
-            "node \(voter.node) belongs to cluster \(String(cluster, radix: 16)), node \(own.voter.node) to \(String(own.cluster, radix: 16))"
+            "node \(voter.node) belongs to cluster \(String(cluster, radix: 16)), but node \(own.voter.node) belongs to cluster \(String(own.cluster, radix: 16))"
     }
 }

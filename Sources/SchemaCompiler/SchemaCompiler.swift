@@ -90,7 +90,7 @@ struct SchemaCompiler {
             differences.append("differs: \(path), from line \(first + 1) on (has \(was.count) lines, should have \(new.count))")
         }
         for path in existing(in: directory) where files[path] == nil { differences.append("not from any schema: \(path)") }
-        if differences.isEmpty { return print("\(files.count) files are as the schemas say") }
+        if differences.isEmpty { return print("\(files.count) files match the schemas") }
         throw Failure(description: differences.joined(separator: "\n") + "\nrun: swift run schema-compiler Schemas \(directory)")
     }
 

@@ -54,8 +54,8 @@ public struct LayoutParser {
             }
             let hasLabel = words[0].first != "_"
             let name = hasLabel ? words[0] : String(words[0].dropFirst())
-            if name.isEmpty { throw line.error("expected a name behind the underscore") }
-            if fields.contains(where: { $0.name == name }) { throw line.error("field `\(name)` stands here twice") }
+            if name.isEmpty { throw line.error("expected a name after the underscore") }
+            if fields.contains(where: { $0.name == name }) { throw line.error("field `\(name)` is defined twice") }
             let since = words.count == 2 ? 0 : try first(words[2], of: line)
             fields.append(
                 Layout.Field(
@@ -73,7 +73,7 @@ public struct LayoutParser {
             }
             let name = line.words[1]
             if cases.contains(where: { $0.number == number || $0.name == name }) {
-                throw line.error("case \(number) or `\(name)` stands here twice")
+                throw line.error("case \(number) or `\(name)` is defined twice")
             }
             let since = line.words.count == 2 ? 0 : try first(line.words[2], of: line)
             cases.append(Layout.Case(number: number, name: name, since: since, fields: try fields(depth: 2)))

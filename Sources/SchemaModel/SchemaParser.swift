@@ -75,13 +75,13 @@ public struct SchemaParser {
             }
             firstFlexible = flexible.lowest
         }
-        if !words.isEmpty { throw line.error("`\(words.joined(separator: " "))` is too much") }
+        if !words.isEmpty { throw line.error("unexpected extra words `\(words.joined(separator: " "))`") }
         structures = []
         let fields = try self.fields(depth: 1)
         if let unknown = (fields + structures.flatMap(\.fields)).first(where: { field in
             field.type.structureName.map { name in !structures.contains { $0.name == name } } ?? false
         }) {
-            throw line.error("the struct of field `\(unknown.name)` is nowhere defined")
+            throw line.error("the struct of field `\(unknown.name)` is not defined")
         }
         return MessageSchema(
             kind: kind, name: name, api: api?.name, apiKey: api?.key, comment: comment, versions: versions.lowest...versions.highest,
@@ -95,8 +95,8 @@ public struct SchemaParser {
             if line.depth > depth { throw line.error("indented too far") }
             next += 1
             let field = try line.field()
-            if fields.contains(where: { $0.name == field.name }) { throw line.error("field `\(field.name)` stands here twice") }
-            if let tag = field.tag, fields.contains(where: { $0.tag == tag }) { throw line.error("tag \(tag) stands here twice") }
+            if fields.contains(where: { $0.name == field.name }) { throw line.error("field `\(field.name)` is defined twice") }
+            if let tag = field.tag, fields.contains(where: { $0.tag == tag }) { throw line.error("tag \(tag) is used twice") }
             fields.append(field)
             guard next < lines.count, lines[next].depth > depth else { continue }
             guard let name = field.type.structureName else { throw lines[next].error("only a struct has fields") }

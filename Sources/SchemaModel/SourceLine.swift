@@ -74,7 +74,7 @@ struct SourceLine {
 
     private func check(_ value: String, for field: Field) throws(SchemaError) {
         if value == "null" {
-            if field.nullable == nil { throw error("the default is null, but the field never is") }
+            if field.nullable == nil { throw error("the default is null, but the field is not nullable") }
             return
         }
         guard case .scalar(let scalar) = field.type else { throw error("an array or struct can only have null as its default") }

@@ -23,7 +23,7 @@ import Testing
         try await withServer { port in
             let client = try await RawClient.connect(port)
             try await client.send("GET /live?x=1 HTTP/1.1\r\nHost: n\r\n\r\nGET /ready HTTP/1.1\r\nHost: n\r\n\r\n")
-            let answers = try await client.received("opens what is on its disk\n")
+            let answers = try await client.received("loading its data from disk\n")
             #expect(answers.hasPrefix("HTTP/1.1 200 OK\r\n"))
             #expect(answers.contains("\r\n\r\nthe node is starting\nHTTP/1.1 503 "))
             #expect(client.isOpen)

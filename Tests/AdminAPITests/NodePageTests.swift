@@ -13,11 +13,11 @@ import Testing
         #expect(try MetricsPage(await node.ask("/metrics").text).samples["martlet_ready"]?.first?.value == 0)
         try await node.open()
         // It elects itself, and is registered, in a moment.
-        while await !node.ask("/ready").text.contains("let in") { try await Task.sleep(for: .milliseconds(5)) }
+        while await !node.ask("/ready").text.contains("about to accept clients") { try await Task.sleep(for: .milliseconds(5)) }
         #expect(await node.ask("/ready").status == 503)
         node.desk.letsClientsIn()
         #expect(await node.ask("/ready") == (200, "ready\n"))
-        #expect(await node.ask("/live") == (200, "all 2 cores work\n"))
+        #expect(await node.ask("/live") == (200, "all 2 cores are responsive\n"))
         node.desk.stops()
         #expect(await node.ask("/ready") == (503, "not ready: this node is stopping\n"))
         #expect(await node.ask("/live").status == 200)
@@ -27,7 +27,7 @@ import Testing
     @Test func aNodeTellsOfItself() async throws {
         let node = try TestNode()
         try await node.open()
-        while await !node.ask("/ready").text.contains("let in") { try await Task.sleep(for: .milliseconds(5)) }
+        while await !node.ask("/ready").text.contains("about to accept clients") { try await Task.sleep(for: .milliseconds(5)) }
         node.desk.letsClientsIn()
 
         let page = try MetricsPage(await node.ask("/metrics").text)
@@ -66,7 +66,7 @@ import Testing
         #expect(node.logLevel.level == .info)
         #expect(await node.ask("/log-level", .PUT, body: "debug\n") == (200, "debug\n"))
         #expect(node.logLevel.level == .debug)
-        #expect(await node.ask("/live", .PUT, body: "debug") == (405, "this page takes GET, HEAD\n"))
+        #expect(await node.ask("/live", .PUT, body: "debug") == (405, "this page accepts only GET, HEAD\n"))
         #expect(await node.ask("/nothing").status == 404)
         try await node.close()
     }

@@ -51,23 +51,23 @@ struct ProviderTokenTests {
         #expect(try refusal(of: token) { $0.issuer = "https://login.example.com" } == nil)
         #expect(try refusal(of: token) { $0.issuer = "https://elsewhere.example.com" }?.cause.contains("issued by") ?? false)
         #expect(try refusal(of: token) { $0.audiences = ["else", "other"] } == nil)
-        #expect(try refusal(of: token) { $0.audiences = ["else"] }?.cause.contains("made for kafka, other") ?? false)
+        #expect(try refusal(of: token) { $0.audiences = ["else"] }?.cause.contains("audience is kafka, other") ?? false)
         // As in Kafka: a token for somebody else is none for whoever does not say who he is.
         #expect(try refusal(of: token) { $0.audiences = [] }?.cause.contains("expected.audience is not set") ?? false)
         #expect(try refusal(of: token) { $0.scopes = ["write", "read"] } == nil)
         let lacking = try refusal(of: token) { $0.scopes = ["read", "admin"] }
         #expect(lacking?.answer == #"{"status":"insufficient_scope", "scope":"read admin"}"#)
         #expect(try refusal(of: token) { $0.subjectClaim = "email" }?.cause.contains("names no user") ?? false)
-        #expect(try refusal(of: token) { $0.subjectClaim = "iat" }?.cause.contains("wrong kind") ?? false)
+        #expect(try refusal(of: token) { $0.subjectClaim = "iat" }?.cause.contains("wrong type") ?? false)
         #expect(try tokens { $0.subjectClaim = "iss" }.bearer(of: token, at: Self.during).name == "https://login.example.com")
     }
 
     @Test func itCountsForItsTimeAsClocksDiffer() throws {
         let token = try #require(TokenSamples.tokens["ES256"])
         #expect(try refusal(of: token, at: WallTime(milliseconds: Self.end + 29_000)) == nil)
-        #expect(try refusal(of: token, at: WallTime(milliseconds: Self.end + 31_000))?.cause.contains("has ended, 31 s ago") ?? false)
+        #expect(try refusal(of: token, at: WallTime(milliseconds: Self.end + 31_000))?.cause.contains("expired 31 s ago") ?? false)
         #expect(try refusal(of: token, at: WallTime(milliseconds: Self.end + 1)) { $0.clockSkew = .zero } != nil)
-        #expect(try refusal(of: TokenSamples.endless)?.cause.contains("when it ends") ?? false)
+        #expect(try refusal(of: TokenSamples.endless)?.cause.contains("an expiration time") ?? false)
     }
 
     @Test func ofOneThatNamesNoKeyAllAreTried() throws {
@@ -84,7 +84,8 @@ struct ProviderTokenTests {
         let parts = try #require(TokenSamples.tokens["RS256"]).split(separator: ".")
         func token(_ header: String) -> String { "\(ScramMessage.base64(Array(header.utf8)).filter { $0 != "=" }).\(parts[1])." }
         for name in ["none", "None", "HS256", "RS1", ""] {
-            #expect(try refusal(of: token(#"{"alg":"\#(name)","kid":"rsa"}"#) + parts[2])?.cause.contains("not taken") ?? false, "\(name)")
+            #expect(
+                try refusal(of: token(#"{"alg":"\#(name)","kid":"rsa"}"#) + parts[2])?.cause.contains("not accepted") ?? false, "\(name)")
         }
         #expect(try refusal(of: token(#"{"alg":"none"}"#)) != nil)
         #expect(try refusal(of: token(#"{"alg":"RS256","crit":["b64"]}"#) + parts[2])?.cause.contains("crit") ?? false)
@@ -138,6 +139,6 @@ struct ProviderTokenTests {
         let refusal = try #require(throws: LoginRefusal.self) {
             try server.take(BearerServer.message(with: token), tokens, at: Self.during)
         }
-        #expect("\(refusal)" == #"{"status":"invalid_token"}"# && refusal.cause.contains("no signed token"))
+        #expect("\(refusal)" == #"{"status":"invalid_token"}"# && refusal.cause.contains("not a signed token"))
     }
 }

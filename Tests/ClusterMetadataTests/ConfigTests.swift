@@ -32,7 +32,7 @@ struct ConfigTests {
     func refused(name: String, value: String) throws {
         let problem = try #require(TopicConfigs.validate(key: name, value: value))
         #expect(problem.message.contains(name))
-        #expect(problem.message.contains("allowed is"))
+        #expect(problem.message.contains("is not valid: expected "))
     }
 
     @Test func ofAListTheWrongEntryIsNamed() {

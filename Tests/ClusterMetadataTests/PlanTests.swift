@@ -146,7 +146,8 @@ struct PlanTests {
         #expect(image.featureLevel == 1 && image.objection(to: NodeID(4), knowing: 1...1) == nil)
         upgrade(3, 1...2)
         #expect(image.featureLevel == 2)
-        #expect(image.objection(to: NodeID(4), knowing: 1...1) == "the cluster has feature level 2, and node 4 knows level 1: upgrade it")
+        #expect(
+            image.objection(to: NodeID(4), knowing: 1...1) == "the cluster has feature level 2, but node 4 supports level 1: upgrade it")
         #expect(image.objection(to: NodeID(4), knowing: 2...5) == nil)
         let copy = try MetadataImage(decoding: image.encoded)
         #expect(copy.featureLevel == 2 && copy.nodes == image.nodes)

@@ -78,23 +78,25 @@ import Testing
         #expect(objection(PeerFeatures(known: 1...1), PeerFeatures(known: 3...4)) == nil, "neither knows of a cluster")
         #expect(
             objection(PeerFeatures(known: 1...1), PeerFeatures(level: 2, known: 1...2))
-                == "the cluster has feature level 2, and node 2 knows level 1: upgrade it")
+                == "the cluster has feature level 2, but node 2 supports level 1: upgrade it")
         #expect(
             objection(PeerFeatures(level: 2, known: 1...2), PeerFeatures(known: 1...1))
-                == "the cluster has feature level 2, and node 1 knows level 1: upgrade it")
+                == "the cluster has feature level 2, but node 1 supports level 1: upgrade it")
         #expect(
             objection(PeerFeatures(known: 3...4), PeerFeatures(level: 1, known: 1...2))
-                == "the cluster has feature level 1, and node 2 knows levels 3 to 4: upgrade the cluster to the release before first")
+                == "the cluster has feature level 1, but node 2 supports levels 3 to 4: upgrade the cluster to the previous release first")
     }
 
     @Test func whoCannotTalkIsToldWhy() throws {
         let own = Self.introduction(1, cluster: 10)
         #expect(Self.greeting(2).objection(of: own, versions: 1...1) == nil)
         #expect(Self.greeting(2, cluster: 10).objection(of: own, versions: 1...1) == nil)
-        #expect(Self.greeting(2, cluster: 11).objection(of: own, versions: 1...1) == "node 2 belongs to cluster b, node 1 to a")
-        #expect(Self.greeting(2, to: 3).objection(of: own, versions: 1...1) == "node 2 looks for node 3 where node 1 is")
-        #expect(Self.greeting(1, cluster: 10).objection(of: own, versions: 1...1) == "node 1 has found itself")
-        #expect(Self.greeting(-2).objection(of: own, versions: 1...1) == "-2 is no node's id")
+        #expect(
+            Self.greeting(2, cluster: 11).objection(of: own, versions: 1...1)
+                == "node 2 belongs to cluster b, but node 1 belongs to cluster a")
+        #expect(Self.greeting(2, to: 3).objection(of: own, versions: 1...1) == "node 2 expected node 3 at the address of node 1")
+        #expect(Self.greeting(1, cluster: 10).objection(of: own, versions: 1...1) == "node 1 has connected to itself")
+        #expect(Self.greeting(-2).objection(of: own, versions: 1...1) == "-2 is not a valid node id")
         var twin = Self.greeting(1)
         twin.introduction.voter.directory = 0
         #expect(twin.objection(of: own, versions: 1...1) == "two nodes have the id 1")

@@ -48,7 +48,7 @@ func pieces(_ buffer: ByteBuffer, _ dice: inout Dice) -> [ByteBuffer] {
 @Test func noMemoryIsTakenForALengthThatIsTooLarge() {
     var reader = MessageReader()
     reader.append(ByteBuffer(bytes: [0, 255, 255, 255, 255]))
-    #expect(throws: CallFailure("it announces a message of 4294967295 bytes")) { try reader.next() }
+    #expect(throws: CallFailure("it announced an oversized message of 4294967295 bytes")) { try reader.next() }
     reader = MessageReader()
     reader.append(ByteBuffer(bytes: [1, 0, 0, 0, 0]))
     #expect(throws: CallFailure.self) { try reader.next() }
@@ -82,8 +82,8 @@ func pieces(_ buffer: ByteBuffer, _ dice: inout Dice) -> [ByteBuffer] {
     #expect(told(["grpc-status": "14"]) == "unavailable")
     #expect(told(["grpc-status": "99"]) == "status 99")
     #expect(told(["grpc-status": "2", "grpc-message": "one%0Atwo\u{1B}[31m"]) == "error: one two [31m")
-    #expect(told([":status": "404"]) == "it answers with HTTP status 404: is a broker of SeaweedMQ there?")
-    #expect(told([:]) == "it ended the call without saying why")
+    #expect(told([":status": "404"]) == "it responded with HTTP status 404: is this the address of a SeaweedMQ broker?")
+    #expect(told([:]) == "it ended the call without a status")
 }
 
 @Test func addressesAreRead() {

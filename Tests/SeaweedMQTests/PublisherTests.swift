@@ -86,9 +86,9 @@ private struct Listener {
     arguments: [
         (StandIn.Mood.refuses("not the leader"), "not the leader"), (.endsOpening(status: "14"), "unavailable: so it is"),
         (.endsStream(status: "2"), "error: so it is"), (.endsStream(status: "0"), "it ended the stream"),
-        (.wantsToEnd, "it wants the stream to end"),
-        (.dropsConnection, "the connection was lost"), (.numbersBackwards, "it gives the number -5 after -1"),
-        (.talksNonsense, "its answer cannot be read"), (.isSilent, "has taken no record for 0 s"),
+        (.wantsToEnd, "it requested that the stream be closed"),
+        (.dropsConnection, "the connection was lost"), (.numbersBackwards, "it assigned the invalid record number -5 after -1"),
+        (.talksNonsense, "its response cannot be decoded"), (.isSilent, "has accepted no record for 0 s"),
     ])
 func aStreamBreaksOnceAndSaysWhy(mood: StandIn.Mood, reason: String) async throws {
     let seaweed = try await StandIn()
@@ -124,5 +124,5 @@ func aStreamBreaksOnceAndSaysWhy(mood: StandIn.Mood, reason: String) async throw
     try await seaweed.stop()
     var listener = Listener(publisher)
     let told = await listener.reason() ?? "nothing"
-    #expect(told.hasPrefix("the broker at 127.0.0.1:") && told.hasSuffix("no connection to it: nobody listens there"), "\(told)")
+    #expect(told.hasPrefix("the broker at 127.0.0.1:") && told.hasSuffix("cannot connect: connection refused"), "\(told)")
 }

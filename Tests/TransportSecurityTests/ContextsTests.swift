@@ -27,7 +27,8 @@ import Testing
         #expect(contexts[policy] === first, "nothing changed")
         try folder.certs("renew", "node-1")
         let lines = refresh(contexts)
-        #expect(lines.count == 1 && lines[0].hasPrefix("info: TLS: \(folder.file("node-1.pem")) read anew: CN=node-1, until "), "\(lines)")
+        #expect(
+            lines.count == 1 && lines[0].hasPrefix("info: TLS: \(folder.file("node-1.pem")) reloaded: CN=node-1, valid until "), "\(lines)")
         #expect(contexts[policy] !== first)
         #expect(refresh(contexts).isEmpty)
     }
@@ -66,7 +67,7 @@ import Testing
             lines.count == 1 && lines[0].hasPrefix("warning: TLS: CN=node-1 in \(folder.file("node-1.pem")) expires in 29 days"), "\(lines)"
         )
         #expect(refresh(contexts, days: days - 29).isEmpty)
-        #expect(refresh(contexts, days: days + 1).first?.contains("has expired on \(CertificateExpiry.text(end))") ?? false)
+        #expect(refresh(contexts, days: days + 1).first?.contains(" expired on \(CertificateExpiry.text(end))") ?? false)
     }
 
     @Test func whatCannotBeUsedIsNamedWithItsFile() throws {
@@ -76,8 +77,8 @@ import Testing
             return try #require(throws: TLSProblem.self) { _ = try TLSContexts(files, [policy]) }.description
         }
         #expect(try problem { $0.certificate = "/none.pem" } == "/none.pem cannot be read: No such file or directory")
-        #expect(try problem { $0.certificate = $0.key }.hasPrefix("\(folder.file("node-1.key")) holds no certificate in PEM form"))
-        #expect(try problem { $0.key = $0.certificate }.hasPrefix("\(folder.file("node-1.pem")) holds no private key in PEM form"))
+        #expect(try problem { $0.certificate = $0.key }.hasPrefix("\(folder.file("node-1.key")) holds no certificate in PEM format"))
+        #expect(try problem { $0.key = $0.certificate }.hasPrefix("\(folder.file("node-1.pem")) holds no private key in PEM format"))
         #expect(try problem { $0.key = folder.file("client.key") }.contains("is not the key of the certificate in"))
         #expect(try problem { $0.authorities = nil }.contains("set tls.ca"))
         try folder.write("rubbish", to: "store.p12")

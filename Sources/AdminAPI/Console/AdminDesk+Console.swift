@@ -26,7 +26,7 @@ extension AdminDesk {
     }
 
     func serveConsole(_ request: AdminRequest, _ answered: EventLoopPromise<AdminResponse>) {
-        guard let console else { return answered.succeed(.text(.notFound, "the console is switched off: console.listener=off")) }
+        guard let console else { return answered.succeed(.text(.notFound, "the console is disabled: console.listener=off")) }
         let guarded: @Sendable (AdminResponse) -> Void = {
             var response = $0
             response.headers.add(contentsOf: Self.guards)
@@ -39,7 +39,7 @@ extension AdminDesk {
         guard isCall else { return guarded(Self.file(name.isEmpty ? "index.html" : String(name))) }
         if let refusal = refusal(ofCall: request) { return guarded(refusal) }
         guard let call = ConsoleRequest(String(name.dropFirst("api/".count)), request) else {
-            return guarded(.text(.badRequest, "the query has escapes that are no UTF-8"))
+            return guarded(.text(.badRequest, "the query has percent escapes that are not valid UTF-8"))
         }
         let work = Task {
             let response = AdminResponse(await console.answer(call))
@@ -60,15 +60,15 @@ extension AdminDesk {
 
     private func refusal(ofCall request: AdminRequest) -> AdminResponse? {
         guard request.headers["Sec-Fetch-Site"].allSatisfy({ $0 == "same-origin" || $0 == "none" }) else {
-            return .text(.forbidden, "the console does not answer pages of other sites")
+            return .text(.forbidden, "the console rejects requests from pages of other sites")
         }
         guard request.method == .POST else { return nil }
         // Another site cannot send this type without asking first (CORS), which nobody here answers.
         guard request.headers.first(name: "Content-Type")?.lowercased().hasPrefix("application/json") == true else {
-            return .text(.unsupportedMediaType, "the console takes Content-Type: application/json")
+            return .text(.unsupportedMediaType, "the console requires Content-Type: application/json")
         }
         guard request.body.readableBytes <= limits.consoleBodyBytesMax else {
-            return .text(.payloadTooLarge, "the console takes at most \(limits.consoleBodyBytesMax) bytes in a request")
+            return .text(.payloadTooLarge, "the console accepts at most \(limits.consoleBodyBytesMax) bytes in a request")
         }
         return nil
     }

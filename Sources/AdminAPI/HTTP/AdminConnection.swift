@@ -47,7 +47,7 @@ final class AdminConnection: ChannelDuplexHandler {
         deadline?.cancel()
         nextEvent?.cancel()
         // Only the metrics see this status, which is nginx's for the same.
-        if let promise = consoleAnswer { promise.succeed(.text(HTTPResponseStatus(statusCode: 499), "the browser has left")) }
+        if let promise = consoleAnswer { promise.succeed(.text(HTTPResponseStatus(statusCode: 499), "the browser has disconnected")) }
         context.fireChannelInactive()
     }
 
@@ -71,7 +71,7 @@ final class AdminConnection: ChannelDuplexHandler {
             let room = bytesMax + 1 - (partial?.request.body.readableBytes ?? 0)
             if var taken = bytes.readSlice(length: min(room, bytes.readableBytes)) { partial?.request.body.writeBuffer(&taken) }
         case .end:
-            guard let (request, head) = partial else { violated("a request begins with its head") }
+            guard let (request, head) = partial else { violated("a request must start with its head") }
             partial = nil
             waiting.append(.request(request, head))
             answerNext(context)
@@ -109,7 +109,7 @@ final class AdminConnection: ChannelDuplexHandler {
         case .nonsense:
             isEnding = true
             let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: "")
-            send(.text(.badRequest, "this is no HTTP request, or its head is too long"), to: head, context)
+            send(.text(.badRequest, "this is not an HTTP request, or its headers are too long"), to: head, context)
         }
     }
 
@@ -135,7 +135,8 @@ final class AdminConnection: ChannelDuplexHandler {
         _ events: @escaping ConsoleAnswer.Events, _ head: HTTPResponseHead, to request: HTTPRequestHead, _ context: ChannelHandlerContext
     ) {
         guard desk.streams.value < desk.limits.streamsMax else {
-            let cause = "\(desk.limits.streamsMax) pages of this node's console are open already: close one, or use another node's"
+            let cause =
+                "\(desk.limits.streamsMax) pages of this node's console are already open: close one, or use the console of another node"
             return send(.text(.serviceUnavailable, cause), to: request, context)
         }
         desk.streams.value += 1

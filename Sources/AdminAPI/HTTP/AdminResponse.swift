@@ -26,7 +26,7 @@ struct AdminResponse: Sendable {
     /// That a page is there and takes something else is no "not found" (RFC 9110, 15.5.6).
     static func takesOnly(_ methods: [HTTPMethod]) -> AdminResponse {
         let allowed = methods.map(\.rawValue).joined(separator: ", ")
-        var refusal = text(.methodNotAllowed, "this page takes \(allowed)")
+        var refusal = text(.methodNotAllowed, "this page accepts only \(allowed)")
         refusal.headers.add(name: "Allow", value: allowed)
         return refusal
     }
@@ -43,7 +43,7 @@ struct AdminResponse: Sendable {
             body.writeString("\n")
             return AdminResponse(.ok, "application/json", body)
         } catch {
-            violated("what is told about the node can be told as JSON: \(error)")
+            violated("a report about the node must be encodable as JSON: \(error)")
         }
     }
 }

@@ -34,7 +34,7 @@ public struct HTTPAnswer: Hashable, Sendable {
         let plain = host.contains(":") ? "[\(host)]" : host
         let named = port == 80 || port == 443 ? plain : "\(plain):\(port)"
         let timer = loop.scheduleTask(in: .nanoseconds(patience.nanosecondsSaturating)) {
-            answered.fail(Missing("it has not answered within \(patience)"))
+            answered.fail(Missing("no response within \(patience)"))
         }
         let connected = ClientBootstrap(group: loop)
             .channelInitializer { channel in

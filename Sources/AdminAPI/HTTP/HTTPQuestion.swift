@@ -34,7 +34,7 @@ final class HTTPQuestion: ChannelInboundHandler {
         case .head(let head): status = Int(head.status.code)
         case .body(var bytes):
             guard body.readableBytes + bytes.readableBytes <= Self.bytesMax else {
-                return answered.fail(HTTPAnswer.Missing("it answers with more than \(Self.bytesMax) bytes"))
+                return answered.fail(HTTPAnswer.Missing("the response is larger than \(Self.bytesMax) bytes"))
             }
             body.writeBuffer(&bytes)
         case .end:
@@ -47,6 +47,6 @@ final class HTTPQuestion: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) { answered.fail(error) }
 
     func channelInactive(context: ChannelHandlerContext) {
-        answered.fail(HTTPAnswer.Missing("it closed the connection without an answer"))
+        answered.fail(HTTPAnswer.Missing("the server closed the connection without a response"))
     }
 }

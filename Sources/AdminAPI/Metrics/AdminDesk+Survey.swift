@@ -15,7 +15,7 @@ extension AdminDesk {
     private static let coresMax: TimeAmount = .seconds(10)
 
     struct CoresAreSilent: Error, CustomStringConvertible {
-        var description: String { "the node's cores have not answered for 10 s" }
+        var description: String { "the node's cores have not responded for 10 s" }
     }
 
     /// For what the cores tell. They may stand still, or end.

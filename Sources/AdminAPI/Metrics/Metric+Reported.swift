@@ -1,9 +1,9 @@
 // Families that are reported through swift-metrics, whose labels have dots where Prometheus has none.
 
 extension Metric {
-    static let logLines = Metric(.counter, "martlet_log_lines_total", "level", help: "Lines logged, by level. Errors want to be looked at.")
+    static let logLines = Metric(.counter, "martlet_log_lines_total", "level", help: "Lines logged, by level. Errors need attention.")
     static let adminRequests = Metric(
-        .counter, "martlet_admin_requests_total", "page", "status", help: "Requests to the admin HTTP, by page and HTTP status.")
+        .counter, "martlet_admin_requests_total", "page", "status", help: "Requests to the admin HTTP port, by page and HTTP status.")
 
     static let reported = [logLines, adminRequests]
 
@@ -12,7 +12,7 @@ extension Metric {
     /// The family of what is reported under a label of swift-metrics: one of those above, or else one whose help says little.
     static func reported(_ kind: Kind, _ label: String, labels: [String]) -> Metric {
         let name = name(of: label, kind)
-        return byName[name] ?? Metric(kind, name, labels: labels.map(plain), help: "\(label), as a library reports it.")
+        return byName[name] ?? Metric(kind, name, labels: labels.map(plain), help: "\(label), as reported by a library.")
     }
 
     /// With its unit, and `_total` behind a counter.

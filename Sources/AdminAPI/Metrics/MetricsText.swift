@@ -58,7 +58,7 @@ struct MetricsText {
     private mutating func add(_ value: String, _ suffix: String, _ values: [String], _ bound: String?) {
         let metric = writeHead()
         let labels = labels(values)
-        invariant(labels.count == metric.labels.count, "\(metric.name) has the labels \(metric.labels)")
+        invariant(labels.count == metric.labels.count, "a sample of \(metric.name) must have the labels \(metric.labels)")
         buffer.writeString(metric.name)
         buffer.writeString(suffix)
         buffer.writeBytes(labels.bytes)
@@ -76,7 +76,7 @@ struct MetricsText {
     /// A sample whose labels are all known.
     mutating func add(_ value: some FixedWidthInteger, _ labels: Labels) {
         let metric = writeHead()
-        invariant(labels.count == metric.labels.count, "\(metric.name) has the labels \(metric.labels)")
+        invariant(labels.count == metric.labels.count, "a sample of \(metric.name) must have the labels \(metric.labels)")
         buffer.writeString(metric.name)
         buffer.writeBytes(labels.bytes)
         buffer.writeString("} ")
@@ -90,7 +90,7 @@ struct MetricsText {
     mutating func add(_ labels: Labels, count: Int, thousandths: Bool = false, _ sample: (Int) -> (last: Int32, value: Int64)) {
         guard isBegun || (0..<count).contains(where: { sample($0).value != Self.none }) else { return }
         let metric = writeHead()
-        invariant(labels.count + 1 == metric.labels.count, "\(metric.name) has the labels \(metric.labels)")
+        invariant(labels.count + 1 == metric.labels.count, "a sample of \(metric.name) must have the labels \(metric.labels)")
         let beginning = Array(metric.name.utf8) + labels.bytes + ",\(metric.labels[labels.count])=\"".utf8
         buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: count * (beginning.count + Line.restMax)) { space in
             var line = Line(space)
@@ -120,8 +120,8 @@ struct MetricsText {
 
     /// Opens the brace and leaves it open.
     private func labels(_ values: [String]) -> Labels {
-        guard let metric else { violated("a sample belongs to a family") }
-        invariant(values.count <= metric.labels.count, "\(metric.name) has the labels \(metric.labels)")
+        guard let metric else { violated("a sample must belong to a metric family") }
+        invariant(values.count <= metric.labels.count, "a sample of \(metric.name) must have the labels \(metric.labels)")
         var labels = Labels(count: values.count)
         for (place, value) in values.enumerated() {
             labels.bytes.append(UInt8(ascii: place == 0 ? "{" : ","))
@@ -142,7 +142,7 @@ struct MetricsText {
 
     @discardableResult
     private mutating func writeHead() -> Metric {
-        guard let metric else { violated("a sample belongs to a family") }
+        guard let metric else { violated("a sample must belong to a metric family") }
         guard !isBegun else { return metric }
         isBegun = true
         buffer.writeString("# HELP \(metric.name) \(metric.help)\n# TYPE \(metric.name) \(metric.kind.rawValue)\n")

@@ -12,14 +12,14 @@ extension AdminDesk {
     func showGroup(at path: String, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
         // In the path names stand with escapes: they may have any characters.
         guard let name = path.split(separator: "/").last.flatMap({ String($0).removingPercentEncoding }) else {
-            return reply(.text(.badRequest, "the group's name has an escape that means nothing, or is no text"))
+            return reply(.text(.badRequest, "the group name has an invalid percent escape, or is not valid UTF-8"))
         }
         whileRunning(reply) { node in
             node.inspect(group: name) { found in
                 switch found {
                 case .here(let group): reply(.json(group))
-                case .elsewhere(let leader?): reply(.text(.notFound, "node \(leader) coordinates the group: ask its admin HTTP"))
-                case .elsewhere(nil): reply(.text(.notFound, "no coordinator of the group is known now: ask again"))
+                case .elsewhere(let leader?): reply(.text(.notFound, "node \(leader) coordinates the group: use its admin HTTP port"))
+                case .elsewhere(nil): reply(.text(.notFound, "the group's coordinator is not known at the moment: try again"))
                 case .unknown: reply(.text(.notFound, "there is no such group"))
                 }
             }
@@ -63,11 +63,11 @@ extension AdminDesk {
         // Metrics are often read from elsewhere; what changes something is for those who are on the machine.
         guard request.isLocal else { return .text(.forbidden, "the log level can be changed only from this machine") }
         guard request.body.readableBytes <= limits.bodyBytesMax else {
-            return .text(.payloadTooLarge, "no log level has more than \(limits.bodyBytesMax) bytes")
+            return .text(.payloadTooLarge, "the body is too long for a log level: the limit is \(limits.bodyBytesMax) bytes")
         }
         let name = String(buffer: request.body).filter { !$0.isWhitespace }
         guard let level = LogLevel(name: name) else {
-            return .text(.badRequest, "'\(name)' is no log level: debug, info, warning or error")
+            return .text(.badRequest, "'\(name)' is not a log level: use debug, info, warning or error")
         }
         logLevel.level = level
         return .text(.ok, level.name)

@@ -21,7 +21,7 @@ extension AdminDesk {
         }
         EventLoopFuture.andAllSucceed(signs, on: loop).whenComplete { result in
             switch result {
-            case .success: reply(.text(.ok, "all \(signs.count) cores work"))
+            case .success: reply(.text(.ok, "all \(signs.count) cores are responsive"))
             case .failure(let error): reply(.text(.serviceUnavailable, "\(error)"))
             }
         }
@@ -29,7 +29,7 @@ extension AdminDesk {
 
     private struct NoSign: Error, CustomStringConvertible {
         var core: Int
-        var description: String { "core \(core) has not answered for \(AdminDesk.lifeMax)" }
+        var description: String { "core \(core) has not responded for \(AdminDesk.lifeMax)" }
     }
 
     /// 200 when clients may come, else 503 and why not.
@@ -40,8 +40,8 @@ extension AdminDesk {
     /// What keeps clients away, in words; nil if nothing does.
     var obstacle: String? {
         switch stage {
-        case .starting: "this node looks for its cluster, or opens what is on its disk"
-        case .opened(let node, _): node.obstacle() ?? "clients are about to be let in"
+        case .starting: "this node is looking for its cluster, or loading its data from disk"
+        case .opened(let node, _): node.obstacle() ?? "this node is about to accept clients"
         case .serving(let node, _): node.obstacle()
         case .stopping: "this node is stopping"
         }

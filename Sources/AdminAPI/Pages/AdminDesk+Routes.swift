@@ -11,7 +11,7 @@ extension AdminDesk {
         let answered = promise ?? loop.makePromise(of: AdminResponse.self)
         // Only the first answer counts.
         let patience = loop.scheduleTask(in: TimeAmount(limits.answerMax)) {
-            answered.succeed(.text(.serviceUnavailable, "the node's cores have not answered for \(self.limits.answerMax)"))
+            answered.succeed(.text(.serviceUnavailable, "the node's cores have not responded for \(self.limits.answerMax)"))
         }
         let page = AdminPage(path: request.path)
         if request.isForConsole { serveConsole(request, answered) } else { respond(to: request, page) { answered.succeed($0) } }
@@ -29,13 +29,13 @@ extension AdminDesk {
         guard page?.isForEverybody == true || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
         else {
             var refusal = AdminResponse.text(
-                .unauthorized, "this is not for everybody: bring the token of admin.token (Authorization: Bearer TOKEN)")
+                .unauthorized, "authentication required: send the token from admin.token (Authorization: Bearer TOKEN)")
             refusal.headers.add(name: "WWW-Authenticate", value: "Bearer")
             return reply(refusal)
         }
         guard let page else {
             let asked = "\(request.method.rawValue) \(request.path)"
-            return reply(.text(.notFound, "\(asked): there is no such page; there are:\n\(AdminPage.list)"))
+            return reply(.text(.notFound, "\(asked): there is no such page; the pages are:\n\(AdminPage.list)"))
         }
         guard page.methods.contains(request.method) else { return reply(.takesOnly(page.methods)) }
         switch page {

@@ -18,13 +18,13 @@ enum AdminPage: String {
     /// For people who look around.
     static let list = """
         /console/            the web console, for a browser
-        /live                200 while the process serves its event loops
-        /ready               200 while clients may come; else 503, and why not
-        /metrics             for Prometheus
+        /live                200 while the event loops are responsive
+        /ready               200 while the node is ready for clients; otherwise 503 with the reason
+        /metrics             metrics in the Prometheus format
         /status              the cluster as this node sees it
-        /debug/groups/NAME   a consumer group as its coordinator knows it
+        /debug/groups/NAME   a consumer group as its coordinator sees it
         /debug/connections   client connections
-        /debug/raft          Raft groups that are not well; ?all for all
+        /debug/raft          unhealthy Raft groups; ?all lists every Raft group
         /log-level           debug, info, warning or error; PUT changes it
         """
 

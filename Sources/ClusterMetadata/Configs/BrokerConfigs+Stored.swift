@@ -23,64 +23,72 @@ extension BrokerConfigs {
         start("process.roles", .list, "broker,controller", .any, "Every Martlet node is both broker and controller."),
         start(
             "log.roll.jitter.hours", .int, "0", .atLeast(0),
-            "The most that is taken from log.roll.hours by chance; counts if log.roll.jitter.ms is not set."),
+            "The maximum random jitter subtracted from log.roll.hours. Applies if log.roll.jitter.ms is not set."),
         start(
             "replica.lag.time.max.ms", .long, "30000", .any,
-            "How long a replica may lag in Kafka and be in sync. Here a majority has every record that is acknowledged."),
+            "In Kafka, how long a replica may lag and still be in sync. In Martlet, a majority of replicas has every acknowledged record."),
         live(
             "leader.replication.throttled.rate", .long, "9223372036854775807", .atLeast(0),
-            "Bytes a second for replicas that catch up, at the leader; kafka-reassign-partitions sets it. Here limits.snapshots.bytes-per-second counts."
+            "In Kafka, the leader's replication throttle in bytes per second, which kafka-reassign-partitions sets. Martlet uses limits.snapshots.bytes-per-second instead."
         ),
         live(
             "follower.replication.throttled.rate", .long, "9223372036854775807", .atLeast(0),
-            "Bytes a second for replicas that catch up, at the follower; kafka-reassign-partitions sets it."),
+            "In Kafka, the follower's replication throttle in bytes per second, which kafka-reassign-partitions sets."),
         start(
             "offsets.topic.num.partitions", .int, "50", .atLeast(1),
-            "Kafka's count of coordinator partitions. Here coordinators are Raft groups of their own: limits.groups.shards."),
-        start("offsets.topic.replication.factor", .short, "3", .atLeast(1), "Kafka's replicas of a coordinator partition."),
+            "In Kafka, the number of partitions of the offsets topic. In Martlet, coordinators are separate Raft groups: see limits.groups.shards."
+        ),
+        start("offsets.topic.replication.factor", .short, "3", .atLeast(1), "In Kafka, the replication factor of the offsets topic."),
         start(
             "group.initial.rebalance.delay.ms", .int, "3000", .atLeast(0),
-            "How long Kafka lets the first member of an empty group wait for others. Here it waits while others come, at most 100 ms."),
+            "In Kafka, how long the first member of an empty group waits for other members. In Martlet, it waits while others keep joining, for at most 100 ms."
+        ),
     ]
 
     private static let threads: [ConfigDefinition] = [
         live(
             "background.threads", .int, "10", .atLeast(1),
-            "Kafka's threads for upkeep. Here one thread does it, beside the event loops (cores)."),
-        live("log.cleaner.threads", .int, "1", .atLeast(0), "Kafka's threads for compaction. Here one thread does it."),
-        live("num.io.threads", .int, "8", .atLeast(1), "Kafka's threads for requests."),
-        live("num.network.threads", .int, "3", .atLeast(1), "Kafka's threads for sockets."),
-        live("num.recovery.threads.per.data.dir", .int, "2", .atLeast(1), "Kafka's threads for the start."),
-        live("num.replica.fetchers", .int, "1", .atLeast(1), "Kafka's threads for replication."),
+            "In Kafka, the number of threads for background tasks. Martlet uses one thread, in addition to the event loops (cores)."),
+        live("log.cleaner.threads", .int, "1", .atLeast(0), "In Kafka, the number of threads for compaction. Martlet uses one thread."),
+        live("num.io.threads", .int, "8", .atLeast(1), "In Kafka, the number of threads that process requests."),
+        live("num.network.threads", .int, "3", .atLeast(1), "In Kafka, the number of network threads."),
+        live("num.recovery.threads.per.data.dir", .int, "2", .atLeast(1), "In Kafka, the number of threads for log recovery at startup."),
+        live("num.replica.fetchers", .int, "1", .atLeast(1), "In Kafka, the number of threads for replication."),
         start(
             "socket.receive.buffer.bytes", .int, "102400", .atLeast(-1),
-            "Bytes that the system keeps of what a client sends. Here it decides."),
+            "In Kafka, the size of a socket's receive buffer, in bytes. Martlet leaves it to the operating system."),
         start(
-            "socket.send.buffer.bytes", .int, "102400", .atLeast(-1), "Bytes that the system keeps of what a client gets. Here it decides."),
+            "socket.send.buffer.bytes", .int, "102400", .atLeast(-1),
+            "In Kafka, the size of a socket's send buffer, in bytes. Martlet leaves it to the operating system."),
     ]
 
     /// Of what is not served yet: groups of KIP-848, streams groups.
     private static let coming: [ConfigDefinition] = [
         start(
             "group.coordinator.rebalance.protocols", .list, "classic", .listOf(["classic", "consumer", "streams", "share"]),
-            "Kinds of groups that are served: classic ones, so far."),
-        group("assignors", .list, "uniform,range", .any, "Server-side assignors; the first is the default."),
-        group("heartbeat.interval.ms", .int, "5000", .atLeast(1), "How often members call."),
-        group("max.heartbeat.interval.ms", .int, "15000", .atLeast(1), "The longest that a group may ask for."),
-        group("min.heartbeat.interval.ms", .int, "5000", .atLeast(1), "The shortest that a group may ask for."),
-        group("session.timeout.ms", .int, "45000", .atLeast(1), "How long a silent member stays in its group."),
-        group("max.session.timeout.ms", .int, "60000", .atLeast(1), "The longest that a group may ask for."),
-        group("min.session.timeout.ms", .int, "45000", .atLeast(1), "The shortest that a group may ask for."),
-        group("max.size", .int, "2147483647", .atLeast(1), "Members of one group."),
-        start("transaction.state.log.min.isr", .int, "2", .atLeast(1), "Replicas of a transaction coordinator partition that Kafka needs."),
+            "The enabled rebalance protocols. Martlet supports only classic so far."),
+        group("assignors", .list, "uniform,range", .any, "The server-side assignors. The first is the default."),
+        group("heartbeat.interval.ms", .int, "5000", .atLeast(1), "The heartbeat interval of members."),
+        group("max.heartbeat.interval.ms", .int, "15000", .atLeast(1), "The maximum heartbeat interval that a group may set."),
+        group("min.heartbeat.interval.ms", .int, "5000", .atLeast(1), "The minimum heartbeat interval that a group may set."),
+        group("session.timeout.ms", .int, "45000", .atLeast(1), "The session timeout of members."),
+        group("max.session.timeout.ms", .int, "60000", .atLeast(1), "The maximum session timeout that a group may set."),
+        group("min.session.timeout.ms", .int, "45000", .atLeast(1), "The minimum session timeout that a group may set."),
+        group("max.size", .int, "2147483647", .atLeast(1), "The maximum number of members in a group."),
         start(
-            "transaction.state.log.replication.factor", .short, "3", .atLeast(1), "Kafka's replicas of a transaction coordinator partition."
+            "transaction.state.log.min.isr", .int, "2", .atLeast(1),
+            "In Kafka, the minimum number of in-sync replicas of the transaction state topic."),
+        start(
+            "transaction.state.log.replication.factor", .short, "3", .atLeast(1),
+            "In Kafka, the replication factor of the transaction state topic."
         ),
     ]
 
     private static func group(
         _ name: String, _ kind: ConfigKind, _ value: String, _ rule: ConfigRule, _ documentation: String
     ) -> ConfigDefinition {
-        start("group.consumer.\(name)", kind, value, rule, "\(documentation) For groups of KIP-848, which are not served yet.")
+        start(
+            "group.consumer.\(name)", kind, value, rule, "\(documentation) Applies to KIP-848 consumer groups, which are not supported yet."
+        )
     }
 }

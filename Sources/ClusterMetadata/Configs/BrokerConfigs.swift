@@ -33,13 +33,13 @@ public enum BrokerConfigs {
     public static func problem(together configs: [String: String]) -> ConfigProblem? {
         let (perAddress, overrides) = ("max.connections.per.ip", "max.connections.per.ip.overrides")
         if configs[perAddress] == "0", ConfigKind.list(configs[overrides] ?? "").isEmpty {
-            return ConfigProblem(perAddress, "0", allowed: "0 only together with \(overrides): else nobody could connect")
+            return ConfigProblem(perAddress, "0", allowed: "0 only together with \(overrides): otherwise no client could connect")
         }
         let (low, high) = ("group.min.session.timeout.ms", "group.max.session.timeout.ms")
         guard let least = configs[low].flatMap({ Int64($0) }), let most = configs[high].flatMap({ Int64($0) }), least > most else {
             return nil
         }
-        return ConfigProblem(low, String(least), allowed: "at most \(high), \(most)")
+        return ConfigProblem(low, String(least), allowed: "at most \(high) (\(most))")
     }
 
     /// The value in its plain form.

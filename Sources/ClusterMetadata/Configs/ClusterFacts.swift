@@ -9,11 +9,13 @@ extension MetadataImage {
         let levels = nodesInOrder.map { "\($0.id)@\($0.features.lowerBound)-\($0.features.upperBound)" }
         return [
             Self.fact(
-                "cluster.feature.level", .int, "\(featureLevel)", "What all nodes may do together: raised when every node knows the next."),
-            Self.fact("cluster.feature.levels", .list, levels.joined(separator: ","), "The levels that each node's release knows."),
+                "cluster.feature.level", .int, "\(featureLevel)",
+                "The cluster's feature level. It is raised when every node supports the next level."),
+            Self.fact(
+                "cluster.feature.levels", .list, levels.joined(separator: ","), "The feature levels that each node's release supports."),
             Self.fact(
                 "controller.quorum.voters", .list, voters.joined(separator: ","),
-                "Where the nodes reach each other: what a new one is told as its peers."),
+                "The addresses at which the nodes reach each other. Give them to a new node as its peers."),
         ]
     }
 

@@ -86,7 +86,7 @@ public struct ConfigDefinition: Sendable {
     }
 
     private func problem(_ value: String, _ allowed: String? = nil) -> ConfigProblem {
-        let allowed = allowed ?? self.allowed ?? "some text"
+        let allowed = allowed ?? self.allowed ?? "a string"
         return ConfigProblem(name, isSensitive ? "[hidden]" : value, allowed: allowed)
     }
 }
@@ -98,8 +98,8 @@ public struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible 
     public var answer: String
 
     public init(_ name: String, _ value: String, allowed: String) {
-        message = "\(name)=\(value) is not valid: allowed is \(allowed)"
-        answer = "Invalid value \(value) for configuration \(name): allowed is \(allowed)"
+        message = "\(name)=\(value) is not valid: expected \(allowed)"
+        answer = "Invalid value \(value) for configuration \(name): expected \(allowed)"
     }
 
     /// What cannot be said of a single value.
@@ -108,7 +108,7 @@ public struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible 
     /// There is no such setting.
     /// - Parameter kind: of what it would be one.
     public init(unknown name: String, of kind: String) {
-        message = "\(name) is no setting of a \(kind)"
+        message = "\(name) is not a \(kind) setting"
         answer = "Unknown \(kind) config name: \(name)"
     }
 

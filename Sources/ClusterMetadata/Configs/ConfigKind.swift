@@ -9,7 +9,7 @@ public enum ConfigKind: Int8, Sendable {
     var allowed: String? {
         switch self {
         case .boolean: "true or false"
-        case .list: "a list, separated by commas"
+        case .list: "a comma-separated list"
         case .short, .int, .long, .double: "a number"
         case .string, .class, .password: nil
         }

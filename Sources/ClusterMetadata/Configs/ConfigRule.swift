@@ -23,7 +23,7 @@ public enum ConfigRule: Hashable, Sendable {
     var allowed: String? {
         switch self {
         case .any: nil
-        case .notEmpty: "some text"
+        case .notEmpty: "a non-empty string"
         case .atLeast(let low): "at least \(low)"
         case .within(let low, let high): "\(low) to \(high)"
         case .either(let special, let low, .max): "\(special), or at least \(low)"

@@ -26,7 +26,7 @@ public enum GroupConfigs {
                 let heartbeat = configs["\(kind).heartbeat.interval.ms"].flatMap({ Int64($0) }), heartbeat >= session
             else { continue }
             return ConfigProblem(
-                "\(kind).heartbeat.interval.ms", String(heartbeat), allowed: "less than \(kind).session.timeout.ms, \(session)")
+                "\(kind).heartbeat.interval.ms", String(heartbeat), allowed: "less than \(kind).session.timeout.ms (\(session))")
         }
         return nil
     }
@@ -43,19 +43,22 @@ public enum GroupConfigs {
     }
 
     private static let entries: [Entry] = [
-        consumer("heartbeat.interval.ms", "5000", "How often members of this consumer group call."),
-        consumer("session.timeout.ms", "45000", "How long a silent member stays in this consumer group."),
-        stored("share.auto.offset.reset", .string, "latest", .any, "Where a new share group begins."),
-        stored("share.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "How often members of this share group call."),
+        consumer("heartbeat.interval.ms", "5000", "The heartbeat interval of this consumer group's members."),
+        consumer("session.timeout.ms", "45000", "The session timeout of this consumer group's members."),
+        stored("share.auto.offset.reset", .string, "latest", .any, "The offset at which a new share group starts."),
+        stored("share.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this share group's members."),
         stored(
             "share.isolation.level", .string, "read_uncommitted", .oneOf(["read_uncommitted", "read_committed"]),
-            "Which records a share group gets."),
-        stored("share.record.lock.duration.ms", .int, "30000", .within(15000, 60000), "How long a member may keep a record to itself."),
-        stored("share.session.timeout.ms", .int, "45000", .within(45000, 60000), "How long a silent member stays in this share group."),
-        stored("streams.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "How often members of this streams group call."),
-        stored("streams.initial.rebalance.delay.ms", .int, "3000", .atLeast(0), "How long a new streams group waits for members."),
-        stored("streams.num.standby.replicas", .int, "0", .within(0, 2), "Standby replicas of this streams group."),
-        stored("streams.session.timeout.ms", .int, "45000", .within(45000, 60000), "How long a silent member stays in this streams group."),
+            "The isolation level of a share group: whether it reads uncommitted records."),
+        stored("share.record.lock.duration.ms", .int, "30000", .within(15000, 60000), "How long a member may hold the lock on a record."),
+        stored("share.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this share group's members."),
+        stored(
+            "streams.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this streams group's members."),
+        stored(
+            "streams.initial.rebalance.delay.ms", .int, "3000", .atLeast(0),
+            "How long a new streams group waits for members before its first rebalance."),
+        stored("streams.num.standby.replicas", .int, "0", .within(0, 2), "The number of standby replicas of this streams group."),
+        stored("streams.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this streams group's members."),
     ]
 
     private static func consumer(_ name: String, _ value: String, _ documentation: String) -> Entry {

@@ -12,7 +12,7 @@ extension TopicConfigs {
         func value(_ name: String) -> String? { configs[name] ?? fallback(name) }
         let origin = configs["archive.origin"] ?? ""
         if let former, former["archive.origin"] ?? "" != origin {
-            return ConfigProblem("archive.origin is set when a topic is made, and stays as it is")
+            return ConfigProblem("archive.origin can be set only when a topic is created, and cannot be changed")
         }
         guard origin.isEmpty || former != nil || ArchiveOrigin(origin) != nil && configs["remote.storage.enable"] == "true" else {
             return ConfigProblem(
@@ -21,8 +21,8 @@ extension TopicConfigs {
         guard configs["remote.storage.enable"] == "true" else {
             guard former?["remote.storage.enable"] == "true", value("remote.log.delete.on.disable") != "true" else { return nil }
             return ConfigProblem(
-                "It is invalid to disable remote storage without deleting remote data. To keep them and add nothing, set "
-                    + "remote.storage.enable=true,remote.log.copy.disable=true; to delete them, "
+                "It is invalid to disable remote storage without deleting remote data. To keep the data and upload nothing more, "
+                    + "set remote.storage.enable=true,remote.log.copy.disable=true; to delete it, set "
                     + "remote.storage.enable=false,remote.log.delete.on.disable=true.")
         }
         guard hasArchive, level >= FeatureLevel.archive else {
@@ -45,7 +45,7 @@ extension TopicConfigs {
                 continue
             }
             if kept == -1 || kept > most {
-                return ConfigProblem(local, "\(kept)", allowed: "-2, or what is not more than \(total) property value: \(most)")
+                return ConfigProblem(local, "\(kept)", allowed: "-2, or a value that is not more than \(total) property value: \(most)")
             }
             if value("remote.log.copy.disable") == "true", kept != most {
                 return ConfigProblem(

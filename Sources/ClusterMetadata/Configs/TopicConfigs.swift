@@ -36,7 +36,7 @@ public enum TopicConfigs {
     public static func problem(together configs: [String: String]) -> ConfigProblem? {
         func number(_ name: String) -> Int64? { configs[name].flatMap { Int64($0) } }
         if let low = number("min.compaction.lag.ms"), let high = number("max.compaction.lag.ms"), low > high {
-            return ConfigProblem("min.compaction.lag.ms", String(low), allowed: "at most max.compaction.lag.ms, \(high)")
+            return ConfigProblem("min.compaction.lag.ms", String(low), allowed: "at most max.compaction.lag.ms (\(high))")
         }
         return nil
     }
@@ -57,7 +57,7 @@ public enum TopicConfigs {
     private static let origin: Definition = {
         var origin = topic(
             "archive.origin", .string, "", .any, .honoured, broker: nil, isToldOnlyWhenSet: true,
-            "The topic of an earlier cluster with whose archived records this one has begun: set by `martlet archive restore`.")
+            "The topic of an earlier cluster whose archived records this topic was restored from. Set by `martlet archive restore`.")
         origin.config.update = .ofNode
         return origin
     }()
@@ -65,110 +65,116 @@ public enum TopicConfigs {
     private static let definitions: [Definition] = [
         topic(
             "cleanup.policy", .list, "delete", .listOf(["compact", "delete"]), .honoured, broker: "log.cleanup.policy",
-            "What happens to old records: delete removes segments beyond retention, compact keeps the newest record of each key, and both may be given. If the list is empty everything stays."
+            "What happens to old records: delete removes segments that exceed retention, and compact keeps the newest record of each key. Both may be given. An empty list keeps all records."
         ),
         topic(
             "compression.gzip.level", .int, "-1", .either(-1, orWithin: 1, 9), .honoured, broker: "compression.gzip.level",
-            "Level of gzip when compression.type is gzip; -1 is the codec's own choice."),
+            "The compression level when compression.type is gzip. -1 is the codec's default."),
         topic(
             "compression.lz4.level", .int, "9", .within(1, 17), .honoured, broker: "compression.lz4.level",
-            "Level of lz4 when compression.type is lz4."),
+            "The compression level when compression.type is lz4."),
         topic(
             "compression.type", .string, "producer", .oneOf(["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]), .honoured,
-            broker: "compression.type", "How record batches are compressed on disk; producer keeps what the producer chose."),
+            broker: "compression.type",
+            "How record batches are compressed on disk. The value producer keeps the codec that the producer chose."),
         topic(
             "compression.zstd.level", .int, "3", .within(-131_072, 22), .honoured, broker: "compression.zstd.level",
-            "Level of zstd when compression.type is zstd."),
+            "The compression level when compression.type is zstd."),
         topic(
             "delete.retention.ms", .long, "86400000", .atLeast(0), .honoured, broker: "log.cleaner.delete.retention.ms",
-            "How long compaction keeps the record that deletes a key (one without a value): so long a consumer may take to read the topic."),
+            "How long compaction keeps a tombstone (a record without a value, which deletes its key). A consumer must read the topic within this time to see every deletion."
+        ),
         topic(
             "file.delete.delay.ms", .long, "60000", .atLeast(0), broker: "log.segment.delete.delay.ms",
-            "How long a removed segment's file stays."),
+            "How long the file of a deleted segment stays on disk."),
         topic(
             "flush.messages", .long, longest, .atLeast(1), broker: "log.flush.interval.messages",
-            "Records after which a sync is forced. Here every acknowledged record has been synced already."),
+            "In Kafka, the number of records after which a sync is forced. In Martlet, every acknowledged record is already synced."),
         topic(
             "flush.ms", .long, longest, .atLeast(0), broker: "log.flush.interval.ms",
-            "Time after which a sync is forced. Here every acknowledged record has been synced already."),
+            "In Kafka, the time after which a sync is forced. In Martlet, every acknowledged record is already synced."),
         topic(
             "follower.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
-            "Replicas whose catching up is throttled, at the follower."),
+            "The replicas whose replication is throttled on the follower side."),
         topic(
             "index.interval.bytes", .int, "4096", .atLeast(0), .honoured, broker: "log.index.interval.bytes",
             "Bytes of records between two entries of a segment's offset index."),
         topic(
             "leader.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
-            "Replicas whose catching up is throttled, at the leader."),
+            "The replicas whose replication is throttled on the leader side."),
         topic(
             "local.retention.bytes", .long, "-2", .atLeast(-2), .honoured, broker: "log.local.retention.bytes",
-            "Of a topic in the archive: bytes of a partition that stay on the nodes, too; -2: retention.bytes."),
+            "With tiered storage, the bytes of a partition that also stay on the nodes' disks. -2: use retention.bytes."),
         topic(
             "local.retention.ms", .long, "-2", .atLeast(-2), .honoured, broker: "log.local.retention.ms",
-            "Of a topic in the archive: how long records stay on the nodes, too; -2: retention.ms."),
+            "With tiered storage, how long records also stay on the nodes' disks. -2: use retention.ms."),
         topic(
             "max.compaction.lag.ms", .long, longest, .atLeast(1), .honoured, broker: "log.cleaner.max.compaction.lag.ms",
-            "The longest that a record may wait for compaction."),
+            "The maximum time that a record may wait for compaction."),
         topic(
             "max.decompressed.message.bytes", .int, "2147483639", .within(0, 2_147_483_639), .honoured,
             broker: "max.decompressed.message.bytes", isToldOnlyWhenSet: true,
-            "Bytes of the largest record in a compressed batch, once it is decompressed. A batch with a larger one is refused (INVALID_RECORD)."
+            "The maximum size of a record in a compressed batch after decompression, in bytes. A batch with a larger record is rejected (INVALID_RECORD)."
         ),
         topic(
             "max.message.bytes", .int, "1048588", .atLeast(0), .honoured, broker: "message.max.bytes",
-            "Bytes of the largest record batch that may be produced."),
+            "The maximum size of a produced record batch, in bytes."),
         topic(
             "message.timestamp.after.max.ms", .long, "3600000", .atLeast(0), .honoured, broker: "log.message.timestamp.after.max.ms",
-            "How far a record's timestamp may lie ahead of the node's clock."),
+            "How much later than the node's clock a record's timestamp may be."),
         topic(
             "message.timestamp.before.max.ms", .long, longest, .atLeast(0), .honoured, broker: "log.message.timestamp.before.max.ms",
-            "How far a record's timestamp may lie behind the node's clock."),
+            "How much earlier than the node's clock a record's timestamp may be."),
         topic(
             "message.timestamp.type", .string, "CreateTime", .oneOf(["CreateTime", "LogAppendTime"]), .honoured,
-            broker: "log.message.timestamp.type", "Whether a record carries the producer's time or that of its append."),
+            broker: "log.message.timestamp.type", "Whether a record's timestamp is the producer's create time or the log append time."),
         topic(
             "min.cleanable.dirty.ratio", .double, "0.5", .fraction, .honoured, broker: "log.cleaner.min.cleanable.ratio",
-            "The part of a log that must be uncompacted before it is compacted again."),
+            "The fraction of a log that must be uncompacted before the log is compacted again."),
         topic(
             "min.compaction.lag.ms", .long, "0", .atLeast(0), .honoured, broker: "log.cleaner.min.compaction.lag.ms",
-            "The shortest time that a record stays uncompacted."),
+            "The minimum time that a record stays uncompacted."),
         topic(
             "min.insync.replicas", .int, "1", .atLeast(1), broker: "min.insync.replicas",
-            "Replicas in sync that Kafka needs for an acknowledgement. Here a majority has every record that is acknowledged, always."),
-        topic("preallocate", .boolean, "false", broker: "log.preallocate", "Whether a new segment's file is given its size at once."),
+            "In Kafka, the number of in-sync replicas that an acknowledgement needs. In Martlet, a majority of replicas always has every acknowledged record."
+        ),
+        topic(
+            "preallocate", .boolean, "false", broker: "log.preallocate",
+            "Whether the file of a new segment is preallocated at its full size."),
         topic(
             "remote.log.copy.disable", .boolean, "false", .any, .honoured, broker: nil,
-            "Whether no more of this topic goes to the archive; what is there is read."),
+            "Whether uploads of this topic to the archive are stopped. Records that are already archived stay readable."),
         topic(
             "remote.log.delete.on.disable", .boolean, "false", .any, .honoured, broker: nil,
-            "Has to be set when remote.storage.enable is taken back: what the archive alone has of the topic is deleted then."),
+            "Must be true to disable remote.storage.enable. The topic's records that exist only in the archive are then deleted."),
         topic(
             "remote.storage.enable", .boolean, "false", .any, .honoured, broker: nil,
-            "Whether the topic's records go to the archive, a store that speaks S3 (KIP-405)."),
+            "Whether the topic uses tiered storage (KIP-405): its records are copied to the archive, an S3-compatible object store."),
         topic(
             "retention.bytes", .long, "-1", .atLeast(-1), .honoured, broker: "log.retention.bytes",
-            "Bytes of a partition beyond which the oldest segments are removed; -1: no limit."),
+            "The size of a partition, in bytes, above which its oldest segments are deleted. -1: no limit."),
         topic(
             "retention.ms", .long, "604800000", .atLeast(-1), .honoured, broker: "log.retention.ms",
             coarser: [("log.retention.minutes", 60000), ("log.retention.hours", hour)],
-            "Time after which a segment is removed, counted from its newest record; -1: never."),
+            "The time after which a segment is deleted, counted from its newest record. -1: never."),
         topic(
             "seaweedmq.topic", .string, "", .namespacedName, .honoured, broker: nil, isToldOnlyWhenSet: true,
-            "The topic of SeaweedMQ that records are published to, too, as NAMESPACE/NAME."),
+            "The SeaweedMQ topic to which records are also published, as NAMESPACE/NAME."),
         topic(
             "segment.bytes", .int, "1073741824", .atLeast(1 << 20), .honoured, broker: "log.segment.bytes",
-            "Bytes of a segment file. Retention removes whole segments."),
+            "The size of a segment file, in bytes. Retention deletes whole segments."),
         topic(
             "segment.index.bytes", .int, "10485760", .atLeast(4), broker: "log.index.size.max.bytes",
-            "Bytes of the largest offset index of a segment. Here indexes grow as needed."),
+            "In Kafka, the maximum size of a segment's offset index, in bytes. In Martlet, indexes grow as needed."),
         topic(
             "segment.jitter.ms", .long, "0", .atLeast(0), broker: "log.roll.jitter.ms", coarser: [("log.roll.jitter.hours", hour)],
-            "The most that is taken from segment.ms by chance."),
+            "The maximum random jitter subtracted from segment.ms."),
         topic(
             "segment.ms", .long, "604800000", .atLeast(1), .honoured, broker: "log.roll.ms", coarser: [("log.roll.hours", hour)],
-            "Time after which a segment is closed even if it is not full."),
+            "The time after which a new segment is rolled even if the current one is not full."),
         topic(
             "unclean.leader.election.enable", .boolean, "false", broker: "unclean.leader.election.enable",
-            "Whether a replica that lacks records may lead. Here never: Raft elects only complete ones."),
+            "In Kafka, whether a replica that lacks records may become the leader. In Martlet it never does automatically: Raft elects only replicas that have all committed records."
+        ),
     ]
 }

@@ -34,7 +34,7 @@ enum ControllerQuestion {
                 version: try reader.int(),
                 commands: try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in try reader.bytes() })
         case .confirm: self = .confirm
-        case nil: throw EntryCodingError(description: "a question of kind \(kind) to the controller: asked by a newer Martlet")
+        case nil: throw EntryCodingError(description: "a controller request of unknown kind \(kind): sent by a newer Martlet")
         }
     }
 }
@@ -63,7 +63,7 @@ enum ControllerAnswer: UInt8 {
         var reader = EntryReader(bytes)
         let kind: UInt8 = try reader.int()
         guard let answer = ControllerAnswer(rawValue: kind) else {
-            throw EntryCodingError(description: "an answer of kind \(kind) by the controller: given by a newer Martlet")
+            throw EntryCodingError(description: "a controller response of unknown kind \(kind): sent by a newer Martlet")
         }
         return (answer, try reader.int())
     }

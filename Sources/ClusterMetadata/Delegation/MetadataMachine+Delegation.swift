@@ -25,7 +25,7 @@ extension MetadataMachine {
                 done: { result in
                     done(
                         result.map {
-                            guard let value else { violated("an operation that is done was decided") }
+                            guard let value else { violated("a completed operation must have a result") }
                             return value
                         })
                 }, deadline: environment.clock.now + Self.patience))
@@ -76,7 +76,7 @@ extension MetadataMachine {
                 (version, commands) = (seen, decoded)
             }
         } catch {
-            environment.log(.warning, "metadata: another node asks for what this one does not know: \(error)")
+            environment.log(.warning, "metadata: cannot decode a request from another node: \(error)")
             return reply(ControllerAnswer.unreadable.encoded(version: 0))
         }
         perform { image in

@@ -100,7 +100,9 @@ extension EntryReader {
         }
         guard hasFeatures else { return NodeRecord(id: id, directory: directory, rack: rack, endpoints: endpoints) }
         let (oldest, newest): (Int16, Int16) = (try int(), try int())
-        guard oldest <= newest else { throw EntryCodingError(description: "a node knows feature levels \(oldest) to \(newest)") }
+        guard oldest <= newest else {
+            throw EntryCodingError(description: "a node has the invalid feature level range \(oldest) to \(newest)")
+        }
         return NodeRecord(id: id, directory: directory, rack: rack, endpoints: endpoints, features: oldest...newest)
     }
 
@@ -138,7 +140,7 @@ extension EntryReader {
     mutating func mechanism() throws(EntryCodingError) -> ScramMechanism {
         let number: UInt8 = try int()
         guard let mechanism = ScramMechanism(rawValue: number) else {
-            throw EntryCodingError(description: "a password for mechanism \(number): written by a newer Martlet; upgrade this node")
+            throw EntryCodingError(description: "a credential for mechanism \(number): written by a newer Martlet; upgrade this node")
         }
         return mechanism
     }
@@ -194,7 +196,7 @@ extension EntryReader {
     private mutating func known<Value: RawRepresentable<Int8>>() throws(EntryCodingError) -> Value {
         let number: Int8 = try int()
         guard let value = Value(rawValue: number) else {
-            throw EntryCodingError(description: "a rule with \(Value.self) \(number): written by a newer Martlet; upgrade this node")
+            throw EntryCodingError(description: "an ACL with \(Value.self) \(number): written by a newer Martlet; upgrade this node")
         }
         return value
     }

@@ -150,7 +150,7 @@ public final class MetadataMachine: StateMachine {
                 mark, write: { () throws(DiskError) in try checkpoint.write(to: disk, directory: Self.directory) },
                 adopt: { [unowned self] in adopt(checkpoint.image) })
         } catch {
-            environment.log(.error, "a snapshot of the metadata: \(error)")
+            environment.log(.error, "cannot load a snapshot of the metadata: \(error)")
             return nil
         }
     }
@@ -164,7 +164,7 @@ public final class MetadataMachine: StateMachine {
         if !delta.isEmpty { changed(delta, image) }
     }
 
-    public func remove(at now: Instant) { violated("the metadata group is never removed") }
+    public func remove(at now: Instant) { violated("the metadata Raft group must never be removed") }
 }
 
 /// What an operation came to: commands to be replicated (none: nothing to change), and the value to answer with.

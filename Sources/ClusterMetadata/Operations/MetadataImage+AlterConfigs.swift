@@ -43,7 +43,7 @@ extension MetadataImage {
     ) throws(OperationError) -> ConfigTable {
         switch resource {
         case .topic(let name):
-            guard !name.isEmpty else { throw OperationError(.invalidRequest, "Default topic resources are not allowed: name a topic") }
+            guard !name.isEmpty else { throw OperationError(.invalidRequest, "Default topic resources are not allowed: specify a topic") }
             guard let topic = topics[name] else { throw OperationError(.unknownTopic, "The topic '\(name)' does not exist") }
             let fallback = { (name: String) in
                 TopicConfigs.definition(name).flatMap { topicDefault($0, node: node, staticConfigs: staticConfigs) }
@@ -64,9 +64,9 @@ extension MetadataImage {
         case .clusterDefaults:
             return brokerTable(Self.clusterDefaults, node, staticConfigs)
         case .group(let group):
-            guard !group.isEmpty else { throw OperationError(.invalidRequest, "groups have no settings in common: name one") }
+            guard !group.isEmpty else { throw OperationError(.invalidRequest, "groups have no default configuration: specify a group") }
             guard groupConfigs[group] != nil || groupConfigs.count < limits.configuredGroupsMax else {
-                throw OperationError(.limitExceeded, "\(limits.configuredGroupsMax) groups have settings of their own already; no more may")
+                throw OperationError(.limitExceeded, "the limit of \(limits.configuredGroupsMax) groups with their own settings is reached")
             }
             return ConfigTable(
                 kind: "group", current: groupConfigs[group] ?? [:],
@@ -102,10 +102,10 @@ private struct ConfigTable {
     private func fixed(_ definition: ConfigDefinition) -> String? {
         switch definition.update {
         case .dynamic: nil
-        case .ofNode: isForAll ? "\(definition.name) is each node's own: name the node" : nil
+        case .ofNode: isForAll ? "\(definition.name) is a per-node setting: specify the node" : nil
         case .atStart:
-            "Cannot update these configs dynamically: \(definition.name). Set it in the configuration of each node, and start the nodes anew, one by one"
-                + (definition.name.hasSuffix("store.location") ? "; what the file holds is read anew as soon as it changes" : "")
+            "Cannot update these configs dynamically: \(definition.name). Set it in the configuration of each node, and do a rolling restart"
+                + (definition.name.hasSuffix("store.location") ? "; the file's content is reloaded as soon as it changes" : "")
         }
     }
 
@@ -120,7 +120,7 @@ private struct ConfigTable {
         guard value.utf8.count <= limits.configValueBytesMax else {
             throw OperationError(
                 .invalidConfig,
-                "the value of \(operation.name) has \(value.utf8.count) bytes; allowed is at most \(limits.configValueBytesMax)")
+                "the value of \(operation.name) has \(value.utf8.count) bytes; the limit is \(limits.configValueBytesMax)")
         }
         guard operation.verb != .set else { return try normalized(definition, value) }
         guard definition.kind == .list else {

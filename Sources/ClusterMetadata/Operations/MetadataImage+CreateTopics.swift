@@ -36,7 +36,8 @@ extension MetadataImage {
         guard collisions[TopicName.collisionKey(topic.name)] == nil else {
             throw OperationError(
                 .invalidTopicName,
-                "Topic '\(topic.name)' collides with existing topic: the names differ only in '.' and '_', and would be one in metrics")
+                "Topic '\(topic.name)' collides with existing topic: the names differ only in '.' and '_', and would be identical in metrics"
+            )
         }
         let replicas =
             topic.assignments.isEmpty
@@ -56,8 +57,8 @@ extension MetadataImage {
     func tooMany(_ count: Int, _ limits: MetadataLimits) -> OperationError {
         OperationError(
             .limitExceeded,
-            "\(count) more partitions are too many: a request may make \(limits.partitionsPerRequestMax), and the cluster, which has "
-                + "\(partitionCount), may have \(limits.partitionsMax)")
+            "\(count) more partitions are too many: a request may create at most \(limits.partitionsPerRequestMax), and the "
+                + "cluster, which has \(partitionCount), may have at most \(limits.partitionsMax)")
     }
 
     // MARK: - Replicas
@@ -68,7 +69,7 @@ extension MetadataImage {
         guard topic.partitions == -1 || topic.partitions > 0 else {
             throw OperationError(
                 .invalidPartitions,
-                "Number of partitions was set to an invalid value, \(topic.partitions): allowed is 1 or more, or -1 for the default")
+                "Number of partitions was set to an invalid value, \(topic.partitions): expected 1 or more, or -1 for the default")
         }
         guard topic.replicationFactor == -1 || topic.replicationFactor > 0 else {
             throw OperationError(
@@ -87,7 +88,7 @@ extension MetadataImage {
         guard replicationFactor <= placement.nodeCount else {
             throw OperationError(
                 .invalidReplicationFactor,
-                "The target replication factor of \(replicationFactor) cannot be reached: the cluster has \(placement.nodeCount) nodes that take replicas"
+                "The target replication factor of \(replicationFactor) cannot be reached: the cluster has \(placement.nodeCount) nodes that accept replicas"
             )
         }
         // Counting on from the groups given out so far spreads small topics as evenly as large ones.
@@ -132,7 +133,8 @@ extension MetadataImage {
         }
         guard replicas.count == count else {
             throw OperationError(
-                .invalidAssignment, "partitions are assigned to \(count) and to \(replicas.count) nodes; they must have equally many")
+                .invalidAssignment,
+                "partitions are assigned to \(count) and to \(replicas.count) nodes; all partitions must have the same replication factor")
         }
     }
 
@@ -143,7 +145,7 @@ extension MetadataImage {
         for change in topic.configs {
             guard let value = change.value else {
                 throw OperationError(
-                    .invalidConfig, "Null value not supported for topic configs: leave out \(change.name) to have its default")
+                    .invalidConfig, "Null value not supported for topic configs: omit \(change.name) to use its default")
             }
             guard configs[change.name] == nil else { throw OperationError(.invalidRequest, "\(change.name) is set twice") }
             configs[change.name] = try Self.valid { () throws(ConfigProblem) in try TopicConfigs.normalized(change.name, value) }

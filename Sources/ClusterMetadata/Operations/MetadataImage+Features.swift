@@ -19,17 +19,19 @@ extension MetadataImage {
         guard name != FeatureLevel.transactionName else {
             let current = transactionShards == nil ? 0 : FeatureLevel.transactionVersion
             return level == current
-                ? MetadataDecision([], nil) : refuse("\(name) is \(current), as \(FeatureLevel.name) \(featureLevel) has it")
+                ? MetadataDecision([], nil) : refuse("\(name) is \(current), which follows from \(FeatureLevel.name) \(featureLevel)")
         }
         guard name == FeatureLevel.name else {
-            return refuse("there is no feature '\(name)'; there are \(FeatureLevel.name) and \(FeatureLevel.transactionName)")
+            return refuse("there is no feature '\(name)'; the features are \(FeatureLevel.name) and \(FeatureLevel.transactionName)")
         }
         guard level != featureLevel else { return MetadataDecision([], nil) }
         guard level > featureLevel else {
-            return refuse("\(name) is \(featureLevel) and does not go back: what is stored may need it")
+            return refuse("\(name) is \(featureLevel) and cannot be downgraded: stored data may depend on it")
         }
         let lacking = nodesInOrder.filter { !$0.features.contains(level) }.map { "\($0.id)" }
-        guard lacking.isEmpty else { return refuse("node \(lacking.joined(separator: ", ")) does not know \(name) \(level): upgrade it") }
+        guard lacking.isEmpty else {
+            return refuse("node \(lacking.joined(separator: ", ")) does not support \(name) \(level): upgrade it")
+        }
         return MetadataDecision([.raiseFeatureLevel(level)], nil)
     }
 }

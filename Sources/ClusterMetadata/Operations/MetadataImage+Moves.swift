@@ -40,11 +40,11 @@ extension MetadataImage {
             try check(wanted, count: wanted.count)
             guard changesFactor || wanted.count == (moves[partition.group] ?? partition.replicas).count else {
                 throw OperationError(
-                    .invalidReplicationFactor, "the partition would have \(wanted.count) replicas instead of as many as before")
+                    .invalidReplicationFactor, "the reassignment would change the partition's replication factor to \(wanted.count)")
             }
             replicas = wanted
         } else {
-            guard let before = moves[partition.group] else { throw OperationError(.noMove, "the partition is not being moved") }
+            guard let before = moves[partition.group] else { throw OperationError(.noMove, "the partition is not being reassigned") }
             replicas = before
         }
         guard replicas != partition.replicas else { return nil }
@@ -63,8 +63,8 @@ extension MetadataImage {
                 OperationError(
                     .invalidRequest,
                     """
-                    node \(node) still has \(left) replicas: `martlet cluster remove-node \(node)` moves them to nodes that are there; \
-                    `martlet cluster status` names those that are not
+                    node \(node) still has \(left) replicas: `martlet cluster remove-node \(node)` moves them to available nodes; \
+                    `martlet cluster status` lists the unavailable nodes
                     """))
         }
         return MetadataDecision([.unregisterNode(node)], nil)

@@ -45,11 +45,12 @@ extension MetadataImage {
             try require(FeatureLevel.tokens, toStore: "tokens")
             let names = [token.owner, token.requester] + token.renewers
             guard names.reduce(0, { $0 + $1.text.utf8.count }) <= Self.tokenNamesBytesMax else {
-                throw OperationError(.limitExceeded, "the names in a token may have \(Self.tokenNamesBytesMax) bytes")
+                throw OperationError(
+                    .limitExceeded, "the principal names in a delegation token may have at most \(Self.tokenNamesBytesMax) bytes in total")
             }
             let expired = tokens.inOrder.filter { $0.value.expires < token.issued }.map(\.name)
             guard tokens.count - expired.count < Self.tokensMax else {
-                throw OperationError(.limitExceeded, "there are \(Self.tokensMax) tokens already; no more may be")
+                throw OperationError(.limitExceeded, "the limit of \(Self.tokensMax) delegation tokens is reached")
             }
             return MetadataDecision(expired.map { .setToken(id: $0, nil) } + [.setToken(id: token.id, token)], nil)
         } catch {

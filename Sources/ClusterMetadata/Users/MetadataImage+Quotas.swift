@@ -40,10 +40,10 @@ extension MetadataImage {
         guard !values.isEmpty else { return nil }
         try require(FeatureLevel.quotas, toStore: "quotas")
         guard change.entity.parts.allSatisfy({ ($0.part.name?.text.utf8.count ?? 0) <= Self.nameBytesMax }) else {
-            throw OperationError(.invalidRequest, "a name may have \(Self.nameBytesMax) bytes")
+            throw OperationError(.invalidRequest, "a name may have at most \(Self.nameBytesMax) bytes")
         }
         guard quotas.count < Self.quotasMax || !quotas[change.entity].isEmpty else {
-            throw OperationError(.limitExceeded, "\(Self.quotasMax) users, client ids and addresses have quotas already; no more may")
+            throw OperationError(.limitExceeded, "the limit of \(Self.quotasMax) users, client ids and addresses with quotas is reached")
         }
         return .setQuotas(change.entity, values)
     }

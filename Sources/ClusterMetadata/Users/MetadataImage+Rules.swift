@@ -34,9 +34,9 @@ extension MetadataImage {
             do throws(OperationError) {
                 let rule = try rule(wanted)
                 guard !rules.contains(rule), !added.contains(rule) else { return nil }
-                try require(FeatureLevel.rules, toStore: "rules")
+                try require(FeatureLevel.rules, toStore: "ACLs")
                 guard rules.count + added.count < Self.rulesMax else {
-                    throw OperationError(.limitExceeded, "there are \(Self.rulesMax) rules already; no more may be")
+                    throw OperationError(.limitExceeded, "the limit of \(Self.rulesMax) ACLs is reached")
                 }
                 added.insert(rule)
                 return nil
@@ -69,16 +69,16 @@ extension MetadataImage {
         guard wanted.principal.utf8.contains(UInt8(ascii: ":")) else {
             throw OperationError(
                 .invalidRequest,
-                "Could not parse principal from `\(wanted.principal)` (it has no colon: is User:\(wanted.principal) meant?)")
+                "Could not parse principal from `\(wanted.principal)` (it has no colon: did you mean User:\(wanted.principal)?)")
         }
         guard max(wanted.resourceName.utf8.count, wanted.principal.utf8.count, wanted.host.utf8.count) <= Self.partBytesMax else {
-            throw OperationError(.invalidRequest, "resource, principal and host may have \(Self.partBytesMax) bytes each")
+            throw OperationError(.invalidRequest, "resource name, principal and host may have at most \(Self.partBytesMax) bytes each")
         }
         let resource = ResourcePattern(type, wanted.resourceName, isPrefix: names == .prefixed)
         return AccessRule(permission, operation, on: resource, to: wanted.principal, from: wanted.host)
     }
 
     private func invalid(_ part: String, _ number: Int8) -> OperationError {
-        OperationError(.invalidRequest, "Invalid \(part) \(number): a rule names what it is about")
+        OperationError(.invalidRequest, "Invalid \(part) \(number): an ACL needs a specific value here")
     }
 }

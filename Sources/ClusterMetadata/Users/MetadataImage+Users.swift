@@ -77,8 +77,8 @@ extension MetadataImage {
         if new.iterations > allowed.upperBound { return "Too many iterations" }
         if new.saltedPassword.isEmpty { return "The salted password is empty" }
         if max(user.utf8.count, new.salt.count, new.saltedPassword.count) > Self.partBytesMax {
-            return "name, salt and salted password may have \(Self.partBytesMax) bytes each"
+            return "name, salt and salted password may have at most \(Self.partBytesMax) bytes each"
         }
-        return users.count < Self.usersMax || users[user] != nil ? nil : "there are \(Self.usersMax) users already; no more may be"
+        return users.count < Self.usersMax || users[user] != nil ? nil : "the limit of \(Self.usersMax) users is reached"
     }
 }

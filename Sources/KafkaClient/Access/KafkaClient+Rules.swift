@@ -14,7 +14,7 @@ extension KafkaClient {
                     ($0.principalFilter, $0.hostFilter) = (filter.principal?.text, filter.host?.text)
                     ($0.operation, $0.permissionType) = (filter.operation?.rawValue ?? 1, filter.permission?.rawValue ?? 1)
                 }, to: .any)
-            try Self.check(response.errorCode, "access rules", response.errorMessage)
+            try Self.check(response.errorCode, "ACLs", response.errorMessage)
             return response
         }
         return response.resources.flatMap { resource in
@@ -59,7 +59,7 @@ extension KafkaClient {
         var removed: Set<AccessRule> = []
         try await retryingAdmin { () async throws(KafkaClientError) in
             for result in try await self.send(request, to: .controller).filterResults {
-                try Self.check(result.errorCode, "access rules", result.errorMessage)
+                try Self.check(result.errorCode, "ACLs", result.errorMessage)
                 for rule in result.matchingAcls {
                     let known = AccessRule(
                         type: rule.resourceType, name: rule.resourceName, pattern: rule.patternType, principal: rule.principal,

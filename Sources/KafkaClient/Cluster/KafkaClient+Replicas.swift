@@ -30,7 +30,7 @@ extension KafkaClient {
         }
         try await retryingAdmin { () async throws(KafkaClientError) in
             let response = try await self.send(request, to: .controller)
-            try Self.check(response.errorCode, "the moves", response.errorMessage)
+            try Self.check(response.errorCode, "partition reassignments", response.errorMessage)
             for topic in response.responses {
                 for partition in topic.partitions {
                     try Self.check(partition.errorCode, "\(topic.name)-\(partition.partitionIndex)", partition.errorMessage)
@@ -43,7 +43,7 @@ extension KafkaClient {
     public func moves() async throws(KafkaClientError) -> [TopicPartition] {
         try await retryingAdmin { () async throws(KafkaClientError) in
             let response = try await self.send(ListPartitionReassignmentsRequest.with { $0.topics = nil }, to: .controller)
-            try Self.check(response.errorCode, "the moves", response.errorMessage)
+            try Self.check(response.errorCode, "partition reassignments", response.errorMessage)
             return response.topics.flatMap { topic in topic.partitions.map { TopicPartition(topic.name, $0.partitionIndex) } }.sorted()
         }
     }
@@ -64,7 +64,7 @@ extension KafkaClient {
         }
         return try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(request, to: .any)
-            try Self.check(response.errorCode, "the election", nil)
+            try Self.check(response.errorCode, "leader election", nil)
             return response.replicaElectionResults.flatMap { topic in
                 topic.partitionResult.map {
                     ElectionResult(place: TopicPartition(topic.topic, $0.partitionId), error: $0.errorCode, message: $0.errorMessage)

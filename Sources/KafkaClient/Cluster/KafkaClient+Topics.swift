@@ -9,7 +9,7 @@ extension KafkaClient {
     public func createTopics(_ topics: [NewTopic], validateOnly: Bool = false) async throws(KafkaClientError) {
         let version = try await version(of: CreateTopicsRequest.self, at: .controller)
         if let version, version < 4, topics.contains(where: { $0.partitions == nil || $0.replicationFactor == nil }) {
-            throw .invalid("this server is too old to choose the number of partitions and the replication factor: name both")
+            throw .invalid("this server is too old to choose the number of partitions and the replication factor: specify both")
         }
         let request = CreateTopicsRequest.with { request in
             request.validateOnly = validateOnly
@@ -198,7 +198,7 @@ extension KafkaClient {
             }
         }
         if let final { throw final }
-        guard let value else { throw .invalid("no value and no error") }
+        guard let value else { throw .invalid("the response has neither a value nor an error") }
         return value
     }
 

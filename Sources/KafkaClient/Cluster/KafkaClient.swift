@@ -53,7 +53,7 @@ public actor KafkaClient {
     /// - Parameter bootstrap: `HOST:PORT`, or several with commas between them.
     public init(bootstrap: String, options: ClientOptions = ClientOptions()) throws(KafkaClientError) {
         guard !bootstrap.contains("/"), let addresses = BrokerAddress.list(bootstrap) else {
-            throw .invalid("bootstrap '\(bootstrap)': expected HOST:PORT, or several with commas between them")
+            throw .invalid("bootstrap '\(bootstrap)': expected HOST:PORT, or a comma-separated list of them")
         }
         self.init(bootstrap: addresses, options: options)
     }

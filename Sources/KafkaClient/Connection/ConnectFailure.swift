@@ -58,10 +58,10 @@ extension ConnectFailure: CustomStringConvertible {
     /// With what to look at.
     public var description: String {
         switch self {
-        case .unknownHost(let host): "the host name \(host) is not known here"
+        case .unknownHost(let host): "the host name \(host) cannot be resolved"
         case .refused: "connection refused; is a node running there?"
-        case .silent(let time): "no answer\(time.map { " within \($0) ms" } ?? ""); is the address right, and no firewall between?"
-        case .noRoute: "there is no route to it"
+        case .silent(let time): "no response\(time.map { " within \($0) ms" } ?? ""); check the address and any firewall in between"
+        case .noRoute: "no route to host"
         case .tls(let refusal): "\(refusal)"
         case .other(let words): words
         }

@@ -28,7 +28,7 @@ public final class KafkaConnection: Sendable {
         do {
             return try await PipeConnector.connect(to: address, on: loop, options: options).flatMapThrowing { pipe in
                 guard let versions = pipe.value.versions else {
-                    throw KafkaClientError.closed(by: "\(address)", reason: "it did not say what it serves")
+                    throw KafkaClientError.closed(by: "\(address)", reason: "it did not report its API versions")
                 }
                 return KafkaConnection(versions: versions, pipe: pipe, loop: loop)
             }.get()

@@ -202,11 +202,11 @@ public final class RequestPipe: ChannelInboundHandler {
     public func channelInactive(context: ChannelHandlerContext) {
         let advice =
             switch (versions, options.tls, options.login) {
-            case (nil, nil, _): "; if it is a TLS listener, write SSL://\(address)"
-            case (_?, _, nil) where !isServed: "; if clients log in there, say who you are (--user)"
+            case (nil, nil, _): "; if it is a TLS listener, use SSL://\(address)"
+            case (_?, _, nil) where !isServed: "; if the listener requires authentication, specify a user (--user)"
             default: ""
             }
-        fail(.closed(by: "\(address)", reason: "end of the connection\(advice)"))
+        fail(.closed(by: "\(address)", reason: "connection closed\(advice)"))
         context.fireChannelInactive()
     }
 

@@ -129,7 +129,7 @@ actor GroupMember {
         let synced = try await client.sendUntilCancelled(sync, to: coordinator)
         try KafkaClient.check(synced.errorCode, about, nil)
         guard let partitions = ConsumerProtocol.partitions(in: synced.assignment) else {
-            throw .invalid("\(about): the assignment that its leader \(joined.leader) has made cannot be read")
+            throw .invalid("\(about): cannot decode the assignment from its leader \(joined.leader)")
         }
         return partitions
     }
@@ -142,7 +142,7 @@ actor GroupMember {
         var subscriptions: [String: Set<String>] = [:]
         for member in joined.members {
             guard let topics = ConsumerProtocol.topics(in: member.metadata) else {
-                throw .invalid("\(about): the subscription of member \(member.memberId) cannot be read")
+                throw .invalid("\(about): cannot decode the subscription of member \(member.memberId)")
             }
             subscriptions[member.memberId] = Set(topics)
         }

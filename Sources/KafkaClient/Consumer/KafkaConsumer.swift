@@ -43,7 +43,7 @@ public actor KafkaConsumer {
     public init(_ client: KafkaClient, group: String, topics: [String], options: ConsumerOptions = ConsumerOptions())
         throws(KafkaClientError)
     {
-        guard !group.isEmpty, !topics.isEmpty else { throw .invalid("a member needs the name of its group, and at least one topic") }
+        guard !group.isEmpty, !topics.isEmpty else { throw .invalid("a group member needs a group id and at least one topic") }
         try options.check()
         let own = client.sibling(retryTimeout: options.retryTimeout)
         self.init(own, GroupMember(own, group: group, topics: Set(topics).sorted(), options: options), [], options)
@@ -74,7 +74,7 @@ public actor KafkaConsumer {
     /// - Returns: none if the wait is over.
     /// - Throws: also when its task is cancelled. No record is skipped by an error, and it may be called again.
     public func poll(wait: Duration = .seconds(1)) async throws(KafkaClientError) -> [ConsumerRecord] {
-        guard !isPolling else { throw .invalid("another task polls this consumer: give each task its own") }
+        guard !isPolling else { throw .invalid("another task is polling this consumer: give each task its own consumer") }
         isPolling = true
         defer { isPolling = false }
         await member?.note(isPolling: true)
@@ -109,8 +109,10 @@ public actor KafkaConsumer {
     /// What ``commit(_:)`` would commit now.
     public func consumedOffsets() throws(KafkaClientError) -> ConsumedOffsets {
         if isClosed { throw Self.closedError }
-        guard member != nil else { throw .invalid("a consumer without a group has nowhere to commit") }
-        guard let membership else { throw .refused(.rebalanceInProgress, about: "the consumer", detail: "it joins with its next poll") }
+        guard member != nil else { throw .invalid("a consumer without a group cannot commit offsets") }
+        guard let membership else {
+            throw .refused(.rebalanceInProgress, about: "the consumer", detail: "it joins the group on its next poll")
+        }
         return ConsumedOffsets(offsets: positions, member: membership)
     }
 
@@ -141,7 +143,7 @@ public actor KafkaConsumer {
 
     private func check(_ offset: Int64, in partition: TopicPartition) throws(KafkaClientError) {
         guard readers[partition] != nil || assignment.contains(partition) else {
-            throw .invalid("this consumer does not read \(partition)")
+            throw .invalid("\(partition) is not assigned to this consumer")
         }
         guard offset >= 0 else { throw .invalid("offset \(offset) of \(partition): expected 0 or more") }
     }

@@ -38,7 +38,9 @@ extension KafkaClient {
         }
         return try await retrying { () async throws(KafkaClientError) in
             let version = try await self.version(of: OffsetFetchRequest.self, at: .coordinator(group)) ?? 0
-            if version < 2, partitions == nil { throw .invalid("this server is too old to tell all offsets of a group: name the topics") }
+            if version < 2, partitions == nil {
+                throw .invalid("this server is too old to list all offsets of a group: specify the topics")
+            }
             let response = try await self.send(request, to: .coordinator(group), newest: newestWithNames)
             return try Self.offsets(in: response, of: group)
         }

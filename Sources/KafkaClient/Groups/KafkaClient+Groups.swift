@@ -16,8 +16,8 @@ extension KafkaClient {
             var groups: [GroupListing] = []
             for broker in try await self.coordinatingNodes(.group) {
                 let version = try await self.version(of: ListGroupsRequest.self, at: .node(broker.id)) ?? 0
-                if version < 4, !states.isEmpty { throw .invalid("this server is too old to choose groups by state (KIP-518)") }
-                if version < 5, !types.isEmpty { throw .invalid("this server is too old to choose groups by type (KIP-848)") }
+                if version < 4, !states.isEmpty { throw .invalid("this server is too old to filter groups by state (KIP-518)") }
+                if version < 5, !types.isEmpty { throw .invalid("this server is too old to filter groups by type (KIP-848)") }
                 let response = try await self.send(request, to: .node(broker.id))
                 try Self.check(response.errorCode, "the groups of node \(broker.id)", nil)
                 groups += response.groups.map { group in

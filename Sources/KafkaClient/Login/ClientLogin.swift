@@ -34,9 +34,10 @@ extension ClientLogin {
                 case .unsupportedSaslMechanism:
                     throw refusal(
                         .unsupportedSaslMechanism, at: pipe,
-                        "not by \(mechanism.name), but by \(response.mechanisms.joined(separator: ", "))")
+                        "the server does not offer \(mechanism.name), only \(response.mechanisms.joined(separator: ", "))")
                 case .illegalSaslState:
-                    throw refusal(.illegalSaslState, at: pipe, "nobody logs in there: leave out --user and MARTLET_USER")
+                    throw refusal(
+                        .illegalSaslState, at: pipe, "the listener does not use SASL authentication: omit --user and MARTLET_USER")
                 case let code: throw refusal(code, at: pipe, nil)
                 }
             } catch {
@@ -46,7 +47,7 @@ extension ClientLogin {
     }
 
     private func refusal(_ code: ErrorCode, at pipe: RequestPipe, _ detail: String?) -> KafkaClientError {
-        .refused(code, about: "login of \(user) at \(pipe.address)", detail: detail)
+        .refused(code, about: "authentication of \(user) at \(pipe.address)", detail: detail)
     }
 
     private func prove(_ pipe: RequestPipe, _ done: @escaping (Result<Void, KafkaClientError>) -> Void) {
@@ -74,7 +75,7 @@ extension ClientLogin {
 
     /// Whoever answers does not know the password, and is not the cluster.
     private func strange(_ pipe: RequestPipe) -> KafkaClientError {
-        refusal(.saslAuthenticationFailed, at: pipe, "the server does not show that it knows the password")
+        refusal(.saslAuthenticationFailed, at: pipe, "the server did not prove that it knows the password")
     }
 
     private func send(_ token: [UInt8], _ pipe: RequestPipe, _ done: @escaping (Result<[UInt8], KafkaClientError>) -> Void) {

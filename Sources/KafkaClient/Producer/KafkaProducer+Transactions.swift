@@ -23,9 +23,9 @@ enum TransactionState {
     var objection: KafkaClientError {
         switch self {
         case .none: .invalid("no transaction is open: a producer with a transactional id writes only in transactions")
-        case .open: .invalid("a transaction is open already: a producer has one at a time")
-        case .failed(let cause): .invalid("the transaction must be aborted, since a part of it failed: \(cause)")
-        case .inDoubt: .invalid("the last commit got no answer: commit again, or go on with a new producer")
+        case .open: .invalid("a transaction is already open: a producer can have only one at a time")
+        case .failed(let cause): .invalid("the transaction must be aborted, because a part of it failed: \(cause)")
+        case .inDoubt: .invalid("the last commit got no response: commit again, or continue with a new producer")
         case .changing: .invalid("another task is beginning or ending a transaction of this producer")
         }
     }
@@ -68,7 +68,7 @@ extension KafkaProducer {
             try await Task { try await self.abortTransaction() }.value
             // The cluster has one code for both. Had there been a successor, the abort would have been refused.
             if let code = (error as? KafkaClientError)?.code, code == .producerFenced || code == .invalidProducerEpoch {
-                throw KafkaClientError.refused(.transactionAbortable, about: "the transaction", detail: "it outlasted transactionTimeout")
+                throw KafkaClientError.refused(.transactionAbortable, about: "the transaction", detail: "it exceeded transactionTimeout")
             }
             throw error
         }
@@ -166,7 +166,7 @@ extension KafkaProducer {
     }
 
     private func idOfIdleTransaction() throws(KafkaClientError) -> String {
-        guard callsUnderWay == 0 else { throw .invalid("await every send before the transaction is ended: \(callsUnderWay) are under way") }
+        guard callsUnderWay == 0 else { throw .invalid("await every send before ending the transaction: \(callsUnderWay) are in flight") }
         return try transactionalID()
     }
 }

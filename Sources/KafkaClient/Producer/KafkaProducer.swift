@@ -101,7 +101,7 @@ public actor KafkaProducer {
         var placed: [(partition: TopicPartition, record: ProducerRecord)] = []
         for record in records {
             guard record.bytes + RecordBatchHeader.byteCount <= options.batchBytesMax else {
-                throw .invalid("a record of \(record.bytes) bytes for \(record.topic) is beyond batchBytesMax, \(options.batchBytesMax)")
+                throw .invalid("a record of \(record.bytes) bytes for \(record.topic) exceeds batchBytesMax (\(options.batchBytesMax))")
             }
             if let time = record.timestamp, time < 0 { throw .invalid("a record for \(record.topic) has the negative timestamp \(time)") }
             let topic = if let known = topics[record.topic] { known } else { try await nextTurn(of: record.topic) }

@@ -38,7 +38,7 @@ struct ProducerSession: Sendable {
                 header.baseSequence = (header.baseSequence &+ builder.recordCount) & .max
             }
         } catch {
-            throw .invalid("no batch can be made for \(partition): \(error)")
+            throw .invalid("cannot build a batch for \(partition): \(error)")
         }
         sequences[partition] = header.baseSequence
         return batches

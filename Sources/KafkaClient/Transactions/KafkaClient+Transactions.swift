@@ -21,7 +21,7 @@ extension KafkaClient {
             for node in asked {
                 let response = try await self.send(request, to: .node(node))
                 try Self.check(response.errorCode, "the transactions of node \(node)", nil)
-                if let unknown = response.unknownStateFilters.first { throw .invalid("there is no state '\(unknown)' of transactions") }
+                if let unknown = response.unknownStateFilters.first { throw .invalid("'\(unknown)' is not a transaction state") }
                 found += response.transactionStates.map {
                     TransactionSummary(
                         id: $0.transactionalId, producerID: $0.producerId, state: $0.transactionState, coordinator: node)

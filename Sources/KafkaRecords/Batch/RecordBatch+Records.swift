@@ -92,7 +92,7 @@ extension RecordBatchHeader {
         if timestampType == .logAppendTime { return maxTimestamp }
         // The base is the delete horizon if there is one; the deltas still count from it (KIP-534).
         let (timestamp, overflow) = baseTimestamp.addingReportingOverflow(delta)
-        guard !overflow else { throw .invalid("A record's timestamp is beyond the largest number") }
+        guard !overflow else { throw .invalid("A record's timestamp overflows a 64-bit integer") }
         return timestamp
     }
 

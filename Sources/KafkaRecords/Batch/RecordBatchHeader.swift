@@ -57,7 +57,7 @@ public struct RecordBatchHeader: Hashable, Sendable {
         recordCount = bytes.int32(at: 57)
 
         guard batchLength >= Int32(Self.byteCount - Self.prefixByteCount) else {
-            throw .corrupt("A record batch of length \(batchLength) has no room for its header")
+            throw .corrupt("A record batch of length \(batchLength) is too short for its header")
         }
         guard recordCount >= 0, lastOffsetDelta >= 0, Int64(recordCount) <= Int64(lastOffsetDelta) + 1 else {
             throw .invalid("A record batch of \(recordCount) records with last offset delta \(lastOffsetDelta)")

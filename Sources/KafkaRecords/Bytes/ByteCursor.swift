@@ -9,7 +9,7 @@ struct ByteCursor {
 
     var remaining: Int { bytes.count - position }
 
-    static let cut = RecordsError.invalid("A record is cut short")
+    static let cut = RecordsError.invalid("A record is truncated")
 
     @inline(__always)
     mutating func int8() throws(RecordsError) -> Int8 {

@@ -12,7 +12,7 @@ enum Gzip {
             deflateInit2_(
                 &stream, level ?? Z_DEFAULT_COMPRESSION, Z_DEFLATED, windowBits, 8, Z_DEFAULT_STRATEGY, ZLIB_VERSION,
                 Int32(MemoryLayout<z_stream>.size)) == Z_OK
-        else { throw .invalid("gzip cannot begin at level \(level.map { "\($0)" } ?? "default")") }
+        else { throw .invalid("gzip cannot be initialized at level \(level.map { "\($0)" } ?? "default")") }
         defer { deflateEnd(&stream) }
 
         guard let count = UInt32(exactly: bytes.count) else { throw .tooLarge(size: bytes.count, limit: Int(UInt32.max)) }
@@ -36,7 +36,7 @@ enum Gzip {
     static func decompress(_ bytes: UnsafeRawBufferPointer, into sink: inout DecompressedBytes) throws(RecordsError) {
         var stream = z_stream()
         guard inflateInit2_(&stream, windowBits, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else {
-            throw CompressionCodec.gzip.undecodable("zlib cannot begin")
+            throw CompressionCodec.gzip.undecodable("zlib cannot be initialized")
         }
         defer { inflateEnd(&stream) }
 
@@ -57,13 +57,13 @@ enum Gzip {
             switch status {
             case Z_OK:
                 // All input taken, room left, and not at the end: no more can come.
-                if stream.avail_in == 0, written == 0 { throw CompressionCodec.gzip.undecodable("the data is cut short") }
+                if stream.avail_in == 0, written == 0 { throw CompressionCodec.gzip.undecodable("the data is truncated") }
             case Z_STREAM_END:
                 let rest = bytes.suffix(Int(stream.avail_in))
                 if !rest.isEmpty { sink.isReadByAll = false }
                 guard rest.count >= 2, rest[rest.startIndex] == 0x1F, rest[rest.startIndex + 1] == 0x8B else { return }
-                guard inflateReset(&stream) == Z_OK else { throw CompressionCodec.gzip.undecodable("zlib cannot begin again") }
-            case Z_BUF_ERROR: throw CompressionCodec.gzip.undecodable("the data is cut short")
+                guard inflateReset(&stream) == Z_OK else { throw CompressionCodec.gzip.undecodable("zlib cannot be reset") }
+            case Z_BUF_ERROR: throw CompressionCodec.gzip.undecodable("the data is truncated")
             default: throw CompressionCodec.gzip.undecodable("zlib status \(status)")
             }
         }

@@ -66,9 +66,9 @@ enum LZ4 {
             rest = rest.dropFirst(taken)
             if hint == 0 { break }
             // Nothing taken and nothing made: it waits for bytes that are not there.
-            if taken == 0, written == 0 { throw CompressionCodec.lz4.undecodable("the data is cut short") }
+            if taken == 0, written == 0 { throw CompressionCodec.lz4.undecodable("the data is truncated") }
         }
-        guard rest.isEmpty else { throw CompressionCodec.lz4.undecodable("\(rest.count) bytes behind the frame") }
+        guard rest.isEmpty else { throw CompressionCodec.lz4.undecodable("\(rest.count) trailing bytes after the frame") }
         if !isReadByJava(bytes) { sink.isReadByAll = false }
     }
 

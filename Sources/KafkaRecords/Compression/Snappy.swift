@@ -41,18 +41,18 @@ enum Snappy {
         while !rest.isEmpty {
             // Java's writer begins again with a header when it appends to a stream. Its older readers take that for a broken block.
             if beginsFrame(rest) {
-                guard rest.count >= headerBytes else { throw CompressionCodec.snappy.undecodable("the header is cut short") }
+                guard rest.count >= headerBytes else { throw CompressionCodec.snappy.undecodable("the header is truncated") }
                 let header = UnsafeRawBufferPointer(rebasing: rest)
                 // Java reads no version before 1.
                 if rest.startIndex > bytes.startIndex || header.int32(at: 8) < 1 || header.int32(at: 12) < 1 { sink.isReadByAll = false }
                 rest = rest.dropFirst(headerBytes)
                 continue
             }
-            guard rest.count >= 4 else { throw CompressionCodec.snappy.undecodable("a block's length is cut short") }
+            guard rest.count >= 4 else { throw CompressionCodec.snappy.undecodable("a block's length is truncated") }
             let length = Int(UnsafeRawBufferPointer(rebasing: rest).int32(at: 0))
             rest = rest.dropFirst(4)
             guard length >= 0, length <= rest.count else {
-                throw CompressionCodec.snappy.undecodable("a block of \(length) bytes where \(rest.count) are left")
+                throw CompressionCodec.snappy.undecodable("a block declares \(length) bytes, but only \(rest.count) are left")
             }
             try decompressBlock(UnsafeRawBufferPointer(rebasing: rest.prefix(length)), into: &sink)
             rest = rest.dropFirst(length)
@@ -68,7 +68,7 @@ enum Snappy {
             throw CompressionCodec.snappy.undecodable("a block without a length")
         }
         guard length / ratioMax <= block.count else {
-            throw CompressionCodec.snappy.undecodable("\(block.count) bytes cannot become \(length)")
+            throw CompressionCodec.snappy.undecodable("\(block.count) bytes cannot decompress to \(length) bytes")
         }
         var status = SNAPPY_OK
         try sink.write(atLeast: length) { space in
@@ -76,6 +76,6 @@ enum Snappy {
             status = snappy_uncompress(source, block.count, space.baseAddress?.assumingMemoryBound(to: CChar.self), &written)
             return status == SNAPPY_OK ? written : 0
         }
-        guard status == SNAPPY_OK else { throw CompressionCodec.snappy.undecodable("a broken block") }
+        guard status == SNAPPY_OK else { throw CompressionCodec.snappy.undecodable("a corrupt block") }
     }
 }

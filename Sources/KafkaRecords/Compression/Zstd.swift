@@ -41,7 +41,7 @@ enum Zstd {
                 sink.isReadByAll = false
             }
             // Nothing taken, nothing made, and room there was: it waits for bytes that are not there.
-            if input.pos == before, written == 0, !filled { throw CompressionCodec.zstd.undecodable("the data is cut short") }
+            if input.pos == before, written == 0, !filled { throw CompressionCodec.zstd.undecodable("the data is truncated") }
         }
     }
 

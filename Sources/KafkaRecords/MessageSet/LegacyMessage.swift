@@ -45,7 +45,7 @@ struct LegacyMessage {
         timestamp = format == .magic1 ? try fields.int64() : -1
         key = try fields.run(Int(fields.int32())).map { fields.bytes.at($0) }
         value = try fields.run(Int(fields.int32())).map { fields.bytes.at($0) }
-        guard fields.remaining == 0 else { throw .invalid("A message with \(fields.remaining) bytes behind its value") }
+        guard fields.remaining == 0 else { throw .invalid("A message with \(fields.remaining) trailing bytes after its value") }
     }
 
     /// CRC-32 as in gzip.

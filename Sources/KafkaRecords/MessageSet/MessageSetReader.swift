@@ -49,7 +49,7 @@ enum MessageSetReader {
                 guard message.codec == CompressionCodec.none else { throw .invalid("A compressed message inside a compressed message") }
                 guard message.format == wrapper.format else { throw .invalid("A compressed message with messages of another format") }
                 let (offset, overflow) = base.addingReportingOverflow(message.offset)
-                guard !overflow else { throw .invalid("An offset beyond the largest number") }
+                guard !overflow else { throw .invalid("An offset overflows a 64-bit integer") }
                 try body(message, offset, wrapper.timestampType == .logAppendTime ? wrapper.timestamp : message.timestamp)
             }
         }
@@ -65,7 +65,7 @@ enum MessageSetReader {
             var last: Int64 = 0
             while cursor.remaining > 0 { last = try LegacyMessage(&cursor).offset }
             let (base, overflow) = wrapper.offset.subtractingReportingOverflow(last)
-            guard !overflow else { throw .invalid("An offset beyond the largest number") }
+            guard !overflow else { throw .invalid("An offset overflows a 64-bit integer") }
             return base
         }
     }

@@ -24,7 +24,7 @@ struct RecordReader {
     mutating func next() throws(RecordsError) -> Fields {
         let length = Int(try cursor.varint())
         guard length >= 0, length <= cursor.remaining else {
-            throw .invalid("A record of \(length) bytes where \(cursor.remaining) are left")
+            throw .invalid("A record declares \(length) bytes, but only \(cursor.remaining) are left")
         }
         let end = cursor.position + length
         _ = try cursor.int8()
@@ -39,7 +39,7 @@ struct RecordReader {
             for _ in 0..<headerCount { _ = try Self.header(&cursor) }
         }
         guard cursor.position == end else {
-            throw .invalid("A record of \(length) bytes whose fields have \(cursor.position - end + length)")
+            throw .invalid("A record declares \(length) bytes, but its fields take \(cursor.position - end + length)")
         }
         return Fields(
             timestampDelta: timestampDelta, offsetDelta: offsetDelta, key: key, value: value, headerCount: headerCount,

@@ -39,7 +39,7 @@ struct RecordScan {
             }
             if fields.offsetDelta != index { isInOrder = false }
             let (timestamp, overflow) = header.baseTimestamp.addingReportingOverflow(fields.timestampDelta)
-            guard !overflow else { throw .invalid("A record's timestamp is beyond the largest number") }
+            guard !overflow else { throw .invalid("A record's timestamp overflows a 64-bit integer") }
             maxTimestamp = max(maxTimestamp, timestamp)
 
             if rules.requiresKeys, fields.key == nil, keyless.count < Self.faultsMax {

@@ -32,7 +32,7 @@ final class Core: Sendable {
     var body: (any CoreBody)? { confined.value.body }
 
     func bind(_ body: any CoreBody) {
-        invariant(confined.value.body == nil, "a core gets its body once")
+        invariant(confined.value.body == nil, "a core's body must be set only once")
         confined.value.body = body
         wake()
     }

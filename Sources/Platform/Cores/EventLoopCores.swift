@@ -14,7 +14,7 @@ public final class EventLoopCores: CoreHost {
     /// Starts the threads; the bodies come with ``start(_:)``.
     /// - Parameter count: at least 1.
     public init(count: Int, clock: any Environment.Clock = MachineClock()) {
-        invariant(count > 0, "a node has a core")
+        invariant(count > 0, "a node must have at least one core")
         group = MultiThreadedEventLoopGroup(numberOfThreads: count)
         cores = group.makeIterator().enumerated().map { Core(index: $0, loop: $1, clock: clock) }
     }

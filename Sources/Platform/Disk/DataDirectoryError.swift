@@ -13,7 +13,7 @@ public enum DataDirectoryError: Error, Sendable, CustomStringConvertible {
         case .locked(let directory):
             "the data directory \(directory) is in use by another process: give this node a directory of its own, or stop that process"
         case .unusable(let directory, let error):
-            "the data directory \(directory) cannot be used: \(Self.cause(error)): choose another with --data-dir, or let this user write there"
+            "the data directory \(directory) cannot be used: \(Self.cause(error)): choose another with --data-dir, or give this user write access to it"
         }
     }
 

@@ -55,7 +55,7 @@ public final class MachineEnvironment: NodeEnvironment {
     }
 
     public func crash(_ reason: String) {
-        logger.critical("the node stops: \(reason)")
+        logger.critical("the node is stopping: \(reason)")
         stop(reason)
     }
 

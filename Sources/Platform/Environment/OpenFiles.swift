@@ -33,7 +33,7 @@ public enum OpenFiles {
     private static func limit() -> rlimit {
         var limit = rlimit()
         let status = getrlimit(resource, &limit)
-        invariant(status == 0, "the system tells how many files a process may have open (errno \(errno))")
+        invariant(status == 0, "the system must report the limit of open files (errno \(errno))")
         return limit
     }
 }

@@ -17,7 +17,7 @@ public final class ThreadLane: Lane {
                 Unmanaged<Work>.fromOpaque(work!).takeRetainedValue().run()
                 return nil
             }, work.toOpaque())
-        invariant(status == 0, "the system has a thread for lane \(name) (errno \(status))")
+        invariant(status == 0, "the system must be able to start the worker thread \(name) (errno \(status))")
         pthread_detach(thread)
     }
 

@@ -31,7 +31,7 @@ public final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler {
         guard !isResting else { return }
         if told.map({ $0 + Self.silence < .now() }) ?? true {
             told = .now()
-            tell("no connection can be accepted: \(NetworkErrorText.cause(error))")
+            tell("cannot accept connections: \(NetworkErrorText.cause(error))")
         }
         rest(for: Self.rest, context)
     }

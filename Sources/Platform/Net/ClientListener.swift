@@ -56,7 +56,8 @@ public final class ClientListener: Sendable {
             .serverChannelOption(.maxMessagesPerRead, value: 1)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(AcceptPause(between: rest) { environment.log(.error, "clients: \($0)") })
+                    try channel.pipeline.syncOperations.addHandler(
+                        AcceptPause(between: rest) { environment.log(.error, "client listener: \($0)") })
                 }
             }
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -75,13 +76,13 @@ public final class ClientListener: Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     let address = channel.remoteAddress?.ipAddress ?? "unknown"
                     let admission = registry.admit(address, filesFull: try OpenFiles.shortage(for: channel))
-                    guard let core = cores.core(of: channel.eventLoop) else { violated("a connection lives on a core's loop") }
+                    guard let core = cores.core(of: channel.eventLoop) else { violated("a connection must run on a core's event loop") }
                     guard admission == .admitted else {
                         door(core).note(refused: admission)
                         // The 1st, 2nd, 4th, 8th...: a client that keeps trying must not fill the log.
                         let refusals = registry.refusals
                         if refusals & (refusals - 1) == 0 {
-                            environment.log(.warning, "client \(address) refused: \(admission) (\(refusals) refused so far)")
+                            environment.log(.warning, "client \(address) rejected: \(admission) (\(refusals) rejected so far)")
                         }
                         throw Refused()
                     }

@@ -7,7 +7,7 @@ import Storage
 /// Sends a region of a file from the page cache to a socket (`sendfile`), without a copy in this process.
 enum FileSender {
     static func write(_ piece: any KafkaProtocol.FileRegion, on context: ChannelHandlerContext) {
-        guard let region = piece as? DiskRegion else { violated("a file piece of an answer is a DiskRegion") }
+        guard let region = piece as? DiskRegion else { violated("a file region in a response must be a DiskRegion") }
         guard let descriptor = region.file.descriptor else { return copy(region, on: context) }
         // The handle borrows the descriptor: it gives it back, unclosed, when the bytes have left; until then the promise holds the file open.
         let handle = NIOFileHandle(_deprecatedTakingOwnershipOfDescriptor: descriptor)
@@ -17,7 +17,7 @@ enum FileSender {
             do {
                 _ = try handle.takeDescriptorOwnership()
             } catch {
-                violated("a file's descriptor is free once its bytes have left: \(error)")
+                violated("a file's descriptor must be released once its bytes are sent: \(error)")
             }
             withExtendedLifetime(region.file) {}
         }
@@ -31,7 +31,7 @@ enum FileSender {
             let count = try bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: region.count) { memory in
                 try region.file.read(at: region.offset, into: UnsafeMutableRawBufferPointer(rebasing: memory[..<region.count]))
             }
-            guard count == region.count else { violated("a file has all the bytes of a region of it") }
+            guard count == region.count else { violated("a file must contain all bytes of its region") }
             context.write(NIOAny(IOData.byteBuffer(bytes)), promise: nil)
         } catch {
             // The length was promised: nothing but the end can follow.

@@ -7,12 +7,13 @@ public enum NetworkErrorText {
     static func advice(_ error: any Error, option: String) -> String {
         guard let code = (error as? IOError)?.errnoCode else {
             return error is SocketAddressError || error is SocketAddressError.UnknownHost
-                ? "this machine does not know the host name: choose an address of its own, or 0.0.0.0 for all, with \(option)" : "\(error)"
+                ? "the host name cannot be resolved on this machine: choose a local address, or 0.0.0.0 for all, with \(option)"
+                : "\(error)"
         }
         return switch code {
         case EADDRINUSE: "the address is in use: is another node running? Stop it, or choose another address with \(option)"
-        case EADDRNOTAVAIL: "this machine has no such address: choose one of its own, or 0.0.0.0 for all, with \(option)"
-        case EACCES: "not permitted: ports below 1024 need a privilege; choose a higher one with \(option)"
+        case EADDRNOTAVAIL: "this machine has no such address: choose a local address, or 0.0.0.0 for all, with \(option)"
+        case EACCES: "permission denied: ports below 1024 need a privilege; choose a higher port with \(option)"
         default: "\(error)"
         }
     }
@@ -20,12 +21,12 @@ public enum NetworkErrorText {
     /// Why a connection could not be made: of several addresses, what the first said.
     public static func cause(_ error: any Error) -> String {
         switch error {
-        case let error as NIOConnectionError: error.connectionErrors.first.map { cause($0.error) } ?? "the host name is not known here"
-        case ChannelError.connectTimeout: "no answer"
+        case let error as NIOConnectionError: error.connectionErrors.first.map { cause($0.error) } ?? "the host name cannot be resolved"
+        case ChannelError.connectTimeout: "no response"
         case let error as IOError:
             switch error.errnoCode {
-            case ECONNREFUSED: "nobody listens there"
-            case EHOSTUNREACH, ENETUNREACH: "no way leads there"
+            case ECONNREFUSED: "connection refused"
+            case EHOSTUNREACH, ENETUNREACH: "no route to host"
             // Its own text begins with what NIO was about to do.
             default: String(cString: strerror(error.errnoCode)).lowercased()
             }

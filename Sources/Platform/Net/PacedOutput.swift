@@ -123,7 +123,7 @@ final class PacedOutput: ChannelDuplexHandler {
                     return max(0, taken)
                 }
                 if taken == 0 { throw FileEnded(offset: offset) }
-                if taken < 0, code != EINTR { throw IOError(errnoCode: code, reason: "reading the records of an answer") }
+                if taken < 0, code != EINTR { throw IOError(errnoCode: code, reason: "reading the records of a response") }
             }
         }
         return bytes

@@ -27,7 +27,7 @@ extension PeerHub {
             case .joined: if let voter = open[PeerOutbox.Key(node: node, lane: .control)]?.peer?.voter { events?.connected(to: voter) }
             case .parted:
                 for lane in PeerFrame.Lane.allCases { shut(PeerOutbox.Key(node: node, lane: lane)) }
-                log(.info, "the connection to node \(node) has ended")
+                log(.info, "the connection to node \(node) was closed")
                 events?.disconnected(from: node)
             }
         }
@@ -137,14 +137,16 @@ extension PeerHub {
         if let dialled = socket.dialled {
             if dialled.address.node == node, greeting.introduction.objection(of: own) != nil { events?.estranged(from: node) }
             if !greeting.refusal.isEmpty { return broken(socket, greeting.refusal) }
-            if dialled.address.node != node { return broken(socket, "node \(node) is there") }
+            if dialled.address.node != node { return broken(socket, "node \(node) is at that address") }
             if let objection { return broken(socket, objection) }
         } else {
             socket.greet(self.greeting(lane: greeting.lane, link: greeting.link, to: node, refusal: objection ?? ""))
             if let objection { return broken(socket, objection) }
         }
         if let other = open[PeerOutbox.Key(node: node, lane: .control)]?.peer?.voter, other != greeting.introduction.voter {
-            complain("\(socket.remote) says it is node \(node), with another data directory than the one connected", about: socket.remote)
+            complain(
+                "\(socket.remote) identifies as node \(node), but has a different data directory than the connected node with that id",
+                about: socket.remote)
         }
         know(node)
         socket.isPaired = true
@@ -166,20 +168,20 @@ extension PeerHub {
 
     /// It was not used in time: either it said nothing, or another connection to the same node is as good.
     func outwaited(_ socket: PeerSocket) {
-        if socket.isSilent, socket.dialled != nil { return broken(socket, "no answer") }
+        if socket.isSilent, socket.dialled != nil { return broken(socket, "no response") }
         drop(socket)
     }
 
-    func heardStranger(_ socket: PeerSocket) { broken(socket, "what it says is no greeting of a node") }
+    func heardStranger(_ socket: PeerSocket) { broken(socket, "it did not send a Martlet peer handshake") }
 
     /// Closes a connection for a reason that the operator should know.
     func broken(_ socket: PeerSocket, _ cause: String) {
         // It may have been given up already.
         guard sockets[socket.id] != nil else { return }
         if let node = socket.dialled?.address.node ?? socket.peer?.voter.node {
-            complain("the connection to node \(node) (\(socket.remote)) is closed: \(cause)", about: "node \(node)")
+            complain("the connection to node \(node) (\(socket.remote)) was closed: \(cause)", about: "node \(node)")
         } else {
-            complain("a connection from \(socket.remote) is closed: \(cause)", about: socket.remote)
+            complain("a connection from \(socket.remote) was closed: \(cause)", about: socket.remote)
         }
         drop(socket)
     }

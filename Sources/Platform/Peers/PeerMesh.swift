@@ -73,7 +73,7 @@ public final class PeerMesh: PeerLinks {
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(AcceptPause { log(.error, "other nodes: \($0)") })
+                    try channel.pipeline.syncOperations.addHandler(AcceptPause { log(.error, "peer listener: \($0)") })
                 }
             }
             .childChannelInitializer { channel in
@@ -111,7 +111,9 @@ public final class PeerMesh: PeerLinks {
         case .queued(let wake): if wake { post { $0.sendQueued() } }
         case .full(let before):
             // The 1st, 2nd, 4th, 8th ...
-            if before & (before + 1) == 0 { log(.warning, "node \(node) is slow on the \(frame.lane) lane: \(before + 1) frames dropped") }
+            if before & (before + 1) == 0 {
+                log(.warning, "node \(node) is slow on the \(frame.lane) connection: \(before + 1) frames dropped")
+            }
         case .noConnection: break
         }
     }

@@ -5,7 +5,7 @@ import NIOCore
 extension PeerSocket {
     /// Sets the options of a new connection.
     static func prepare(_ channel: any Channel, _ limits: PeerLimits) throws {
-        guard let options = channel.syncOptions else { violated("a socket's options can be set on its loop") }
+        guard let options = channel.syncOptions else { violated("setting a socket's options on its event loop must not fail") }
         func set(_ name: Int32, _ value: Int) throws {
             try options.setOption(.tcpOption(NIOBSDSocket.Option(rawValue: name)), value: value)
         }

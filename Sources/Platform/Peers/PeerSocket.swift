@@ -70,7 +70,7 @@ final class PeerSocket: ChannelInboundHandler {
         do throws(ProtocolError) {
             write(try greeting.encode(with: &hub.writer))
         } catch {
-            violated("a greeting can be written: \(error)")
+            violated("encoding a peer handshake must not fail: \(error)")
         }
         flush()
     }
@@ -88,7 +88,8 @@ final class PeerSocket: ChannelInboundHandler {
         do throws(ProtocolError) {
             write(try message.encode(version: version, with: &hub.writer))
         } catch {
-            hub.log(.error, "a message to node \(node) cannot be written in version \(version) of the peer protocol, and is lost: \(error)")
+            hub.log(
+                .error, "a message to node \(node) cannot be encoded in version \(version) of the peer protocol, and is dropped: \(error)")
         }
     }
 
@@ -103,7 +104,7 @@ final class PeerSocket: ChannelInboundHandler {
     private func write(_ output: WireOutput) {
         guard let context else { return }
         for piece in output.pieces {
-            guard case .bytes(let bytes) = piece else { violated("what peers say is in memory") }
+            guard case .bytes(let bytes) = piece else { violated("a peer message must be in memory") }
             context.write(wrapOutboundOut(bytes), promise: nil)
         }
     }
@@ -130,7 +131,7 @@ final class PeerSocket: ChannelInboundHandler {
             case .needsBytes: return
             case .frame(let frame): receive(frame)
             case .invalidLength(let length):
-                if isSilent { hub.heardStranger(self) } else { hub.broken(self, "a message of \(length) bytes") }
+                if isSilent { hub.heardStranger(self) } else { hub.broken(self, "a message has the invalid length of \(length) bytes") }
             }
         }
     }
@@ -162,7 +163,7 @@ final class PeerSocket: ChannelInboundHandler {
         patience?.cancel()
         let isUnanswered = isSilent && dialled != nil
         state = .ended
-        if isUnanswered { hub.broken(self, "by the other end, without a greeting") } else { hub.ended(self) }
+        if isUnanswered { hub.broken(self, "the other end closed it without a handshake") } else { hub.ended(self) }
     }
 
     private func receive(_ frame: ByteBuffer) {
@@ -177,14 +178,14 @@ final class PeerSocket: ChannelInboundHandler {
                 hub.greeted(self, greeting)
             case .greeted(let version):
                 guard case .chosen = try PeerMessage(decoding: frame, version: version) else {
-                    return hub.broken(self, "a message before the connection was chosen")
+                    return hub.broken(self, "a message arrived before the connection was selected")
                 }
                 hub.chosen(self)
             case .open(let node, let version):
                 switch try PeerMessage(decoding: Self.owned(frame), version: version) {
                 case .frame(let frame): hub.received(frame, from: node)
                 case .introduction(let introduction):
-                    guard introduction.voter == peer?.voter else { return hub.broken(self, "it says it is another node now") }
+                    guard introduction.voter == peer?.voter else { return hub.broken(self, "the peer now identifies as a different node") }
                     peer = introduction
                     hub.introduced(self, introduction)
                 // Known already: from the bulk connection beside this one, or it is said to see whether we are still there.
@@ -193,7 +194,7 @@ final class PeerSocket: ChannelInboundHandler {
             case .ended: break
             }
         } catch {
-            hub.broken(self, "a message that cannot be read: \(error)")
+            hub.broken(self, "a message cannot be decoded: \(error)")
         }
     }
 

@@ -43,7 +43,7 @@ final class BrokerConnection {
                 }
                 .connect(host: address.host, port: address.port)
                 .flatMapThrowing { try $0.pipeline.syncOperations.handler(type: NIOHTTP2Handler.self).syncMultiplexer() }
-                .flatMapErrorThrowing { throw CallFailure("no connection to it: \(NetworkErrorText.cause($0))") }
+                .flatMapErrorThrowing { throw CallFailure("cannot connect: \(NetworkErrorText.cause($0))") }
                 .assumeIsolated().whenComplete { result in
                     if case .failure = result { retired.value(true) }
                     made.completeWith(result)
@@ -78,7 +78,7 @@ final class BrokerConnection {
             multiplexer.createStreamChannel { channel in
                 channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(bound.value) }
             }
-        }.assumeIsolated().whenFailure { call.fail(($0 as? CallFailure) ?? CallFailure("it takes no call: \($0)")) }
+        }.assumeIsolated().whenFailure { call.fail(($0 as? CallFailure) ?? CallFailure("cannot start a call: \($0)")) }
         return call
     }
 
@@ -103,7 +103,7 @@ final class BrokerConnection {
             call.finish()
         } catch { call.fail(CallFailure("\(error)")) }
         let timer = loop.assumeIsolated().scheduleTask(in: patience.answer) { [patience] in
-            call.fail(CallFailure("no answer within \(patience.answer.text)"))
+            call.fail(CallFailure("no response within \(patience.answer.text)"))
         }
         promise.futureResult.whenComplete { _ in timer.cancel() }
         return promise.futureResult
@@ -112,7 +112,7 @@ final class BrokerConnection {
 
 extension Message {
     init(answer: ByteBuffer) throws(CallFailure) {
-        do { try self.init(serializedBytes: Array(buffer: answer)) } catch { throw CallFailure("its answer cannot be read") }
+        do { try self.init(serializedBytes: Array(buffer: answer)) } catch { throw CallFailure("its response cannot be decoded") }
     }
 
     /// With the head that it needs in a call.

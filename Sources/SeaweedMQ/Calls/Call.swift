@@ -98,14 +98,14 @@ final class Call: ChannelInboundHandler {
         case .headers(let part):
             // The first headers, unless the answer has nothing else.
             if !part.endStream, part.headers.first(name: ":status") == "200" { return }
-            end(CallFailure(ending: part.headers) ?? (reader.isInside ? CallFailure("it ended in the middle of a message") : nil))
+            end(CallFailure(ending: part.headers) ?? (reader.isInside ? CallFailure("the response ended in the middle of a message") : nil))
         case .data(let part):
             guard case .byteBuffer(let bytes) = part.data else { return }
             reader.append(bytes)
             do throws(CallFailure) {
                 while let message = try reader.next() { tell?(.message(message)) }
             } catch { end(error) }
-            if part.endStream { end(CallFailure("it ended the call without saying why")) }
+            if part.endStream { end(CallFailure("it ended the call without a status")) }
         default: break
         }
     }
@@ -113,7 +113,7 @@ final class Call: ChannelInboundHandler {
     func channelReadComplete(context: ChannelHandlerContext) { tell?(.pause) }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        end(CallFailure((error as? NIOHTTP2Errors.StreamClosed).map { "it broke the call off (\($0.errorCode))" } ?? "\(error)"))
+        end(CallFailure((error as? NIOHTTP2Errors.StreamClosed).map { "it aborted the call (\($0.errorCode))" } ?? "\(error)"))
     }
 
     func channelInactive(context: ChannelHandlerContext) { end(CallFailure("the connection was lost")) }

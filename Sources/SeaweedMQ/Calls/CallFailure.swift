@@ -10,11 +10,11 @@ struct CallFailure: Error, Hashable, CustomStringConvertible {
     /// Of an answer's last headers; nil: they say that all went well.
     init?(ending headers: HPACKHeaders) {
         if let status = headers.first(name: ":status"), status != "200" {
-            self.init("it answers with HTTP status \(Self.plain(status)): is a broker of SeaweedMQ there?")
+            self.init("it responded with HTTP status \(Self.plain(status)): is this the address of a SeaweedMQ broker?")
             return
         }
         guard let status = headers.first(name: "grpc-status") else {
-            self.init("it ended the call without saying why")
+            self.init("it ended the call without a status")
             return
         }
         if status == "0" { return nil }

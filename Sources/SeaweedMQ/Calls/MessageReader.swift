@@ -19,8 +19,8 @@ struct MessageReader {
     /// Nil: its end has not arrived yet.
     mutating func next() throws(CallFailure) -> ByteBuffer? {
         guard let (compression, length) = buffer.peekMultipleIntegers(as: (UInt8, UInt32).self) else { return nil }
-        guard compression == 0 else { throw CallFailure("it sends compressed messages, which nobody asked for") }
-        guard length <= Self.lengthMax else { throw CallFailure("it announces a message of \(length) bytes") }
+        guard compression == 0 else { throw CallFailure("it sent a compressed message, which was not requested") }
+        guard length <= Self.lengthMax else { throw CallFailure("it announced an oversized message of \(length) bytes") }
         guard buffer.readableBytes >= 5 + Int(length) else { return nil }
         buffer.moveReaderIndex(forwardBy: 5)
         return buffer.readSlice(length: Int(length))

@@ -29,7 +29,7 @@ final class FilerClient {
             var options = JSONDecodingOptions()
             options.ignoreUnknownFields = true
             do { return try MQListing(jsonUTF8Bytes: Array(buffer: content), options: options) } catch {
-                throw CallFailure("its list of \(directory) cannot be read")
+                throw CallFailure("its listing of \(directory) cannot be decoded")
             }
         }.flatMap { listing in
             // A list that does not go on would be asked for without end.
@@ -82,9 +82,9 @@ final class FilerClient {
                 try channel.pipeline.syncOperations.addHandler(FilerAnswer(to: request, promise))
             }
         }.connect(host: address.host, port: address.port)
-        made.whenFailure { promise.fail(CallFailure("no connection to it: \(NetworkErrorText.cause($0))")) }
+        made.whenFailure { promise.fail(CallFailure("cannot connect: \(NetworkErrorText.cause($0))")) }
         let timer = loop.scheduleTask(in: patience.answer) { [patience] in
-            promise.fail(CallFailure("no answer within \(patience.answer.text)"))
+            promise.fail(CallFailure("no response within \(patience.answer.text)"))
         }
         promise.futureResult.whenComplete { _ in
             timer.cancel()
@@ -129,8 +129,9 @@ private final class FilerAnswer: ChannelInboundHandler {
         case 200, 206: promise.succeed(answer.body ?? ByteBuffer())
         case 404: promise.succeed(nil)
         case 403, 405:
-            promise.fail(CallFailure("it lists no directories: start it without -filer.disableDirListing, with -filer.exposeDirectoryData"))
-        default: promise.fail(CallFailure("it answers with HTTP status \(answer.head.status.code)"))
+            promise.fail(
+                CallFailure("it does not list directories: start it without -filer.disableDirListing, and with -filer.exposeDirectoryData"))
+        default: promise.fail(CallFailure("it responded with HTTP status \(answer.head.status.code)"))
         }
     }
 

@@ -86,7 +86,7 @@ final class PartitionStream {
         request.opening.publisherName = "martlet"
         do { call.send(try request.framed()) } catch { fail("\(error)") }
         let timer = hub.loop.assumeIsolated().scheduleTask(in: hub.patience.answer) {
-            greeted.fail(connection.failure(CallFailure("it does not open partition \(self.partition.partition)")))
+            greeted.fail(connection.failure(CallFailure("it did not open partition \(self.partition.partition) in time")))
         }
         greeted.futureResult.whenComplete { _ in timer.cancel() }
         return greeted.futureResult
@@ -130,7 +130,7 @@ final class PartitionStream {
         do {
             let answer = try MQPublishResponse(answer: message)
             guard answer.error.isEmpty, answer.errorCode == 0, !answer.shouldClose else {
-                throw CallFailure(answer.error.isEmpty ? "it wants the stream to end" : CallFailure.plain(answer.error))
+                throw CallFailure(answer.error.isEmpty ? "it requested that the stream be closed" : CallFailure.plain(answer.error))
             }
             if let greeted {
                 self.greeted = nil
@@ -167,7 +167,7 @@ final class PartitionStream {
         guard case .open(let publication) = state else { return }
         let now = hub.clock.now
         if !records.isAllTaken, now - progress.taken > hub.patience.taking.duration {
-            return fail("the broker at \(publication.place.leader) has taken no record for \(hub.patience.taking.text)")
+            return fail("the broker at \(publication.place.leader) has accepted no record for \(hub.patience.taking.text)")
         }
         if now - progress.stored > hub.patience.storing.duration {
             let why = filerFailure ?? "the broker at \(publication.place.leader) has written no record to the filer"
@@ -224,6 +224,6 @@ final class PartitionStream {
         self.call = nil
         // The broker then writes what it has, and ends the call.
         call.finish()
-        hub.loop.assumeIsolated().scheduleTask(in: hub.patience.answer) { call.fail(CallFailure("it did not end")) }
+        hub.loop.assumeIsolated().scheduleTask(in: hub.patience.answer) { call.fail(CallFailure("the call did not end in time")) }
     }
 }

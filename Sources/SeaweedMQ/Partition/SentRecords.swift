@@ -26,8 +26,10 @@ struct SentRecords {
 
     /// The next record was taken, under this number of the broker.
     mutating func note(taken number: Int64) throws(CallFailure) {
-        guard let first = sent.first else { throw CallFailure("it acknowledges a record that nobody sent") }
-        guard number > lastNumber, number < Int64.max / 2 else { throw CallFailure("it gives the number \(number) after \(lastNumber)") }
+        guard let first = sent.first else { throw CallFailure("it acknowledged a record that was not sent") }
+        guard number > lastNumber, number < Int64.max / 2 else {
+            throw CallFailure("it assigned the invalid record number \(number) after \(lastNumber)")
+        }
         lastNumber = number
         takenBefore = first.offset + 1
         Self.append(Run(offset: first.offset, number: number, count: 1), to: &taken, isNumbered: true)

@@ -88,7 +88,7 @@ struct LogEntryReader {
         var options = BinaryDecodingOptions()
         options.discardUnknownFields = true
         do { return try MQLogEntry(serializedBytes: Array(buffer: lastEntry), options: options) } catch {
-            throw CallFailure("a log file's entry cannot be read")
+            throw CallFailure("an entry of a log file cannot be decoded")
         }
     }
 }

@@ -77,7 +77,7 @@ struct TopicSearch {
                 if own.value.loop.now < end { return nil }
                 throw exists || own.value.partition.partition == 0
                     ? broker.value.failure(error)
-                    : CallFailure("SeaweedMQ has no topic \(own.value.name) yet: whoever publishes partition 0 makes it")
+                    : CallFailure("SeaweedMQ has no topic \(own.value.name) yet: the node that publishes partition 0 creates it")
             }
         }
     }

@@ -13,9 +13,10 @@ struct HandshakeFailure: Hashable {
         self.isNews = isNews
     }
 
-    static let leftEarly = HandshakeFailure("it left during the handshake", isNews: false)
-    static let nodeLeft = HandshakeFailure("it left during the handshake, as a node does that stops or starts", isNews: false)
-    static let silent = HandshakeFailure("it said nothing", isNews: false)
+    static let leftEarly = HandshakeFailure("it disconnected during the handshake", isNews: false)
+    static let nodeLeft = HandshakeFailure(
+        "it disconnected during the handshake, which is normal for a node that is stopping or starting", isNews: false)
+    static let silent = HandshakeFailure("it sent nothing", isNews: false)
     static let timedOut = HandshakeFailure("it did not finish the handshake in time")
 
     /// Nil if the bytes begin a TLS connection.
@@ -24,8 +25,8 @@ struct HandshakeFailure: Hashable {
         let isHTTP = ["GET ", "POST", "HEAD", "PUT ", "PRI "].contains(bytes.getString(at: bytes.readerIndex, length: 4))
         self.init(
             isHTTP
-                ? "it speaks HTTP without TLS"
-                : "it speaks without TLS: set security.protocol=SSL in the client, or let it use a plaintext listener")
+                ? "it sent HTTP without TLS"
+                : "it does not use TLS: set security.protocol=SSL in the client, or connect it to a plaintext listener")
     }
 
     /// - Parameters:
@@ -40,18 +41,18 @@ struct HandshakeFailure: Hashable {
         switch alert.flatMap(Self.word) ?? Self.word(error) {
         case "CERTIFICATE_VERIFY_FAILED": self.init(Self.verdict(on: peer, at: now))
         case "PEER_DID_NOT_RETURN_A_CERTIFICATE":
-            self.init("it shows no certificate, and one is required: give the client a certificate and its key (ssl.keystore.location)")
+            self.init("it presented no certificate, but one is required: give the client a certificate and its key (ssl.keystore.location)")
         case "TLSV1_ALERT_UNKNOWN_CA":
             self.init("it does not trust our certificate (\(own.subject)): give the client the CA that issued it, \(own.issuer)")
         case "SSLV3_ALERT_BAD_CERTIFICATE", "SSLV3_ALERT_CERTIFICATE_UNKNOWN", "SSLV3_ALERT_CERTIFICATE_EXPIRED",
             "SSLV3_ALERT_UNSUPPORTED_CERTIFICATE", "SSLV3_ALERT_CERTIFICATE_REVOKED":
             self.init(Self.rejection(own, at: now))
         case "UNSUPPORTED_PROTOCOL", "TLSV1_ALERT_PROTOCOL_VERSION", "WRONG_VERSION_NUMBER":
-            self.init("it speaks no TLS version that is allowed here (ssl.enabled.protocols)")
+            self.init("it offers no TLS version that is allowed here (ssl.enabled.protocols)")
         case "NO_SHARED_CIPHER":
             self.init("it offers no cipher suite that is allowed here (ssl.cipher.suites)")
         case nil:
-            self.init("it broke off the handshake; a client that does so each time may not trust our certificate (\(own.subject))")
+            self.init("it aborted the handshake; a client that always does so may not trust our certificate (\(own.subject))")
         case let word?: self.init("the handshake failed: \(word.lowercased().replacing("_", with: " "))")
         }
     }
@@ -82,19 +83,19 @@ struct HandshakeFailure: Hashable {
     private static func verdict(on peer: CertificateDetails?, at now: WallTime) -> String {
         guard let peer else { return "its certificate cannot be verified" }
         let name = "its certificate (\(peer.subject))"
-        if now > peer.notAfter { return "\(name) has expired on \(CertificateExpiry.text(peer.notAfter))" }
+        if now > peer.notAfter { return "\(name) expired on \(CertificateExpiry.text(peer.notAfter))" }
         if now < peer.notBefore {
             return "\(name) is not valid before \(CertificateExpiry.text(peer.notBefore)): is a clock wrong?"
         }
-        if !peer.isForClients { return "\(name) is not made for clients: its extended key usage lacks clientAuth" }
-        return "\(name) was issued by \(peer.issuer), which is no CA accepted here (tls.ca)"
+        if !peer.isForClients { return "\(name) is not a client certificate: its extended key usage lacks clientAuth" }
+        return "\(name) was issued by \(peer.issuer), which is not a trusted CA (tls.ca)"
     }
 
     private static func rejection(_ own: CertificateDetails, at now: WallTime) -> String {
         if now > own.notAfter {
-            return "it rejects our certificate (\(own.subject)), which has expired on \(CertificateExpiry.text(own.notAfter))"
+            return "it rejects our certificate (\(own.subject)), which expired on \(CertificateExpiry.text(own.notAfter))"
         }
-        return "it rejects our certificate: the client must trust \(own.issuer), and connect by a name the certificate has: "
+        return "it rejects our certificate: the client must trust \(own.issuer), and connect by a name in the certificate: "
             + (own.names.isEmpty ? own.subject : own.names.joined(separator: ", "))
     }
 }

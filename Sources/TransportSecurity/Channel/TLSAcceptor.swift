@@ -33,7 +33,9 @@ public final class TLSAcceptor: Sendable {
     /// - Parameter secured: called on the loop when the handshake is done, with the peer's certificate if it has shown one; adds the handlers that
     ///   serve the connection, or refuses it by throwing.
     public func accept(_ channel: any Channel, secured: @escaping (CertificateDetails?) throws -> Void) throws {
-        guard let queue = queues[channel.eventLoop] else { violated("a connection lives on a loop of the queues' group") }
+        guard let queue = queues[channel.eventLoop] else {
+            violated("a connection must run on an event loop of the handshake queues' group")
+        }
         let gate = HandshakeGate(queue: queue, patience: patience) { gate in
             try self.begin(channel, behind: gate, secured: secured)
         } failed: { failure in
@@ -50,7 +52,7 @@ public final class TLSAcceptor: Sendable {
         let watch = HandshakeWatch(handler) { peer in
             // A session resumed was verified when it began.
             if let peer, self.environment.clock.wallTime > peer.notAfter {
-                throw TLSProblem("its certificate (\(peer.subject)) has expired on \(CertificateExpiry.text(peer.notAfter))")
+                throw TLSProblem("its certificate (\(peer.subject)) expired on \(CertificateExpiry.text(peer.notAfter))")
             }
             gate.open()
             try secured(peer)

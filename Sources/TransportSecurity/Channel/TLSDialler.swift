@@ -20,7 +20,7 @@ public struct TLSDialler: Sendable {
         do {
             context = try NIOSSLContext(configuration: configuration)
         } catch {
-            throw TLSProblem("\(certificate ?? authorities ?? "what the system trusts") cannot be used: \(error)")
+            throw TLSProblem("\(certificate ?? authorities ?? "the system trust store") cannot be used: \(error)")
         }
     }
 

@@ -31,7 +31,7 @@ public final class TLSPeers: Sendable {
         let remote = channel.remoteAddress
         let watch = HandshakeWatch(handler) { peer in
             if let peer, self.environment.clock.wallTime > peer.notAfter {
-                throw TLSProblem("its certificate (\(peer.subject)) has expired on \(CertificateExpiry.text(peer.notAfter))")
+                throw TLSProblem("its certificate (\(peer.subject)) expired on \(CertificateExpiry.text(peer.notAfter))")
             }
         } failed: { error, peer in
             self.tell(self.failure(error, peer), remote)
@@ -41,10 +41,10 @@ public final class TLSPeers: Sendable {
 
     /// Why who is on a channel is not taken for a node; nil if its certificate names it. On the channel's loop, after the handshake.
     public func objection(to node: NodeID, on channel: any Channel) -> String? {
-        guard let certificate = certificate(on: channel) else { return "it has shown no certificate" }
+        guard let certificate = certificate(on: channel) else { return "it presented no certificate" }
         let name = Self.name(of: node)
         let isNamed = certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
-        return isNamed ? nil : "it says it is node \(node), and its certificate (\(certificate.subject)) does not name \(name)"
+        return isNamed ? nil : "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(name)"
     }
 
     private func certificate(on channel: any Channel) -> CertificateDetails? {

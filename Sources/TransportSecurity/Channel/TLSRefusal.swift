@@ -45,16 +45,16 @@ extension TLSRefusal: CustomStringConvertible {
         case .notTrusted(let peer):
             "its certificate is not trusted here: "
                 + (peer.map { "\($0.subject), valid until \(CertificateExpiry.text($0.notAfter)), issued by \($0.issuer)" }
-                    ?? "name the CA that issued it")
+                    ?? "specify the CA that issued it")
         case .otherName(let host, let peer):
             if let names = peer?.names, !names.isEmpty {
-                "its certificate is not for \(host), but for \(names.joined(separator: ", ")): connect by one of these"
+                "its certificate is not for \(host), but for \(names.joined(separator: ", ")): connect by one of these names"
             } else {
                 "its certificate is not for \(host)"
             }
-        case .noTLS: "it does not speak TLS there"
-        case .leftEarly: "it broke off the TLS handshake; is that a TLS listener?"
-        case .certificateWanted: "it asks for a certificate, and none was shown"
+        case .noTLS: "it does not use TLS on that port"
+        case .leftEarly: "it aborted the TLS handshake; is that a TLS listener?"
+        case .certificateWanted: "it requires a client certificate, but none was presented"
         case .ownNotTrusted: "it does not trust our certificate"
         case .failed(let words): "TLS failed: \(words)"
         }

@@ -20,11 +20,14 @@ struct CertificateExpiry {
 
     func tell(_ log: (LogLevel, String) -> Void) {
         if left <= 0 {
-            log(.error, "TLS: \(what) has expired on \(Self.text(end)): no client accepts it; replace the file, it is read at once")
+            log(
+                .error, "TLS: \(what) expired on \(Self.text(end)): no client accepts it; replace the file, which is reloaded automatically"
+            )
         } else {
             log(
                 .warning,
-                "TLS: \(what) expires in \(left / Self.day) days, on \(Self.text(end)); replace the file in time, it is read at once")
+                "TLS: \(what) expires in \(left / Self.day) days, on \(Self.text(end)); replace the file before then (it is reloaded automatically)"
+            )
         }
     }
 

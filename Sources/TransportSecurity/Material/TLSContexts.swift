@@ -40,7 +40,7 @@ public final class TLSContexts: Sendable {
     /// The newest context of one of the policies given at the start.
     public subscript(policy: TLSPolicy) -> NIOSSLContext {
         guard let context = state.withLock({ $0.contexts[policy] }) else {
-            violated("a context is asked for by a policy given at the start")
+            violated("a TLS context may be requested only for a policy given at startup")
         }
         return context
     }
@@ -73,11 +73,11 @@ public final class TLSContexts: Sendable {
                     $0.failure = .none
                     $0.nextExpiryCheck = now
                 }
-                log(.info, "TLS: \(files.certificate) read anew: \(material.summary); open connections stay")
+                log(.info, "TLS: \(files.certificate) reloaded: \(material.summary); existing connections stay open")
             } catch {
                 var isOld = always
                 if case .seen(stamps) = failure { isOld = true }
-                if isOld { log(.error, "TLS: the certificates in use stay, the new ones cannot be used: \(error)") }
+                if isOld { log(.error, "TLS: the new certificates cannot be used, so the current ones stay in use: \(error)") }
                 state.withLock { $0.failure = isOld ? .told(stamps) : .seen(stamps) }
             }
         }

@@ -24,7 +24,7 @@ struct TLSMaterial: Sendable {
     /// For the log.
     var summary: String {
         let until = CertificateExpiry.text(chainDetails[0].notAfter)
-        return "\(chainDetails[0].subject), until \(until)"
+        return "\(chainDetails[0].subject), valid until \(until)"
             + (authorities.isEmpty ? "" : ", with \(authorities.count) CA certificate\(authorities.count == 1 ? "" : "s")")
     }
 
@@ -39,7 +39,7 @@ struct TLSMaterial: Sendable {
         configuration.shutdownTimeout = .seconds(1)
         if policy.peerCertificate != .none {
             guard !authorities.isEmpty else {
-                throw TLSProblem("certificates are asked for, and no CA is named that may have issued them: set tls.ca")
+                throw TLSProblem("peer certificates are requested, but no CA is configured to verify them: set tls.ca")
             }
             configuration.trustRoots = .certificates(authorities)
             configuration.certificateVerification = policy.peerCertificate == .required ? .noHostnameVerification : .optionalVerification
@@ -61,7 +61,7 @@ struct TLSMaterial: Sendable {
             let found = try NIOSSLCertificate.fromPEMBytes(PEMText.plain(bytes))
             if !found.isEmpty { return found }
         } catch {}  // Told below: the library has no more to say than that.
-        throw TLSProblem("\(path) holds no certificate in PEM form (-----BEGIN CERTIFICATE-----)\(advice(path, bytes, "x509"))")
+        throw TLSProblem("\(path) holds no certificate in PEM format (-----BEGIN CERTIFICATE-----)\(advice(path, bytes, "x509"))")
     }
 
     private static func details(_ certificates: [NIOSSLCertificate], _ path: String) throws(TLSProblem) -> [CertificateDetails] {
@@ -83,10 +83,11 @@ struct TLSMaterial: Sendable {
             if isEncrypted {
                 throw TLSProblem(
                     "the key in \(files.key) is encrypted, and "
-                        + (files.keyPassword == nil ? "no password is given: set ssl.key.password" : "ssl.key.password does not open it"))
+                        + (files.keyPassword == nil ? "no password is given: set ssl.key.password" : "ssl.key.password does not decrypt it")
+                )
             }
-            let elsewhere = files.key == files.certificate ? ": name the key's own file in tls.key" : advice(files.key, bytes, "pkey")
-            throw TLSProblem("\(files.key) holds no private key in PEM form (-----BEGIN PRIVATE KEY-----)\(elsewhere)")
+            let elsewhere = files.key == files.certificate ? ": specify the key file in tls.key" : advice(files.key, bytes, "pkey")
+            throw TLSProblem("\(files.key) holds no private key in PEM format (-----BEGIN PRIVATE KEY-----)\(elsewhere)")
         }
     }
 
@@ -95,7 +96,7 @@ struct TLSMaterial: Sendable {
         if isStore { return "; convert it with: openssl pkcs12 -in \(path) -nodes -out node.pem (a JKS store first with keytool)" }
         // Windows saves certificates as bytes unless it is told not to: a sequence of DER begins like this.
         return bytes.starts(with: [0x30, 0x82])
-            ? "; it is in DER form: convert it with: openssl \(tool) -inform der -in \(path) -out node.pem" : ""
+            ? "; it is in DER format: convert it with: openssl \(tool) -inform der -in \(path) -out node.pem" : ""
     }
 
     /// More than any certificate file has.

@@ -23,18 +23,22 @@ import Testing
         try await second.mesh.stop()
     }
 
-    @Test func anotherClusterIsRefused() async throws { try await expectRefusal("node 2 belongs to cluster b, node 1 to a", cluster: 11) }
-    @Test func anotherNodeThanTheOneSoughtIsRefused() async throws {
-        try await expectRefusal("looks for node 3 where node 1 is", dialling: 3)
+    @Test func anotherClusterIsRefused() async throws {
+        try await expectRefusal("node 2 belongs to cluster b, but node 1 belongs to cluster a", cluster: 11)
     }
-    @Test func aVersionThatIsNotKnownIsRefused() async throws { try await expectRefusal("upgrade release by release", versions: 90...91) }
+    @Test func anotherNodeThanTheOneSoughtIsRefused() async throws {
+        try await expectRefusal("expected node 3 at the address of node 1", dialling: 3)
+    }
+    @Test func aVersionThatIsNotKnownIsRefused() async throws {
+        try await expectRefusal("upgrade one release at a time", versions: 90...91)
+    }
 
     @Test func aFeatureLevelThatIsNotKnownIsRefused() async throws {
         let first = try await TestPeer(1) { $0.features = PeerFeatures(level: 2, known: 1...2) }
         let second = try await TestPeer(2, peers: [first.address]) { $0.features = PeerFeatures(known: 1...1) }
         for peer in [first, second] {
             try await peer.wait(for: "the refusal") { heard in
-                heard.logs.contains { $0.contains("the cluster has feature level 2, and node 2 knows level 1: upgrade it") }
+                heard.logs.contains { $0.contains("the cluster has feature level 2, but node 2 supports level 1: upgrade it") }
             }
         }
         try await first.mesh.stop()
