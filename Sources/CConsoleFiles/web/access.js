@@ -5,20 +5,20 @@ import { badge, filter, heading, named, pager, table, tabs } from "./widgets.js"
 
 /** @param {AccessPage} page */
 export const view = ({ rules, users, paging }) => [
-  heading("Access", ["Changed with ", h("code", {}, "martlet acls"), " and ", h("code", {}, "martlet users"), "."]),
-  tabs({ users: "Users", rules: "Rules" }),
+  heading("Access", ["Managed with ", h("code", {}, "martlet acls"), " and ", h("code", {}, "martlet users"), "."]),
+  tabs({ users: "Users", rules: "ACLs" }),
   h("div.card", {},
     h("div.filters", {}, filter(rules ? "Find a principal or a resource" : "Find a user")),
-    rules && table("Rules", rules, (rule) => [rule.principal, rule.allows, rule.operation, rule.resource, rule.host].join(), [
+    rules && table("ACLs", rules, (rule) => [rule.principal, rule.allows, rule.operation, rule.resource, rule.host].join(), [
       { head: "Principal", cell: (rule) => named(rule.principal) },
       { head: "Permission", cell: (rule) => (rule.allows ? badge("good", "Allow") : badge("bad", "Deny")) },
       { head: "Operation", cell: (rule) => rule.operation },
       { head: "Resource", cell: (rule) => named(rule.resource) },
-      { head: "From", cell: (rule) => (rule.host === "*" ? "anywhere" : named(rule.host)) },
-    ]),
+      { head: "Host", cell: (rule) => (rule.host === "*" ? "any" : named(rule.host)) },
+    ], "No ACLs."),
     users && table("Users", users, (user) => user.name, [
       { head: "User", cell: (user) => named(user.name) },
-      { head: "Logs in by", cell: (user) => user.mechanisms.map((mechanism) => badge("plain", mechanism)) },
+      { head: "Mechanisms", cell: (user) => user.mechanisms.map((mechanism) => badge("plain", mechanism)) },
     ]),
     pager(paging)),
 ];

@@ -13,7 +13,7 @@ export class Problem extends Error {
 
   /** @param {unknown} error */
   static of(error) {
-    return error instanceof Problem ? error : new Problem(0, `this node does not answer (${error}); every other node has the same console`);
+    return error instanceof Problem ? error : new Problem(0, `this node does not respond (${error}); every other node has the same console`);
   }
 }
 
@@ -63,7 +63,7 @@ export async function* events(name, query, signal) {
     // A node that stands still closes nothing, and its last page must not pass for live.
     const silence = setTimeout(() => reader.cancel(), 30_000);
     const { value } = await reader.read().finally(() => clearTimeout(silence));
-    if (value === undefined) throw Problem.of("its updates have ended");
+    if (value === undefined) throw Problem.of("its updates have stopped");
     const blocks = (rest + value).split("\n\n");
     rest = blocks.pop() ?? "";
     for (const block of blocks) {

@@ -18,8 +18,8 @@ function nodeCard(node, { disks, report }) {
   const { memory, certificates } = node;
   return h("section.card", { key: `${node.id}`, "aria-label": `Node ${node.id}` },
     h("div.row", {}, h("h2", {}, h("a", { href: address("node", { name: node.id }) }, `Node ${node.id}`)),
-      node.problem ? badge("bad", "Does not answer") : badge("good", "Up"), node.isController && badge("plain", "Controller")),
-    h("p.muted", {}, node.address, node.rack && ` · rack ${node.rack}`, certificates[0] && ` · certificate until ${certificates[0].endsOn}`),
+      node.problem ? badge("bad", "Not responding") : badge("good", "Up"), node.isController && badge("plain", "Controller")),
+    h("p.muted", {}, node.address, node.rack && ` · rack ${node.rack}`, certificates[0] && ` · certificate valid until ${certificates[0].endsOn}`),
     gauge("Partitions led", node.leads, report.partitions, count, false),
     gauge("Replicas in sync", node.inSync, node.replicas, count, false),
     disk && gauge("Disk", disk.totalBytes - disk.freeBytes, disk.totalBytes, size),
@@ -32,9 +32,9 @@ function nodeCard(node, { disks, report }) {
 
 /** @param {ClusterPage} page */
 function verdict({ isWell, findings, report, paging }) {
-  if (isWell) return notice("good", h("strong", {}, "All is well."), " Every node answers, and every partition has its leader and its replicas.");
+  if (isWell) return notice("good", h("strong", {}, "All is well."), " Every node responds, and every partition has a leader and is fully replicated.");
   if (findings.length) return findings.map(({ what, advice }) => notice("bad", h("strong", {}, sentence(what)), h("p", {}, sentence(advice))));
-  return notice("warn", h("strong", {}, "The cluster is not whole."),
+  return notice("warn", h("strong", {}, "The cluster is not healthy."),
     ` Replicas are missing in ${counted(paging.total, "partition")} and ${counted(report.shardsLacking, "coordinator shard")}.`);
 }
 
@@ -51,11 +51,11 @@ export function view(page) {
       "Records on all disks": size(disks.length ? sum(disks.map((disk) => disk.recordBytes)) : undefined),
     }),
     h("div.columns", {}, report.nodes.map((node) => nodeCard(node, page))),
-    lacking.length > 0 && card("Partitions that lack something",
-      table("Partitions that lack something", lacking, ({ place }) => `${place.topic} ${place.partition}`, [
+    lacking.length > 0 && card("Unhealthy partitions",
+      table("Unhealthy partitions", lacking, ({ place }) => `${place.topic} ${place.partition}`, [
         { head: "Topic", cell: ({ place }) => link("topic", place.topic) },
         { head: "Partition", cell: ({ place }) => place.partition },
-        { head: "Lacks", cell: ({ what }) => what },
+        { head: "Missing", cell: ({ what }) => what },
         { head: "Leader", cell: ({ place }) => place.leader ?? "none" },
         { head: "Replicas", cell: ({ place }) => replicas(place) },
       ]),

@@ -11,7 +11,7 @@ import { heldBackCard } from "./transactions.js";
 import { ask, badge, button, card, heading, link, muted, named, notice, paged, table } from "./widgets.js";
 
 /** @param {string} group */
-const remove = (group) => ask("Delete the group", h("p", {}, "The committed offsets of ", named(group), " are deleted for good."), "Delete", async () => {
+const remove = (group) => ask("Delete the group", h("p", {}, "The committed offsets of ", named(group), " will be permanently deleted."), "Delete", async () => {
   const done = await post("delete-group", { group });
   location.assign(address("groups"));
   return done;
@@ -19,7 +19,7 @@ const remove = (group) => ask("Delete the group", h("p", {}, "The committed offs
 
 /** @param {Rebalance} rebalance */
 function course({ waitsFor, members, joinMilliseconds, syncMilliseconds, lastToJoin }) {
-  if (waitsFor) return `it goes on for ${span(joinMilliseconds)}, and waits for ${waitsFor.join(", ") || "others that may come"}`;
+  if (waitsFor) return `in progress for ${span(joinMilliseconds)}, waiting for ${waitsFor.join(", ") || "more members to join"}`;
   if (!members) return "the group was left without members";
   const assigned = syncMilliseconds === undefined ? "not assigned" : `assigned after another ${span(syncMilliseconds)}`;
   const last = members > 1 && lastToJoin ? `; last to join was ${lastToJoin}` : "";
@@ -36,7 +36,7 @@ function story({ rebalances, advice }) {
   return [
     advice.map((text) => notice("warn", sentence(text))),
     h("ol.story", { tabindex: 0, "aria-label": "Rebalances, the newest first" }, rebalances.map((rebalance) => h("li", {},
-      h("strong", {}, rebalance.waitsFor ? "Going on " : `Generation ${rebalance.generation} `),
+      h("strong", {}, rebalance.waitsFor ? "In progress " : `Generation ${rebalance.generation} `),
       muted(time(rebalance.begunAtMilliseconds)),
       rebalance.causes.map((cause, index) => h("p", {}, brief(`${index ? "then" : "because"} ${cause.words}`))),
       h("p.muted", {}, brief(course(rebalance)))))),
@@ -53,7 +53,7 @@ function offsets({ partitions }) {
       { head: "Lag", isNumber: true, cell: (row) => [row.lost && badge("bad", `${count(row.lost)} deleted unread`), lagMark(row.lag)] },
       { head: "Committed", isNumber: true, cell: (row) => count(row.committed) },
       { head: "End", isNumber: true, cell: (row) => count(row.logEnd) },
-      { head: "Member", cell: (row) => muted(row.member ? named(row.member) : "nobody") },
+      { head: "Member", cell: (row) => muted(row.member ? named(row.member) : "unassigned") },
     ]),
     pager,
   ];
@@ -77,7 +77,7 @@ export function view(group, { name }) {
       group.may.includes("Delete") && button("Delete group", () => remove(name), { class: "danger" })),
     heldBackCard(group.heldBack),
     h("div.split", {},
-      card("Who reads what", picture(group)),
+      card("Partition assignment", picture(group)),
       h("div.stack", {},
         card("Lag over time", h("p", {}, h("span.figure", {}, count(group.lag)), muted(" records behind")), chart("Lag", series(`lag ${name}`))),
         card("Rebalances", story(group)))),

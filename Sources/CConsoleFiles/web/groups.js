@@ -26,7 +26,7 @@ export const groupsTable = ({ groups, paging, ageMs }, empty) => [
     { head: "Topics", cell: someTopics },
   ], empty),
   pager(paging),
-  ageMs > 5000 && h("p.muted", {}, `The rows are live. Which groups there are, and their order, is ${span(ageMs)} old.`),
+  ageMs > 5000 && h("p.muted", {}, `The rows are live. The list of groups and its order are ${span(ageMs)} old.`),
 ];
 
 /** @param {GroupsPage} page */
@@ -45,6 +45,6 @@ export function view(page) {
         filter("Find a group"),
         choice("State", "state", { "": "Any", ...Object.fromEntries(options) }),
         choice("Order", "sort", { "": "Most lag first", name: "By name" })),
-      groupsTable(page, total ? "No group matches." : "There is no consumer group yet that you may see.")),
+      groupsTable(page, total ? "No group matches." : "There are no consumer groups that you are authorized to see.")),
   ];
 }

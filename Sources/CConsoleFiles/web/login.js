@@ -16,11 +16,11 @@ function choose(event) {
 function fields({ asksForToken, mechanisms }) {
   const isByToken = (chosen || mechanisms[0]) === "OAUTHBEARER";
   return [
-    !isSecureContext && notice("warn", "This connection has no TLS: what you type here can be read on its way."),
+    !isSecureContext && notice("warn", "This connection has no TLS: what you type here can be read in transit."),
     asksForToken && field("Admin token", { name: "token", type: "password", autocomplete: "off", required: true }),
     mechanisms.length > 0 && [
       !isByToken && field("User", { name: "user", autocomplete: "username", required: true }),
-      field(isByToken ? "Token of your provider" : "Password", { name: "password", type: "password", autocomplete: "current-password", required: true }),
+      field(isByToken ? "Token from your identity provider" : "Password", { name: "password", type: "password", autocomplete: "current-password", required: true }),
     ],
     mechanisms.length > 1 && select("Mechanism", { name: "mechanism", onchange: choose }, Object.fromEntries(mechanisms.map((name) => [name, name]))),
   ];
@@ -35,7 +35,7 @@ async function logIn(credentials) {
 /** @param {Welcome} welcome */
 export const loginPage = (welcome) => h("section.card.login", {},
   h("h1", {}, "Log in"),
-  h("p.muted", {}, welcome.mechanisms.length ? "As a client of this cluster does, and with the same rights." : "This node's admin port is guarded."),
+  h("p.muted", {}, welcome.mechanisms.length ? "Use the credentials of a client of this cluster. The same ACLs apply." : "This node's admin port requires authentication."),
   form(fields(welcome), h("button.primary", {}, "Log in"), logIn));
 
 /** For who may look already, and wants to change something.

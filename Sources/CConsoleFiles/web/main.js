@@ -45,7 +45,7 @@ function render() {
   const { subject, section, view, notes = [], problem } = shown;
   draw(part("bar"), bar());
   draw(part("page"), [
-    h("div", { role: "alert" }, problem && notice("bad", sentence(problem.message), view && " What follows is the last that was known.")),
+    h("div", { role: "alert" }, problem && notice("bad", sentence(problem.message), view && " The data below is the last that was received.")),
     h("div.stack", {}, notes.map((note) => notice("warn", sentence(note)))),
     h("div.stack", { key: subject }, view ? view() : heading(section ?? "Martlet", !problem && "Loading…")),
     welcome?.isAdmitted &&

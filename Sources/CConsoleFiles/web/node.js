@@ -5,7 +5,7 @@ import { card, heading, link, pager, table } from "./widgets.js";
 
 /** @param {NodePage} page @param {Fields} query */
 export const view = ({ leads, paging, settings }, query) => [
-  heading(`Node ${query.name}`, "What it leads now, and what it runs with."),
+  heading(`Node ${query.name}`, "The partitions that it leads, and its settings."),
   card("Partitions led",
     table("Partitions led", leads, (led) => led.topic, [
       { head: "Topic", cell: (led) => link("topic", led.topic) },

@@ -41,7 +41,7 @@ function lane(member, rows) {
   const isKnown = rows.some((row) => row.lag !== undefined);
   return h(member ? "li" : "li.unread", { key: member?.id ?? "" },
     h("div.member", { title: member && visible(member.id) },
-      h("strong", {}, member ? named(member.instance ?? (member.client || member.id)) : "Nobody reads these"),
+      h("strong", {}, member ? named(member.instance ?? (member.client || member.id)) : "Unassigned partitions"),
       member && muted(member.host.replace(/^\//, ""), " · …", named(member.id.slice(-6))),
       muted(counted(rows.length, "partition"), isKnown && ` · lag ${count(sum(rows.map((row) => row.lag)))}`)),
     h("div.owned", {},

@@ -5,7 +5,7 @@ import { h, redraw } from "./dom.js";
 import { counted, sentence, size, time, visible } from "./format.js";
 import { button, choice, closeDialog, dialog, filter, form, muted, notice, select, table, valueOf } from "./widgets.js";
 
-const formats = { auto: "What fits", text: "Text", json: "JSON", hex: "Hex" };
+const formats = { auto: "Automatic", text: "Text", json: "JSON", hex: "Hex" };
 let format = "auto";
 /** @type {{subject: string, request: AbortController, page?: RecordsPage, problem?: Problem} | undefined} */
 let read;
@@ -74,7 +74,7 @@ function block(label, bytes) {
   const text = asText(start, isCut);
   const json = text !== undefined && format !== "text" && indented(text);
   return h("div", {},
-    h("h3", {}, `${label} `, muted(isCut && `the first ${size(start.length)} of `, size(bytes.size), format === "json" && !json && ", no JSON")),
+    h("h3", {}, `${label} `, muted(isCut && `the first ${size(start.length)} of `, size(bytes.size), format === "json" && !json && ", not JSON")),
     h("pre", { tabindex: 0, class: text === undefined && "dump" }, json || (text?.replace(/[^\n\t]+/g, visible) ?? hexDump(start))));
 }
 
@@ -101,7 +101,7 @@ function inspect(name, record, isWhole = false) {
   const isCut = [key, value, ...headers.map((header) => header.value)].some((bytes) => bytes && atob(bytes.base64).length < bytes.size);
   const content = [
     h("p.muted", {}, time(record.timestamp), record.isTransactional && " · written in a transaction, which may be open or aborted", " · ",
-      h("a", { href: address("topic", place), onclick: closeDialog }, "Read on from here")),
+      h("a", { href: address("topic", place), onclick: closeDialog }, "Continue reading from here")),
     formatChoice(() => inspect(name, record, isWhole)),
     block("Key", key),
     block("Value", value),
@@ -114,7 +114,7 @@ function inspect(name, record, isWhole = false) {
   ];
   dialog(`${name}-${partition}, offset ${offset}`, form(content, buttons, async () => {
     const [whole] = /** @type {RecordsPage} */ (await get("records", { ...place, whole: 1 })).records;
-    if (whole?.offset !== offset) throw new Problem(404, "the record is not there any more");
+    if (whole?.offset !== offset) throw new Problem(404, "the record no longer exists");
     inspect(name, whole, true);
   }));
 }
@@ -148,7 +148,7 @@ function results({ records, next, searched }, query) {
     ], next ? "No records found so far." : "No records."),
     h("div.row.pager", {},
       muted(counted(records.length, "record"), query.search && ` found in ${counted(searched, "record")}`, !next && "; there are no more"),
-      next && button(query.search ? "Search on" : isBackwards ? "Older" : "Newer", goOn)),
+      next && button(query.search ? "Continue search" : isBackwards ? "Older" : "Newer", goOn)),
   ];
 }
 

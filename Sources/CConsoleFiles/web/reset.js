@@ -5,19 +5,19 @@ import { h } from "./dom.js";
 import { count, counted } from "./format.js";
 import { ask, field, muted, named, notice, select, table, valueOf } from "./widgets.js";
 
-const targets = { earliest: "The oldest record", latest: "The end", time: "A time", offset: "An offset", shift: "So many records on or back" };
+const targets = { earliest: "The oldest record", latest: "The end", time: "A time", offset: "An offset", shift: "A number of records forward or back" };
 
 /** What a target needs beside its name.
  * @type {Record<string, [string, Attributes] | undefined>} */
 const amounts = {
   time: ["Local time", { type: "datetime-local", step: 1 }],
   offset: ["Offset", { type: "number", min: 0 }],
-  shift: ["Records; negative is back", { type: "number" }],
+  shift: ["Records (negative moves back)", { type: "number" }],
 };
 
 /** @param {PlannedOffset} row */
 function effect(row) {
-  if (row.committed === undefined) return "begins there";
+  if (row.committed === undefined) return "starts there";
   const distance = row.new - row.committed;
   return distance > 0 ? `skips ${counted(distance, "record")}` : distance < 0 ? `reads ${counted(-distance, "record")} again` : "stays";
 }
@@ -49,7 +49,7 @@ export function resetOffsets(name, group) {
       group.members.length > 0 && notice("warn", "The group has members. Stop its consumers first."),
       select("Move to", { name: "to", oninput: (event) => (target = valueOf(event)) }, targets),
       amount && field(amount[0], { name: "at", required: true, ...amount[1] }),
-      field("Topic, or topic:0,1 for some of its partitions", { name: "topic", list: "topics", placeholder: "all that the group has committed" }),
+      field("Topic, or topic:0,1 for some of its partitions", { name: "topic", list: "topics", placeholder: "all partitions with committed offsets" }),
       h("datalist", { id: "topics" }, topics.map((value) => h("option", { value }))),
       h("div", { role: "status" }, plan && preview(plan)));
     ask("Reset offsets", content, plan ? `Reset ${counted(plan.length, "offset")}` : "Preview", async ({ to, at, topic }) => {

@@ -6,7 +6,7 @@ import { badge, button, filter, muted, table } from "./widgets.js";
 
 /** By Kafka's numbers (KIP-226).
  * @type {Record<number, string>} */
-const sources = { 1: "this topic", 2: "this node", 3: "all nodes", 4: "the node's start" };
+const sources = { 1: "this topic", 2: "this node", 3: "all nodes", 4: "node startup" };
 
 /** @param {Setting} setting */
 function inWords({ name, value }) {
@@ -22,7 +22,7 @@ export function settingsTable(settings, query, edit) {
   const columns = [
     { head: "Name", cell: (setting) => h("code", {}, setting.name) },
     { head: "Value", cell: (setting) => [h("code", {}, setting.value ?? "–"), " ", muted(inWords(setting))] },
-    { head: "Set for", cell: ({ source }) => (sources[source] ? badge("plain", sources[source]) : muted("default")) },
+    { head: "Source", cell: ({ source }) => (sources[source] ? badge("plain", sources[source]) : muted("default")) },
   ];
   if (edit) columns.push({ head: "Change", cell: (setting) => button("Edit", () => edit(setting), { "aria-label": `Edit ${setting.name}` }) });
   return [h("div.filters", {}, filter("Find a setting")), table("Settings", rows, (setting) => setting.name, columns)];

@@ -15,9 +15,9 @@ function produce({ name, partitions }) {
   const fields = [
     field("Key", { name: "key", placeholder: "none" }),
     field("Value", { name: "value", rows: 6 }, "textarea"),
-    select("If that is empty", { name: "empty" }, { "": "Write an empty text", none: "Write null (a tombstone)" }),
-    field("Headers, one on a line", { name: "headers", placeholder: "name=text" }, "textarea"),
-    field("Partition", { name: "partition", type: "number", min: 0, max: partitions - 1, placeholder: "by the key" }),
+    select("If left empty", { name: "empty" }, { "": "Write an empty string", none: "Write null (a tombstone)" }),
+    field("Headers, one per line", { name: "headers", placeholder: "name=text" }, "textarea"),
+    field("Partition", { name: "partition", type: "number", min: 0, max: partitions - 1, placeholder: "chosen by key" }),
   ];
   ask("Produce a record", fields, "Produce", ({ key, value, empty, headers, partition }) => post("produce", {
     topic: name, key: key || undefined, value: value || (empty ? undefined : ""), headers: pairs(headers), partition: optionalNumber(partition),
@@ -27,15 +27,15 @@ function produce({ name, partitions }) {
 /** @param {TopicRow} topic */
 function grow({ name, partitions }) {
   const fields = [
-    h("p", {}, "Keys then lead to other partitions than before, and partitions cannot be taken away again."),
-    field("Partitions in all", { name: "total", type: "number", min: partitions + 1, max: 2 ** 31 - 1, value: partitions + 1, required: true }),
+    h("p", {}, "Keys may then map to different partitions, and partitions cannot be removed."),
+    field("Total partitions", { name: "total", type: "number", min: partitions + 1, max: 2 ** 31 - 1, value: partitions + 1, required: true }),
   ];
   ask("Add partitions", fields, "Add", ({ total }) => post("add-partitions", { topic: name, partitions: Number(total) }));
 }
 
 /** @param {string} topic */
 function remove(topic) {
-  const fields = [h("p", {}, `All records of ${topic} are deleted for good.`), field("Type the topic's name", { name: "typed", autocomplete: "off" })];
+  const fields = [h("p", {}, `All records of ${topic} will be permanently deleted.`), field("Type the topic's name", { name: "typed", autocomplete: "off" })];
   ask("Delete the topic", fields, "Delete", async ({ typed }) => {
     if (typed !== topic) throw new Problem(400, `that is not ${topic}: nothing was deleted`);
     const done = await post("delete-topic", { topic });
@@ -45,7 +45,7 @@ function remove(topic) {
 }
 
 /** @param {string} topic @param {Setting} setting */
-const configure = (topic, { name, value }) => ask(name, field("Value, or nothing for the default", { name: "value", value }), "Save",
+const configure = (topic, { name, value }) => ask(name, field("Value (leave empty for the default)", { name: "value", value }), "Save",
   (fields) => post("configure-topic", { topic, name, value: fields.value || undefined }));
 
 /** @param {string} name @param {TopicPartition[]} partitions */
@@ -63,7 +63,7 @@ const partitionsTable = (name, partitions) => table("Partitions", partitions, (r
 function openTab(page, query) {
   const { topic, may, partitions, paging, groups, settings } = page;
   if (partitions && paging) return [partitionsTable(topic.name, partitions), pager(paging)];
-  if (groups) return groupsTable(groups, "No group has committed offsets of this topic.");
+  if (groups) return groupsTable(groups, "No group has committed offsets for this topic.");
   if (query.tab !== "settings") return recordsTab(page, query);
   return settingsTable(settings ?? [], query, may.includes("AlterConfigs") ? (setting) => configure(topic.name, setting) : undefined);
 }
@@ -84,7 +84,7 @@ export function view(page, query) {
       may.includes("Alter") && button("Add partitions", () => grow(topic)),
       may.includes("Delete") && button("Delete topic", () => remove(topic.name), { class: "danger" })),
     figures({ Records: count(topic.records), "Records/s": rate(topic.name), "Size of a replica": size(topic.bytes), Partitions: count(topic.partitions) }),
-    tabs({ records: "Records", partitions: "Partitions", groups: "Read by", settings: "Settings" }),
+    tabs({ records: "Records", partitions: "Partitions", groups: "Consumer groups", settings: "Settings" }),
     h("div.card", { key: query.tab ?? "records" }, openTab(page, query)),
   ];
 }

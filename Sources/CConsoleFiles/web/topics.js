@@ -31,8 +31,8 @@ function create() {
   const fields = [
     field("Name", { name: "topic", required: true }),
     field("Partitions", { name: "partitions", max: 2 ** 31 - 1, ...number }),
-    field("Replicas", { name: "replicas", max: 2 ** 15 - 1, ...number }),
-    field("Settings, one on a line", { name: "settings", placeholder: "cleanup.policy=compact" }, "textarea"),
+    field("Replication factor", { name: "replicas", max: 2 ** 15 - 1, ...number }),
+    field("Settings, one per line", { name: "settings", placeholder: "cleanup.policy=compact" }, "textarea"),
   ];
   ask("New topic", fields, "Create", ({ topic, partitions, replicas, settings }) =>
     post("create-topic", { topic, partitions: optionalNumber(partitions), replicas: optionalNumber(replicas), settings: pairs(settings) }));
@@ -56,6 +56,6 @@ export const view = ({ topics, paging }, query, welcome) => [
       { head: "Partitions", isNumber: true, cell: (topic) => count(topic.partitions) },
       { head: "Replicas", isNumber: true, cell: (topic) => topic.replicas },
       { head: "Health", cell: health },
-    ], query.search ? "No topic has that in its name." : "There is no topic yet that you may see."),
+    ], query.search ? "No topic matches." : "There are no topics that you are authorized to see."),
     pager(paging)),
 ];

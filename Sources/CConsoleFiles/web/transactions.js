@@ -8,13 +8,13 @@ import { ask, button, card, heading, link, named, paged, pager, table } from "./
 /** @param {HeldBack[]} held */
 export function heldBackCard(held) {
   const shown = paged(held, "held");
-  return held.length > 0 && card("Readers held back",
-    h("p.muted", {}, "Consumers with isolation.level=read_committed get no further until these transactions end."),
-    table("Readers held back", shown.rows, (row) => `${row.topic} ${row.partition}`, [
+  return held.length > 0 && card("Blocked consumers",
+    h("p.muted", {}, "Consumers with isolation.level=read_committed cannot advance until these transactions end."),
+    table("Blocked consumers", shown.rows, (row) => `${row.topic} ${row.partition}`, [
       { head: "Topic", cell: (row) => link("topic", row.topic) },
       { head: "Partition", cell: (row) => row.partition },
-      { head: "Wait at offset", isNumber: true, cell: (row) => count(row.offset) },
-      { head: "Transaction", cell: (row) => (row.transaction ? named(row.transaction) : `of producer ${row.producer}; no coordinator tells of it`) },
+      { head: "Blocked at offset", isNumber: true, cell: (row) => count(row.offset) },
+      { head: "Transaction", cell: (row) => (row.transaction ? named(row.transaction) : `of producer ${row.producer}; no coordinator reports it`) },
       { head: "Open for", isNumber: true, cell: (row) => span(row.openForMs) },
     ]),
     shown.pager);
@@ -22,7 +22,7 @@ export function heldBackCard(held) {
 
 /** @param {Transaction} transaction */
 const abort = ({ id, startedAtMs }) => ask("Abort the transaction",
-  h("p", {}, "What ", named(id), " has written in it will not count, and its producer is fenced: it must begin anew."),
+  h("p", {}, "The records that ", named(id), " wrote in this transaction will be aborted. Its producer will be fenced and must reinitialize."),
   "Abort", () => post("abort-transaction", { id, startedAtMs }));
 
 /** @param {TransactionsPage} page @param {Fields} _query @param {Welcome} welcome */
@@ -36,10 +36,10 @@ export function view({ open, paging, heldBack }, _query, welcome) {
     { head: "Partitions", cell: ({ partitions }) => [partitions.slice(0, 6).join(", "), partitions.length > 6 && ` and ${partitions.length - 6} more`] },
   ];
   if (!welcome.readOnly) {
-    columns.push({ head: "End it", cell: (row) => button("Abort", () => abort(row), { class: "danger", "aria-label": `Abort ${visible(row.id)}` }) });
+    columns.push({ head: "Action", cell: (row) => button("Abort", () => abort(row), { class: "danger", "aria-label": `Abort ${visible(row.id)}` }) });
   }
   return [
-    heading("Transactions", "Those that are open, the oldest first."),
+    heading("Transactions", "Open transactions, oldest first."),
     heldBackCard(heldBack),
     card("Open transactions", table("Open transactions", open, (row) => row.id, columns), pager(paging)),
   ];

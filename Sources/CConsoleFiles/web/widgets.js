@@ -63,13 +63,13 @@ export function paged(all, key, size = 50) {
 export function tabs(labels) {
   const { page, query } = route();
   const open = query.tab ?? Object.keys(labels)[0];
-  return h("nav.tabs", { "aria-label": "Parts of this page" }, Object.entries(labels).map(([tab, label]) =>
+  return h("nav.tabs", { "aria-label": "Sections of this page" }, Object.entries(labels).map(([tab, label]) =>
     h("a", { href: address(page, { name: query.name, tab }), "aria-current": tab === open && "true" }, label)));
 }
 
 /** @param {Replicas} place */
 export const replicas = (place) => place.replicas.map((node) =>
-  place.missing.includes(node) ? badge("bad", `${node} behind`) : badge("plain", node));
+  place.missing.includes(node) ? badge("bad", `${node} out of sync`) : badge("plain", node));
 
 /** @param {Event} event */
 export const valueOf = (event) => /** @type {HTMLInputElement} */ (event.target).value;
