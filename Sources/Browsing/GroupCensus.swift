@@ -31,11 +31,11 @@ public struct GroupCensus: Sendable {
     public init(_ client: KafkaClient) async throws(KafkaClientError) {
         let view = try await client.cluster()
         // Nobody lists the groups that have no coordinator, and nobody reports an error for them.
-        if view.controller == nil { problems.insert("groups may be missing: a majority of the nodes must run to coordinate them") }
+        if view.controller == nil { problems.insert("groups may be missing: a majority of the nodes must be running to coordinate them") }
         for node in view.brokers.map(\.id) {
             do throws(KafkaClientError) {
                 let response = try await client.send(ListGroupsRequest(), to: .node(node))
-                guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "its list", detail: nil) }
+                guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "its group list", detail: nil) }
                 groups += response.groups.map { Group(name: $0.groupId, state: $0.groupState, coordinator: node) }
             } catch {
                 problems.insert("groups of node \(node) may be missing: \(error)")
@@ -115,12 +115,12 @@ public struct GroupCensus: Sendable {
                         if answer.errorCode.isNone {
                             committed[index] = answer.topics
                         } else if answer.errorCode != .groupAuthorizationFailed {
-                            problems.insert("node \(node) does not tell the offsets of some groups: \(answer.errorCode.message)")
+                            problems.insert("node \(node) did not return the offsets of some groups: \(answer.errorCode.message)")
                         }
                     }
                 }
             } catch {
-                problems.insert("node \(node) does not tell committed offsets: \(error)")
+                problems.insert("node \(node) did not return committed offsets: \(error)")
             }
         }
         return committed
@@ -132,7 +132,7 @@ public struct GroupCensus: Sendable {
             problems.formUnion(contents.problems)
             return contents.partitions
         } catch {
-            problems.insert("the ends of partitions are not known: \(error)")
+            problems.insert("the end offsets of partitions are unavailable: \(error)")
             return [:]
         }
     }

@@ -20,7 +20,7 @@ public struct TopicContents: Sendable {
                     partitions[place.topic, default: [:]][place.partition] = held
                 }
             } catch {
-                problems.append("what node \(leader) holds is not known: \(error)")
+                problems.append("partition details from node \(leader) are unavailable: \(error)")
             }
         }
     }

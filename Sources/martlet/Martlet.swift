@@ -17,7 +17,7 @@ struct Martlet: AsyncParsableCommand {
         abstract: "A clustered Kafka-protocol gateway: no JVM, no ZooKeeper, one binary.",
         discussion: """
             Start a node:          martlet serve
-            Make a topic:          martlet topics create orders --partitions 6
+            Create a topic:        martlet topics create orders --partitions 6
             Any Kafka client can then connect to 127.0.0.1:9092.
             """,
         version: "\(version) (commit \(commit))",

@@ -32,7 +32,7 @@ struct AddressTests {
         #expect(trouble(answer(nil)) == "n1:9092 leads to another cluster")
         #expect(trouble(.failed(.refused)) == "n1:9092 refuses connections")
         #expect(trouble(.failed(.unknownHost("n1")))?.contains("n1") == true)
-        #expect(trouble(.mute("it is silent"))?.contains("does not answer as a Kafka listener") == true)
+        #expect(trouble(.mute("it is silent"))?.contains("does not respond as a Kafka listener") == true)
         // A listener that wants a certificate which the other node does not have.
         #expect(trouble(.failed(.tls(.certificateWanted))) == nil)
     }
@@ -47,7 +47,7 @@ struct AddressTests {
         #expect(well.isReached && well.note == nil)
         let compose = try #require(verdict(["127.0.0.1:9092 leads to node 2 itself", ""]))
         #expect(compose.isReached && compose.note?.contains("leads to node 2 itself (listener HOST)") == true)
-        let bad = try #require(verdict(["a refuses connections", "b does not answer at all"]))
+        let bad = try #require(verdict(["a refuses connections", "b does not respond at all"]))
         #expect(!bad.isReached)
         for words in ["node 2 has found", "a refuses connections (listener HOST)", "at all (listener DOCKER)", "set advertised"] {
             #expect(bad.note?.contains(words) == true)

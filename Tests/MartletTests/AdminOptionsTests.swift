@@ -34,7 +34,7 @@ struct AdminOptionsTests {
         defer { unlink(file.path) }
         #expect(try admin("admin.token-file: \(file.path)").token == "s3cret")
         let error = try #require(throws: ConfigurationError.self) { _ = try admin("admin.token-file: \(file.path)\nadmin.token: other") }
-        #expect(error.description.contains("give one of them"))
+        #expect(error.description.contains("set only one of them"))
         #expect(throws: ConfigurationError.self) { _ = try admin("admin.token-file: /none") }
     }
 

@@ -67,10 +67,10 @@ struct ClusterReportTests {
         report.nodes[1].certificates = [ends(30)]
         #expect(report.lines.last == "all is well")
         report.nodes[1].certificates = [ends(29), ends(30)]
-        #expect(report.lines.last?.hasPrefix("the certificate in /n.pem on node 2 ends in 29 days, on 2027-02-13; ") == true)
+        #expect(report.lines.last?.hasPrefix("the certificate in /n.pem on node 2 expires in 29 days, on 2027-02-13; ") == true)
         #expect(report.isWell)
         report.nodes[1].certificates = [ends(-1)]
-        #expect(report.lines.last?.contains("has ended on 2027-01-14") == true)
+        #expect(report.lines.last?.contains("expired on 2027-01-14") == true)
     }
 
     @Test func aClusterWithoutAControllerIsNotWell() {
@@ -80,6 +80,6 @@ struct ClusterReportTests {
     @Test func aScreenNamesAFewAndCountsTheRest() {
         let lines = ClusterReport(view(Array(repeating: (-1, [1], []), count: 12))).lines
         #expect(lines.filter { $0.hasPrefix("  t-") }.count == 10)
-        #expect(lines.contains("  and 2 more (--output json names all)"))
+        #expect(lines.contains("  and 2 more (--output json lists all)"))
     }
 }

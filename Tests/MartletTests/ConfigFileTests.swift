@@ -73,24 +73,27 @@ struct ConfigFileTests {
         #expect(alone.node.id == NodeID(0))
         #expect(
             alone.warnings == [
-                "zookeeper.connect has no effect in Martlet: nodes find each other by peers, for instance 1@host1:9094,2@host2:9094,3@host3:9094; "
-                    + "without it this node is a cluster by itself", "without effect in Martlet: zookeeper.connection.timeout.ms",
+                "zookeeper.connect has no effect in Martlet: nodes find each other through the peers setting, for instance 1@host1:9094,2@host2:9094,3@host3:9094; "
+                    + "without it this node is a single-node cluster", "without effect in Martlet: zookeeper.connection.timeout.ms",
             ])
         let peers = try options((text + "peers=0@127.0.0.1:1").utf8)
         #expect(peers.warnings == ["without effect in Martlet: zookeeper.connect, zookeeper.connection.timeout.ms"])
     }
 
     @Test(arguments: [
-        ("authorizer.class.name=x", "x cannot run here: set org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
-        ("controller.quorum.bootstrap.servers=a:1,b:1", "controller.quorum.bootstrap.servers is not taken: nodes find each other by peers"),
-        ("advertised.host.name=x", "advertised.host.name is not taken: set advertised.listeners"),
-        ("ssl.keystore.key=secret", "ssl.keystore.key is not taken: put the key into a PEM file, and name that in tls.key"),
+        ("authorizer.class.name=x", "x is not supported: set org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+        (
+            "controller.quorum.bootstrap.servers=a:1,b:1",
+            "controller.quorum.bootstrap.servers is not supported: nodes find each other through the peers setting"
+        ),
+        ("advertised.host.name=x", "advertised.host.name is not supported: set advertised.listeners"),
+        ("ssl.keystore.key=secret", "ssl.keystore.key is not supported: put the key into a PEM file, and set tls.key to its path"),
         (
             "listeners=CONTROLLER://:9093\ncontroller.listener.names=CONTROLLER",
-            "listeners has controllers' listeners alone, and every node"
+            "listeners has only controller listeners, but every node"
         ),
-        ("num.partitons=1", "num.partitons is no setting that Martlet knows; did you mean num.partitions?"),
-        ("log.dirs=/a,/b", "log.dirs=/a,/b is not valid: allowed is one directory: a node has one"),
+        ("num.partitons=1", "num.partitons is not a known setting; did you mean num.partitions?"),
+        ("log.dirs=/a,/b", "log.dirs=/a,/b is not valid: expected one directory: multiple log directories are not supported"),
     ])
     func whatKafkaDoesAndMartletDoesNotIsRefusedWithWhatToDoInstead(_ text: String, _ message: String) throws {
         let error = try #require(throws: ConfigurationError.self) { _ = try options(text.utf8, path: "server.properties") }
@@ -102,11 +105,14 @@ struct ConfigFileTests {
         for (bytes, message) in [
             (
                 Array("a: 1\nbroker.rack: z".utf8) + [umlaut],
-                "m.yaml: line 2: broker.rack has letters that cannot be read: save the file as UTF-8"
+                "m.yaml: line 2: broker.rack has characters that cannot be decoded: save the file as UTF-8"
             ),
-            (Array("broker.rack=z".utf8) + [umlaut], "m.yaml: line 1: broker.rack has letters that cannot be read: save the file as UTF-8"),
-            (Array("limits:\n\tx: 1".utf8), "m.yaml: line 2: it begins with a tab, where YAML has spaces"),
-            (Array("a: 'x\nb: 1".utf8), "m.yaml: line 2: this is no YAML: found unexpected end of stream"),
+            (
+                Array("broker.rack=z".utf8) + [umlaut],
+                "m.yaml: line 1: broker.rack has characters that cannot be decoded: save the file as UTF-8"
+            ),
+            (Array("limits:\n\tx: 1".utf8), "m.yaml: line 2: it is indented with a tab, but YAML requires spaces"),
+            (Array("a: 'x\nb: 1".utf8), "m.yaml: line 2: invalid YAML: found unexpected end of stream"),
         ] {
             let error = try #require(throws: ConfigurationError.self) { _ = try options(bytes) }
             #expect(error.description.hasPrefix(message), "\(error)")
@@ -116,7 +122,7 @@ struct ConfigFileTests {
     @Test func aSmallFileThatSaysEndlesslyMuchIsRefused() throws {
         let doubled = (1...40).map { "a\($0): &a\($0) {x: *a\($0 - 1), y: *a\($0 - 1)}\n" }.joined()
         let error = try #require(throws: ConfigurationError.self) { _ = try options(("a0: &a0 1\n" + doubled).utf8) }
-        #expect(error.description == "m.yaml: its settings are more than 1MiB together")
+        #expect(error.description == "m.yaml: its settings exceed 1MiB in total")
     }
 
     @Test func aDirectoryWithKafkasDataIsLeftAlone() throws {

@@ -65,21 +65,21 @@ struct ConfigurationTests {
 
     @Test(arguments: [
         ("num.partitions: zero", "m.yaml: num.partitions=zero is not valid: allowed is a number, at least 1"),
-        ("nun.partitions: 1", "m.yaml: nun.partitions is no setting that Martlet knows; did you mean num.partitions?"),
-        ("nonsense: 1", "m.yaml: nonsense is no setting that Martlet knows"),
-        ("num_partitions: 1", "m.yaml: num_partitions is no setting that Martlet knows; did you mean num.partitions?"),
+        ("nun.partitions: 1", "m.yaml: nun.partitions is not a known setting; did you mean num.partitions?"),
+        ("nonsense: 1", "m.yaml: nonsense is not a known setting"),
+        ("num_partitions: 1", "m.yaml: num_partitions is not a known setting; did you mean num.partitions?"),
         (
             "listen: 0.0.0.0",
-            "m.yaml: listen=0.0.0.0 is not valid: allowed is HOST:PORT, for instance 0.0.0.0:9092, or NAME://HOST:PORT for each of several listeners"
+            "m.yaml: listen=0.0.0.0 is not valid: expected HOST:PORT, for instance 0.0.0.0:9092, or NAME://HOST:PORT for each of several listeners"
         ),
         ("log.retention.ms: 7d", "m.yaml: log.retention.ms=7d is not valid: allowed is milliseconds, at least -1"),
         (
             "log.segment.bytes: 64MB",
-            "m.yaml: log.segment.bytes=64MB is not valid: allowed is bytes, at least 1048576, also as 64KiB, 64MiB or 1GiB"
+            "m.yaml: log.segment.bytes=64MB is not valid: allowed is bytes, at least 1048576; sizes such as 64KiB, 64MiB or 1GiB are also accepted"
         ),
         (
             "log.segment.bytes: 4GiB",
-            "m.yaml: log.segment.bytes=4294967296 is not valid: allowed is at most 2147483647, also as 64KiB, 64MiB or 1GiB"
+            "m.yaml: log.segment.bytes=4294967296 is not valid: allowed is at most 2147483647; sizes such as 64KiB, 64MiB or 1GiB are also accepted"
         ),
         ("auto.create.topics.enable: perhaps", "m.yaml: auto.create.topics.enable=perhaps is not valid: allowed is true or false"),
         (
@@ -91,21 +91,24 @@ struct ConfigurationTests {
             "m.yaml: max.connections.per.ip=0 is not valid: allowed is 0 only together with max.connections.per.ip.overrides: else nobody could connect"
         ),
         ("connections.max.idle.ms: 0", "m.yaml: connections.max.idle.ms=0 is not valid: allowed is milliseconds, -1, or at least 1"),
-        ("limits.connections.max: 9", "m.yaml: limits.connections.max is no setting that Martlet knows; did you mean max.connections?"),
-        ("node.state: drained", "m.yaml: node.state stands in the cluster, not here: see martlet cluster --help"),
-        ("broker.id: 1\nnode.id: 1", "m.yaml: broker.id and node.id mean the same: give one of them"),
+        ("limits.connections.max: 9", "m.yaml: limits.connections.max is not a known setting; did you mean max.connections?"),
+        (
+            "node.state: drained",
+            "m.yaml: node.state is stored in the cluster's metadata and cannot be set here: see martlet cluster --help"
+        ),
+        ("broker.id: 1\nnode.id: 1", "m.yaml: broker.id and node.id are the same setting: give only one of them"),
         (
             "listener.name.PLAINTEXT.ssl.key.password: a\nlistener.name.plaintext.ssl.key.password: b",
-            "m.yaml: listener.name.PLAINTEXT.ssl.key.password and listener.name.plaintext.ssl.key.password mean the same: give one of them"
+            "m.yaml: listener.name.PLAINTEXT.ssl.key.password and listener.name.plaintext.ssl.key.password are the same setting: give only one of them"
         ),
-        ("cores: 0", "m.yaml: cores=0 is not valid: allowed is 1 to 256"),
-        ("log-level: loud", "m.yaml: log-level=loud is not valid: allowed is debug, info, warning or error"),
+        ("cores: 0", "m.yaml: cores=0 is not valid: expected 1 to 256"),
+        ("log-level: loud", "m.yaml: log-level=loud is not valid: expected debug, info, warning or error"),
         (
             "limits.journal.total-bytes-max: much",
-            "m.yaml: limits.journal.total-bytes-max=much is not valid: allowed is bytes, for instance 65536 or 64MiB"
+            "m.yaml: limits.journal.total-bytes-max=much is not valid: expected bytes, for instance 65536 or 64MiB"
         ),
-        ("data-dir: a\nlog.dir: b", "m.yaml: data-dir and log.dir mean the same: give one of them"),
-        ("cores:", "m.yaml: cores has no value; leave the line out for the default"),
+        ("data-dir: a\nlog.dir: b", "m.yaml: data-dir and log.dir are the same setting: give only one of them"),
+        ("cores:", "m.yaml: cores has no value; remove the line to use the default"),
         ("- a", "m.yaml: expected lines of KEY: VALUE, for instance num.partitions: 6"),
     ])
     func aWrongSettingIsNamedWithItsPlaceAndWhatIsAllowed(text: String, message: String) throws {

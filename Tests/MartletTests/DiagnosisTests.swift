@@ -78,7 +78,7 @@ struct DiagnosisTests {
         #expect(only(.speaksTLS)?.advice.contains("SSL://h.example.com:9092") == true)
         #expect(only(.speaksPlaintext)?.kind == .otherProtocol)
         #expect(only(.mute("it is silent"))?.kind == .noKafka)
-        #expect(only(.failed(.tls(.notTrusted(certificate))))?.what.hasSuffix("of a CA that is not trusted here: CN=ca") == true)
+        #expect(only(.failed(.tls(.notTrusted(certificate))))?.what.hasSuffix("issued by a CA that is not trusted here: CN=ca") == true)
         #expect(only(.failed(.tls(.otherName(dialled: "h", certificate))))?.what.hasSuffix("is not for h, but for n1.example.com") == true)
         #expect(only(.failed(.tls(.otherName(dialled: "h", certificate))))?.advice.hasSuffix("scripts/certs DIR node NAME h") == true)
         var ofCompose = certificate
@@ -86,7 +86,7 @@ struct DiagnosisTests {
         #expect(only(.failed(.tls(.otherName(dialled: "h", ofCompose))))?.advice.contains("MARTLET_HOST=h in docker/.env") == true)
         #expect(only(.failed(.tls(.certificateWanted)))?.kind == .certificateWanted)
         certificate.notAfter = WallTime(milliseconds: now.milliseconds - 1)
-        #expect(only(.failed(.tls(.notTrusted(certificate))))?.what.hasSuffix("has expired on 2027-01-15") == true)
+        #expect(only(.failed(.tls(.notTrusted(certificate))))?.what.hasSuffix("expired on 2027-01-15") == true)
         certificate.notBefore = WallTime(milliseconds: now.milliseconds + 1)
         certificate.notAfter = WallTime(milliseconds: now.milliseconds + 2)
         #expect(only(.failed(.tls(.notTrusted(certificate))))?.kind == .clockOff)
@@ -125,7 +125,7 @@ struct DiagnosisTests {
     @Test func anAddressThatLeadsToSomebodyElseIsNamed() {
         let findings = Diagnosis(facts { $0.nodes[2] = answer(3) }).findings
         #expect(findings.map(\.kind) == [.advertisedWrongly])
-        #expect(findings.first?.what.hasSuffix("and there answers node 3") == true)
+        #expect(findings.first?.what.hasSuffix("but that address leads to node 3") == true)
         #expect(
             Diagnosis(facts { $0.nodes[2] = answer(2) { $0.clusterID = "d" } }).findings.first?.what.contains("another cluster, d") == true)
         let other = Visit.answered(Visit.Answer(account: NodeAccount(), isOther: true))
@@ -145,7 +145,7 @@ struct DiagnosisTests {
 
     @Test func nodesThatDoNotHearEachOtherAreNamed() {
         let findings = Diagnosis(facts { $0.nodes[2] = answer(2) { $0.hears = [1] } }).findings
-        #expect(findings.map(\.what) == ["node 2 does not hear node 3, though clients reach both"])
+        #expect(findings.map(\.what) == ["node 2 has no contact with node 3, though clients reach both"])
     }
 
     @Test func theClockThatDiffersFromMostIsTheWrongOne() {
@@ -207,7 +207,7 @@ struct DiagnosisTests {
         #expect(findings(openFor: 6).count == 1)
         let late = findings(openFor: 15)
         #expect(late.map(\.kind) == [.longTransaction])
-        #expect(late.first?.what.contains("transaction payments of producer 7 is open for 15 min") == true)
+        #expect(late.first?.what.contains("transaction payments of producer 7 has been open for 15 min") == true)
         #expect(late.first?.what.hasSuffix("in t-0, t-1, t-2 and others") == true)
         #expect(late.first?.advice.contains("martlet transactions abort payments") == true)
     }

@@ -62,8 +62,11 @@ struct ListenerTests {
 
     @Test(arguments: [
         ("listen: 0.0.0.0:1,0.0.0.0:2", "one address, or several with names"),
-        ("listen: A://:1,B://:2", "what listener A speaks is not known"),
-        ("listen: A://:1\nlistener.security.protocol.map: A:TLS", "is to speak TLS: PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL are known"),
+        ("listen: A://:1,B://:2", "listener A has no security protocol"),
+        (
+            "listen: A://:1\nlistener.security.protocol.map: A:TLS",
+            "unknown security protocol TLS: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"
+        ),
         ("listen: SASL_SSL://:1", "needs a certificate: set tls.certificate"),
         ("listen: SASL_PLAINTEXT://:1\nsasl.enabled.mechanisms: GSSAPI", "SCRAM-SHA-512, SCRAM-SHA-256, OAUTHBEARER, PLAIN"),
         ("listen: SASL_PLAINTEXT://:1\nsasl.enabled.mechanisms: PLAIN", "listener.name.sasl_plaintext.plain.sasl.jaas.config="),
@@ -72,30 +75,30 @@ struct ListenerTests {
             "has no users"
         ),
         ("listen: SASL_PLAINTEXT://:1\nsasl.enabled.mechanisms: OAUTHBEARER", "OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url"),
-        ("\(tokens)keys.json", "allowed is an address like https://"),
-        ("\(tokens)ftp://a/b", "allowed is an address like https://"),
-        ("\(tokens)https://a/b\n\(module)unsecuredValidatorRequiredScope=x;", "for tokens without a signature"),
+        ("\(tokens)keys.json", "expected an address like https://"),
+        ("\(tokens)ftp://a/b", "expected an address like https://"),
+        ("\(tokens)https://a/b\n\(module)unsecuredValidatorRequiredScope=x;", "for unsigned tokens"),
         ("\(tokens)https://a/b\n\(module)ssl.truststore.location=a ssl.truststore.type=JKS;", "must be PEM"),
         (
             "\(tokens)https://a/b\nlistener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class: com.example.Validator",
-            "com.example.Validator cannot run here"
+            "com.example.Validator is not supported"
         ),
         ("listen: SSL://:1", "needs a certificate: set tls.certificate"),
-        ("listen: PLAINTEXT://:1,plaintext://:2", "two listeners PLAINTEXT"),
+        ("listen: PLAINTEXT://:1,plaintext://:2", "two listeners named PLAINTEXT"),
         ("listen: PLAINTEXT://:1,SSL://:1\ntls.certificate: a", "both at 0.0.0.0:1"),
-        ("advertised: SSL://a:1", "names SSL, and the listeners are PLAINTEXT"),
+        ("advertised: SSL://a:1", "names SSL, but the listeners are PLAINTEXT"),
         ("listen: PLAINTEXT://:1,SSL://:2\nadvertised: a:3\ntls.certificate: a", "a host for all listeners"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.client.auth: required", "needs the CAs that issue clients' certificates"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.client.auth: maybe", "allowed is one of none, requested, required"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.keystore.type: JKS", "allowed is one of PEM"),
-        ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: DES", "allowed is a list of TLS_AES_128_GCM_SHA256"),
-        ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: TLS_AES_128_GCM_SHA256", "always has its three suites"),
+        ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: DES", "expected a list of TLS_AES_128_GCM_SHA256"),
+        ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: TLS_AES_128_GCM_SHA256", "cipher suites cannot be chosen separately"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.principal.mapping.rules: RULE:x", "RULE:PATTERN/REPLACEMENT/"),
-        ("listen: SSL://:1\ntls.certificate: a\ntls.principal: name", "allowed is subject, host, email, uri"),
-        ("peers: 1@10.0.0.1:1,2@10.0.0.2:1", "nodes on several machines speak TLS with each other: set tls.certificate"),
-        ("peers: 1@127.0.0.1:1\npeer-listen: 0.0.0.0:1", "or peer-security=plaintext"),
-        ("listener.name.ssl.ssl.client.auth: none", "is for a listener that there is not"),
-        ("listener.name.plaintext.num.partitions: 1", "is no setting of a listener"),
+        ("listen: SSL://:1\ntls.certificate: a\ntls.principal: name", "expected subject, host, email, uri"),
+        ("peers: 1@10.0.0.1:1,2@10.0.0.2:1", "nodes on different machines use TLS between them: set tls.certificate"),
+        ("peers: 1@127.0.0.1:1\npeer-listen: 0.0.0.0:1", "or set peer-security=plaintext"),
+        ("listener.name.ssl.ssl.client.auth: none", "is for a listener that does not exist"),
+        ("listener.name.plaintext.num.partitions: 1", "is not a listener setting"),
     ])
     func aWrongListenerIsToldWithItsSettingAndWhatIsAllowed(text: String, message: String) throws {
         let error = try #require(throws: ConfigurationError.self) { _ = try options(text) }
@@ -149,7 +152,7 @@ struct ListenerTests {
         #expect(idle.node.logins.isEmpty && idle.warnings.contains { $0.hasPrefix("without effect in Martlet: listener.name.sasl_ssl") })
         let some = try options("listen: SASL_PLAINTEXT://:1\nsasl.enabled.mechanisms: GSSAPI,SCRAM-SHA-512")
         #expect(some.node.logins[ListenerName("SASL_PLAINTEXT")]?.mechanisms.count == 1)
-        #expect(some.warnings.contains { $0.contains("serves only SCRAM-SHA-512") })
+        #expect(some.warnings.contains { $0.contains("supports only SCRAM-SHA-512") })
     }
 
     @Test func aCertificateThatNoListenerUsesIsTold() throws {

@@ -53,26 +53,26 @@ struct OffsetFileTests {
     }
 
     @Test(arguments: [
-        ("t,0,1\nt,0", "line 2: it has 2 columns, and the first row 3: t,0"),
-        ("t,0,1\nt,x,1", "line 2: partition: x is no whole number"),
+        ("t,0,1\nt,0", "line 2: it has 2 columns, but the first row has 3: t,0"),
+        ("t,0,1\nt,x,1", "line 2: partition: x is not a whole number"),
         ("t,0,1\nt,0,-1", "line 2: offset: -1 must not be negative"),
         ("t,0,1\n,0,1", "line 2: a name is missing: ,0,1"),
-        ("t,0,1\n\nt,0,\"3,000\"", "line 3: offset: 3,000 may mean 3 or 3000: write it without a mark between thousands"),
-        ("t,0,1\nt,0,3,000", "line 2: it has 4 columns, and the first row 3: t,0,3,000"),
-        ("topic;partition;offset\nt;0;3.000", "line 2: offset: 3.000 may mean 3 or 3000: write it without a mark between thousands"),
+        ("t,0,1\n\nt,0,\"3,000\"", "line 3: offset: 3,000 may mean 3 or 3000: write it without a thousands separator"),
+        ("t,0,1\nt,0,3,000", "line 2: it has 4 columns, but the first row has 3: t,0,3,000"),
+        ("topic;partition;offset\nt;0;3.000", "line 2: offset: 3.000 may mean 3 or 3000: write it without a thousands separator"),
         (
             "t;0;1,23457E+12",
-            "line 1: offset: 1,23457E+12 has lost its last digits in a spreadsheet: show that column as whole numbers, and save it again"
+            "line 1: offset: 1,23457E+12 has lost its last digits in a spreadsheet: format that column as whole numbers, and save it again"
         ),
-        ("Offsets\nt,0,1", "line 1: expected TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET; it is Offsets"),
-        ("a,b,c,d,e", "line 1: expected TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET; it is a,b,c,d,e"),
-        ("topic,partition,offset\nt,0,", "line 2: offset: nothing is no whole number"),
-        ("t,0,1\nt,1,1\nt,0,2", "partition t-0 stands twice, with the offsets 1 and 2: take one of them out"),
+        ("Offsets\nt,0,1", "line 1: expected TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET; found Offsets"),
+        ("a,b,c,d,e", "line 1: expected TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET; found a,b,c,d,e"),
+        ("topic,partition,offset\nt,0,", "line 2: offset: an empty value is not a whole number"),
+        ("t,0,1\nt,1,1\nt,0,2", "partition t-0 is listed twice, with offsets 1 and 2: remove one of them"),
         ("{}", "line 1: expected {\"group\":..,\"topic\":..,\"partition\":..,\"offset\":..}"),
         ("[\n{\"topic\":\"t\",\"partition\":-1,\"offset\":0}]", "line 2: partition and offset must not be negative"),
         (
             "{\"topic\":\"t\",\"partition\":1,\"offset\":0}\nt,0,1",
-            "line 2: expected an object of JSON; CSV and JSON do not stand in one file"
+            "line 2: expected a JSON object; a file cannot mix CSV and JSON"
         ),
     ])
     func whatIsNoOffsetOrCouldBeTwoIsRefusedWithItsLineAndWhy(_ text: String, _ message: String) {
@@ -86,11 +86,11 @@ struct OffsetFileTests {
         #expect(try OffsetLine.read(WrittenText.decode(title)) == Self.rows)
         let name = Array("g".utf8) + umlaut + Array(",t,0,1".utf8)
         let error = #expect(throws: OffsetLine.Malformed.self) { _ = try OffsetLine.read(WrittenText.decode(name)) }
-        #expect(error?.description.hasPrefix("line 1: it has letters that cannot be read: save the file as UTF-8") == true)
+        #expect(error?.description.hasPrefix("line 1: it has characters that cannot be decoded: save the file as UTF-8") == true)
     }
 
     @Test func whatIsLongerThanAFileOfItsKindIsRefused() throws {
         let error = #expect(throws: FileProblem.self) { _ = try TextFile.read("/dev/zero") }
-        #expect(error?.description == "it has more than 1MiB")
+        #expect(error?.description == "it is larger than 1MiB")
     }
 }

@@ -26,7 +26,7 @@ struct RebalanceStoryTests {
     @Test func aRebalanceIsToldInWords() {
         #expect(
             RebalanceStory(rebalance([4, 1])).words == [
-                "generation 7 began 2025-11-24T16:00:00.123Z because member x-1 (client x) was silent for 45.0 s, its whole session timeout",
+                "generation 7 began 2025-11-24T16:00:00.123Z because member x-1 (client x) sent no heartbeat for 45.0 s, its session timeout",
                 "  then member x-1 (client x) joined",
                 "  formed after 3.2 s with 2 members, last to join was y-1; assigned after another 84 ms",
             ])
@@ -38,7 +38,7 @@ struct RebalanceStoryTests {
         running.waitsFor = ["a", "b"]
         let story = RebalanceStory(running)
         #expect(story.generation == nil)
-        #expect(story.words.last == "  it goes on for 3.2 s and waits for a, b")
+        #expect(story.words.last == "  in progress for 3.2 s, waiting for a, b")
     }
 
     @Test func everyCauseHasWordsAndANameOfItsOwn() {

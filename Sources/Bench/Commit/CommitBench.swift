@@ -42,7 +42,7 @@ public struct CommitBench: Sendable {
         let client = KafkaClient(bootstrap: bootstrap, options: options.client, group: group)
         let topic = try await client.ensureTopic(NewTopic(name: options.topic, partitions: options.partitions))
         guard topic.partitions.count >= options.offsetsPerCommit else {
-            throw KafkaClientError.invalid("topic \(options.topic) has \(topic.partitions.count) partitions: --offsets is more")
+            throw KafkaClientError.invalid("topic \(options.topic) has \(topic.partitions.count) partitions, fewer than --offsets")
         }
         var options = options
         options.partitions = Int32(min(topic.partitions.count, Int(options.partitions)))

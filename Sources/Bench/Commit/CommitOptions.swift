@@ -28,10 +28,10 @@ public struct CommitOptions: Sendable {
     func validate() throws(KafkaClientError) {
         func require(_ holds: Bool, _ why: String) throws(KafkaClientError) { if !holds { throw .invalid(why) } }
         try require(partitions >= 1, "--partitions must be at least 1")
-        try require(committers >= 1 && committers <= 10_000, "--committers must lie between 1 and 10000")
+        try require(committers >= 1 && committers <= 10_000, "--committers must be between 1 and 10000")
         try require(commits >= 1, "--commits must be at least 1")
-        try require(offsetsPerCommit >= 1 && offsetsPerCommit <= Int(partitions), "--offsets must lie between 1 and --partitions")
+        try require(offsetsPerCommit >= 1 && offsetsPerCommit <= Int(partitions), "--offsets must be between 1 and --partitions")
         try require(depth >= 1, "--depth must be at least 1")
-        try require(threads >= 1 && threads <= 64, "--threads must lie between 1 and 64")
+        try require(threads >= 1 && threads <= 64, "--threads must be between 1 and 64")
     }
 }

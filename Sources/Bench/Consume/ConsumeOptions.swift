@@ -33,9 +33,9 @@ public struct ConsumeOptions: Sendable {
         func require(_ holds: Bool, _ why: String) throws(KafkaClientError) { if !holds { throw .invalid(why) } }
         try require(records.map { $0 >= 1 } ?? true, "--records must be at least 1")
         try require(!follows || records != nil, "--follow needs --records: it would never end")
-        try require(connections >= 1 && connections <= 10_000, "--connections must lie between 1 and 10000")
+        try require(connections >= 1 && connections <= 10_000, "--connections must be between 1 and 10000")
         try require(depth >= 1, "--depth must be at least 1")
-        try require(threads >= 1 && threads <= 64, "--threads must lie between 1 and 64")
+        try require(threads >= 1 && threads <= 64, "--threads must be between 1 and 64")
         try require(fetchBytes >= 1 && partitionBytes >= 1, "--fetch-bytes and --partition-bytes must be at least 1")
     }
 }

@@ -157,7 +157,7 @@ final class ConsumeWorker {
             return stop("partition \(lanes[index].partition) at offset \(lanes[index].offset): \(error.message)")
         }
         if lanes[index].offset == before {
-            return stop("partition \(lanes[index].partition) at offset \(before): no whole batch in \(bytes.readableBytes) bytes")
+            return stop("partition \(lanes[index].partition) at offset \(before): no complete batch in \(bytes.readableBytes) bytes")
         }
         lastRecord = .now()
         result.records += records
@@ -186,7 +186,7 @@ final class ConsumeWorker {
         links.loop.assumeIsolated().scheduleTask(in: .milliseconds(500)) {
             guard !self.isDone else { return }
             if NIODeadline.now() - self.lastRecord > TimeAmount(self.options.client.retryTimeout) {
-                return self.stop(self.links.lastFailure?.description ?? self.result.firstError ?? "no records came")
+                return self.stop(self.links.lastFailure?.description ?? self.result.firstError ?? "no records arrived")
             }
             self.pump()
             self.watch()

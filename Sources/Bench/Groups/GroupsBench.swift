@@ -103,7 +103,7 @@ public struct GroupsBench: Sendable {
         let topic = try await client.ensureTopic(NewTopic(name: options.topic, partitions: Int32(options.offsetsPerGroup)))
         guard topic.partitions.count >= options.offsetsPerGroup else {
             throw KafkaClientError.invalid(
-                "topic \(options.topic) has \(topic.partitions.count) partitions, \(options.offsetsPerGroup) are needed: name another by --topic"
+                "topic \(options.topic) has \(topic.partitions.count) partitions, but \(options.offsetsPerGroup) are needed: choose another with --topic"
             )
         }
         let names = (0..<options.offsetGroups).map { "\(options.groupPrefix)-offsets-\($0)" }

@@ -33,12 +33,12 @@ public struct GroupsOptions: Sendable {
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {
         func require(_ holds: Bool, _ why: String) throws(KafkaClientError) { if !holds { throw .invalid(why) } }
-        try require(members >= 0 && members <= 100_000, "--members must lie between 0 and 100000")
-        try require(members == 0 || (groups >= 1 && groups <= members), "--groups must lie between 1 and --members")
+        try require(members >= 0 && members <= 100_000, "--members must be between 0 and 100000")
+        try require(members == 0 || (groups >= 1 && groups <= members), "--groups must be between 1 and --members")
         try require(heartbeatInterval > .zero, "--heartbeat must be above 0")
         try require(offsetGroups >= 0 && offsets >= 0, "--offset-groups and --offsets must not be negative")
-        try require((offsetGroups == 0) == (offsets == 0), "--offset-groups and --offsets belong together")
-        try require(offsetsPerGroup <= 10_000, "--offsets are more than 10000 for each of --offset-groups")
-        try require(threads >= 1 && threads <= 64, "--threads must lie between 1 and 64")
+        try require((offsetGroups == 0) == (offsets == 0), "--offset-groups and --offsets must be given together")
+        try require(offsetsPerGroup <= 10_000, "--offsets must be at most 10000 per group of --offset-groups")
+        try require(threads >= 1 && threads <= 64, "--threads must be between 1 and 64")
     }
 }

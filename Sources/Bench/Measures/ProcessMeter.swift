@@ -15,7 +15,7 @@ public struct ProcessMeter: Sendable {
 
     public struct Unreadable: Error, CustomStringConvertible {
         public let path: String
-        public var description: String { "cannot read \(path): is there a process with that number, on this machine?" }
+        public var description: String { "cannot read \(path): is a process with that id running on this machine?" }
     }
 
     public let pid: Int32

@@ -20,7 +20,7 @@ public final class SyncProbe {
         bytes = [UInt8](repeating: 0x61, count: max(1, byteCount))
         descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND, 0o600)
         guard descriptor >= 0 else {
-            throw Failure(description: "cannot make \(path): \(String(cString: strerror(errno))); name a directory on the server's disk")
+            throw Failure(description: "cannot create \(path): \(String(cString: strerror(errno))); name a directory on the server's disk")
         }
     }
 

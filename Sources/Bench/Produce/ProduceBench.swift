@@ -120,7 +120,7 @@ public struct ProduceBench: Sendable {
                 recordBytes: options.recordBytes, batchBytes: options.batchBytes, batchRecords: options.batchRecords, codec: options.codec,
                 keys: options.keys, isTransactional: options.transactionLength != nil)
         } catch {
-            throw .invalid("no batch can be made: \(error.message)")
+            throw .invalid("cannot build a batch: \(error.message)")
         }
     }
 
@@ -136,7 +136,7 @@ extension KafkaClient {
     func newProducerID() async throws(KafkaClientError) -> ProducerNumber {
         try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(InitProducerIdRequest.with { $0.transactionalId = nil }, to: .any)
-            guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "a producer's id", detail: nil) }
+            guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "a producer id", detail: nil) }
             return ProducerNumber(id: response.producerId, epoch: response.producerEpoch)
         }
     }

@@ -258,7 +258,7 @@ final class ProduceWorker {
             // With a rate there may be nothing to send for long.
             let owes = self.inFlight > 0 || self.held != nil || self.lanes.contains { !$0.again.isEmpty }
             if owes, idle > TimeAmount(self.deadlineAfterLastAnswer) {
-                self.result.firstError = self.links.lastFailure?.description ?? self.result.firstError ?? "no answers"
+                self.result.firstError = self.links.lastFailure?.description ?? self.result.firstError ?? "no responses"
                 self.result.failedRecords += self.pacer.taken - self.result.records - self.result.failedRecords
                 return self.finish()
             }

@@ -24,7 +24,7 @@ public struct RebalanceOptions: Sendable {
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {
         func require(_ holds: Bool, _ why: String) throws(KafkaClientError) { if !holds { throw .invalid(why) } }
-        try require(members >= 2 && members <= 10_000, "--members must lie between 2 and 10000")
+        try require(members >= 2 && members <= 10_000, "--members must be between 2 and 10000")
         try require(rounds >= 1, "--rounds must be at least 1")
     }
 }

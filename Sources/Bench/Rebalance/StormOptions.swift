@@ -24,8 +24,8 @@ public struct StormOptions: Sendable {
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {
         func require(_ holds: Bool, _ why: String) throws(KafkaClientError) { if !holds { throw .invalid(why) } }
-        try require(members >= 1 && members <= 100_000, "--storm-members must lie between 1 and 100000")
-        try require(neighbours >= 3 && neighbours <= 100_000, "--neighbours must lie between 3 and 100000")
+        try require(members >= 1 && members <= 100_000, "--storm-members must be between 1 and 100000")
+        try require(neighbours >= 3 && neighbours <= 100_000, "--neighbours must be between 3 and 100000")
         try require(heartbeatInterval > .zero, "--heartbeat must be above 0")
         try require(measured > .zero, "--seconds must be above 0")
     }

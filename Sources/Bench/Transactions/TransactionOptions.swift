@@ -31,11 +31,11 @@ public struct TransactionOptions: Sendable {
     func validate() throws(KafkaClientError) {
         func require(_ holds: Bool, _ why: String) throws(KafkaClientError) { if !holds { throw .invalid(why) } }
         try require(partitions >= 1, "--partitions must be at least 1")
-        try require(producers >= 1 && producers <= 1000, "--producers must lie between 1 and 1000")
+        try require(producers >= 1 && producers <= 1000, "--producers must be between 1 and 1000")
         try require(transactions >= 1, "--transactions must be at least 1")
-        try require(records >= Int(partitions), "--records must be at least one a partition")
-        try require(recordBytes >= 1 && recordBytes <= 100_000, "--record-bytes must lie between 1 and 100000")
-        try require(threads >= 1 && threads <= 64, "--threads must lie between 1 and 64")
+        try require(records >= Int(partitions), "--records must be at least the number of partitions")
+        try require(recordBytes >= 1 && recordBytes <= 100_000, "--record-bytes must be between 1 and 100000")
+        try require(threads >= 1 && threads <= 64, "--threads must be between 1 and 64")
         if probeDirectory != nil { try require(producers == 1, "--probe-dir compares single transactions: use it with --producers 1") }
     }
 }

@@ -8,13 +8,13 @@ import TransportSecurity
 struct ClusterOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "A node to ask first, or several with commas between; SSL://HOST:PORT for TLS. Default: $MARTLET_BOOTSTRAP, else "
+            "Bootstrap servers, separated by commas; SSL://HOST:PORT for TLS. Default: $MARTLET_BOOTSTRAP, else "
                 + "127.0.0.1:9092.", valueName: "host:port"))
     var bootstrap: String?
 
     @Option(
         help: ArgumentHelp(
-            "The CAs that issue the nodes' certificates, a PEM file. Default: $MARTLET_TLS_CA, else what the system trusts.",
+            "The CAs that issue the nodes' certificates, a PEM file. Default: $MARTLET_TLS_CA, else the system's trusted CAs.",
             valueName: "file"))
     var tlsCa: String?
 
@@ -24,23 +24,25 @@ struct ClusterOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The certificate's private key. Default: $MARTLET_TLS_KEY, else in the same file.", valueName: "file"))
     var tlsKey: String?
 
-    @Option(help: ArgumentHelp("Who logs in. Default: $MARTLET_USER, else nobody does.", valueName: "name"))
+    @Option(help: ArgumentHelp("The user to authenticate as. Default: $MARTLET_USER, else no SASL authentication.", valueName: "name"))
     var user: String?
 
     @Option(
         help: ArgumentHelp(
-            "The file with the user's password, or, for OAUTHBEARER, with the token. Default: $MARTLET_PASSWORD, else it is asked for.",
+            "A file with the user's password, or with the token for OAUTHBEARER. Default: $MARTLET_PASSWORD, else a prompt.",
             valueName: "file"))
     var passwordFile: String?
 
-    @Option(help: ArgumentHelp("How to log in: \(LoginMechanism.all.map(\.name).joined(separator: ", ")).", valueName: "name"))
+    @Option(help: ArgumentHelp("The SASL mechanism: \(LoginMechanism.all.map(\.name).joined(separator: ", ")).", valueName: "name"))
     var mechanism = LoginMechanism.scram(.sha512)
 
     @Option(help: ArgumentHelp("How long to try before giving up.", valueName: "seconds"))
     var timeout: Double = 30
 
     func validate() throws {
-        guard timeout > 0, timeout <= 86_400 else { throw ValidationError("--timeout \(timeout): expected seconds above 0, at most 86400") }
+        guard timeout > 0, timeout <= 86_400 else {
+            throw ValidationError("--timeout \(timeout): expected more than 0 and at most 86400 seconds")
+        }
         _ = try addresses()
     }
 
@@ -81,7 +83,7 @@ struct ClusterOptions: ParsableArguments {
         guard let user = user ?? environment["MARTLET_USER"] ?? (isByToken ? "the token's user" : nil), !user.isEmpty else { return nil }
         let password =
             if let passwordFile { try Password.read(passwordFile) } else {
-                try environment["MARTLET_PASSWORD"] ?? Password.ask(isByToken ? "Token" : "Password of \(user)")
+                try environment["MARTLET_PASSWORD"] ?? Password.ask(isByToken ? "Token" : "Password for \(user)")
             }
         return ClientLogin(user: user, password: password, mechanism: mechanism)
     }

@@ -4,10 +4,11 @@ import TransportSecurity
 
 struct Health: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Ask the node on this machine whether clients may come.",
+        abstract: "Check whether the node on this machine is ready for clients.",
         discussion: """
-            For health checks of containers and service managers: ends with status 0 if they may, else with 1, and says why not. The node's admin HTTP
-            is asked where the environment and the file of settings put it, as martlet serve reads them.
+            For the health checks of containers and service managers. Exits with status 0 if the node is ready. Otherwise it prints \
+            the reason and exits with status 1. It finds the node's admin port from the environment and the configuration file, as \
+            martlet serve does.
 
             EXAMPLES
               martlet health
@@ -15,17 +16,19 @@ struct Health: AsyncParsableCommand {
               until martlet health; do sleep 1; done
             """)
 
-    @Option(help: ArgumentHelp("The file of settings, YAML or Kafka's server.properties. Default: $MARTLET_CONFIG.", valueName: "file"))
+    @Option(help: ArgumentHelp("The configuration file: YAML or Kafka's server.properties. Default: $MARTLET_CONFIG.", valueName: "file"))
     var config: String?
 
-    @Option(help: ArgumentHelp("The node's admin HTTP. Default: as the settings say, else 127.0.0.1:9095.", valueName: "host:port"))
+    @Option(help: ArgumentHelp("The node's admin address. Default: from the settings, else 127.0.0.1:9095.", valueName: "host:port"))
     var admin: String?
 
-    @Option(help: ArgumentHelp("How long to wait for the answer.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How long to wait for the response.", valueName: "seconds"))
     var timeout: Double = 3
 
     func validate() throws {
-        guard timeout > 0, timeout <= 3600 else { throw ValidationError("--timeout \(timeout): expected seconds above 0, at most 3600") }
+        guard timeout > 0, timeout <= 3600 else {
+            throw ValidationError("--timeout \(timeout): expected more than 0 and at most 3600 seconds")
+        }
     }
 
     func run() async throws {
@@ -40,7 +43,7 @@ struct Health: AsyncParsableCommand {
         do throws(HTTPAnswer.Missing) {
             answer = try await .get("/ready", host: address.host, port: Int(address.port), secure: secure, patience: .seconds(timeout))
         } catch {
-            throw HTTPAnswer.Missing("the admin HTTP at \(address) cannot be asked: \(error)")
+            throw HTTPAnswer.Missing("the request to the admin port at \(address) failed: \(error)")
         }
         Console.line(answer.text)
         if !answer.isGood { throw ExitCode.failure }

@@ -6,13 +6,15 @@ struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Run a node.",
         discussion: """
-            With nothing else: one node, clients on 127.0.0.1:9092, data in ./martlet-data, topics made as they are asked for.
+            Without options it runs a single node that serves clients on 127.0.0.1:9092, stores data in ./martlet-data and creates \
+            topics automatically.
 
-            Settings come from flags, then from the environment, then from the file; the first that has one wins. Those below have a flag each, \
-            stand under the same names in the file (YAML: data-dir, tls.certificate), and in the environment as MARTLET_DATA_DIR and so on. All \
-            others, most of them Kafka's, are set by --set num.partitions=6, MARTLET_SET_num_partitions=6, or num.partitions: 6 in the file.
+            Flags override environment variables, which override the configuration file. Each setting below has its own flag, the \
+            same name in the file (YAML: data-dir, tls.certificate), and an environment variable such as MARTLET_DATA_DIR. Set all \
+            other settings, most of which are Kafka's, with --set num.partitions=6, MARTLET_SET_num_partitions=6, or num.partitions: \
+            6 in the file.
 
-            `martlet settings` lists every one, `martlet settings retention` those that have to do with retention.
+            `martlet settings` lists all settings, and `martlet settings retention` lists those about retention.
 
             EXAMPLES
               martlet serve
@@ -25,7 +27,7 @@ struct Serve: AsyncParsableCommand {
             """)
 
     @Option(
-        help: ArgumentHelp("A file of settings, YAML or Kafka's server.properties. Default: $MARTLET_CONFIG.", valueName: "file"),
+        help: ArgumentHelp("The configuration file: YAML or Kafka's server.properties. Default: $MARTLET_CONFIG.", valueName: "file"),
         completion: .file())
     var config: String?
 
@@ -58,7 +60,7 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.logLevel)) var logLevel: String?
     @Option(help: .about(.logFormat)) var logFormat: String?
 
-    @Option(name: .customLong("set"), help: ArgumentHelp("Any setting; may stand more than once.", valueName: "key=value"))
+    @Option(name: .customLong("set"), help: ArgumentHelp("Any setting; may be repeated.", valueName: "key=value"))
     var settings: [KeyValue] = []
 
     func run() async throws {
@@ -92,7 +94,7 @@ extension ArgumentHelp {
     }
 
     fileprivate static func about(_ config: ConfigDefinition?, valueName: String) -> ArgumentHelp {
-        guard let config else { violated("a flag is for a setting that there is") }
+        guard let config else { violated("every flag belongs to a defined setting") }
         return ArgumentHelp("\(config.documentation) Default: \(config.defaultValue ?? "none").", valueName: valueName)
     }
 }

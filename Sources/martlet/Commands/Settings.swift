@@ -2,7 +2,7 @@ import ArgumentParser
 
 struct Settings: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "List the settings of `martlet serve`: what they mean, their defaults, what is allowed.",
+        abstract: "List the settings of `martlet serve` with their descriptions, defaults and allowed values.",
         discussion: """
             EXAMPLES
               martlet settings
@@ -10,7 +10,7 @@ struct Settings: ParsableCommand {
               martlet settings max.connections --output json
             """)
 
-    @Argument(help: "Only those with all of these words in name or meaning.") var words: [String] = []
+    @Argument(help: "Only settings whose name or description contains all of these words.") var words: [String] = []
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -21,7 +21,7 @@ struct Settings: ParsableCommand {
         }
         guard !sections.isEmpty else {
             let near = Spelling.suggestion(for: words.joined(separator: "."), among: SettingTable.names)
-            throw ConfigurationError("no setting has to do with \(words.joined(separator: " "))\(near)")
+            throw ConfigurationError("no setting matches \(words.joined(separator: " "))\(near)")
         }
         switch output {
         case .json: try Console.json(sections)

@@ -5,10 +5,11 @@ import Simulator
 
 struct Simulate: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Run whole simulated clusters, each from a seed, and check them.",
+        abstract: "Simulate clusters, each from a seed, and check their correctness.",
         discussion: """
-            The same nodes as `martlet serve`, on simulated clocks, disks and networks that fail as the seed says. Exit codes: 0 all is well, 1 something was
-            lost or told wrongly, 2 something did not recover, 3 a node ended itself for no reason. A failure's last line repeats it.
+            Runs the same node code as `martlet serve` on simulated clocks, disks and networks, with faults chosen by the seed. Exit \
+            codes: 0 all is well, 1 data was lost or a response was wrong, 2 something did not recover, 3 a node stopped \
+            unexpectedly. The last line of a failure is the command that reproduces it.
 
             EXAMPLES
               martlet simulate --seeds 1..100
@@ -18,13 +19,13 @@ struct Simulate: ParsableCommand {
     @Option(help: "Seeds: A..B, or one.")
     var seeds = "1..100"
 
-    @Option(help: "Go on with further seeds for this many minutes.")
+    @Option(help: "Continue with further seeds for this many minutes.")
     var minutes: Double?
 
-    @Option(help: "Nodes of each cluster. Default: the seed decides.")
+    @Option(help: "Nodes per cluster. Default: chosen by the seed.")
     var nodes: Int?
 
-    @Option(help: "A known fault to switch on, to see it caught.")
+    @Option(help: "A known bug to switch on, to check that the simulation catches it.")
     var mutant: String?
 
     @Flag(help: "Print everything that happens.")
@@ -33,7 +34,7 @@ struct Simulate: ParsableCommand {
     @Flag(help: "Print a line for each seed, with the hash of its trace.")
     var hashes = false
 
-    @Flag(help: "Switch on every known fault in turn, and say after how many of the seeds it is caught.")
+    @Flag(help: "Switch on each known bug in turn, and report which seed catches it.")
     var mutants = false
 
     @Flag(help: .hidden)
@@ -112,7 +113,7 @@ struct Simulate: ParsableCommand {
                 survivors += 1
                 print("\(mutant): not caught by the seeds \(seeds)")
             case .exited: print("\(mutant): \(outcome.lastLine)")
-            case .signalled: print("\(mutant): a law of the program was broken; \(outcome.announced)")
+            case .signalled: print("\(mutant): an invariant was violated; \(outcome.announced)")
             }
         }
         if survivors > 0 { throw ExitCode.failure }

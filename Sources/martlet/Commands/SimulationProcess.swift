@@ -29,7 +29,7 @@ enum SimulationProcess {
         case .exited(0): break
         case .exited(let code): throw ExitCode(code)
         case .signalled(let signal):
-            print("a law of the program was broken (signal \(signal))")
+            print("an invariant was violated (signal \(signal))")
             print("martlet simulate \(outcome.announced) --trace")
             throw ExitCode(3)
         }

@@ -17,7 +17,7 @@ extension ListenerSettings {
         options.tokenFile = settings[OwnKey.adminTokenFile.rawValue]?.value
         let security = settings[OwnKey.adminSecurity.rawValue]
         if let security, security.value.lowercased() != "open" {
-            throw ConfigurationError(security, allowed: "open, or nothing")
+            throw ConfigurationError(security, allowed: "open, or unset")
         }
         guard let setting = settings[OwnKey.adminListen.rawValue] else { return options }
         let found = try ListenAddress.list(setting, portNeeded: true)
@@ -30,8 +30,8 @@ extension ListenerSettings {
         guard options.listen.host.isLoopbackHost || options.token != nil || asksForCertificates || security != nil else {
             throw ConfigurationError(
                 setting,
-                "\(setting.key)=\(setting.value) shows metrics, groups, connections and records to others: set admin.token (or admin.token-file) to a secret that "
-                    + "they must bring, or ask for certificates (SSL://HOST:PORT and listener.name.admin.ssl.client.auth), or say admin.security=open"
+                "\(setting.key)=\(setting.value) exposes metrics, groups, connections and records to other machines: set admin.token (or admin.token-file) to a secret that "
+                    + "requests must present, or require client certificates (SSL://HOST:PORT and listener.name.admin.ssl.client.auth), or set admin.security=open"
             )
         }
         return options
@@ -39,7 +39,9 @@ extension ListenerSettings {
 
     private func adminToken() throws(ConfigurationError) -> String? {
         let (inline, file) = (settings[OwnKey.adminToken.rawValue], settings[OwnKey.adminTokenFile.rawValue])
-        if let file, inline != nil { throw ConfigurationError(file, "admin.token and admin.token-file mean the same: give one of them") }
+        if let file, inline != nil {
+            throw ConfigurationError(file, "admin.token and admin.token-file are alternatives: set only one of them")
+        }
         guard let setting = inline ?? file else { return nil }
         do throws(AdminToken.Problem) {
             return inline != nil ? try AdminToken.checked(setting.value) : try AdminToken.read(setting.value)

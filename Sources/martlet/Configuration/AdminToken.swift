@@ -7,7 +7,7 @@ enum AdminToken {
 
     static func checked(_ token: String) throws(Problem) -> String {
         guard !token.isEmpty, token.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
-            throw Problem(description: "a token is one word of ASCII characters; `openssl rand -hex 32` makes one")
+            throw Problem(description: "a token must be one word of ASCII characters; `openssl rand -hex 32` generates one")
         }
         return token
     }

@@ -14,7 +14,7 @@ struct ArchiveOptions: Equatable {
         func variable(_ names: String...) -> String? { names.lazy.compactMap { environment[$0] }.first { !$0.isEmpty } }
         guard let place = given(.archive), !place.value.isEmpty else {
             guard let idle = given(.archiveEndpoint) ?? given(.archiveRegion) else { return nil }
-            throw ConfigurationError(idle, "\(idle.key) is set, and archive is not: \(OwnKey.archive.about.allowed)")
+            throw ConfigurationError(idle, "\(idle.key) is set, but archive is not: \(OwnKey.archive.about.allowed)")
         }
         let name = variable("AWS_PROFILE") ?? "default"
         let home = variable("HOME") ?? ""
@@ -31,7 +31,7 @@ struct ArchiveOptions: Equatable {
         }
         let (secret, common) = (try profile(secrets), try profile(variable("AWS_CONFIG_FILE") ?? "\(home)/.aws/config"))
         if secret["aws_secret_access_key"] != nil, FileProblem.isReadableByAll(secrets) {
-            warnings.append("\(secrets) holds a secret, and everybody on this machine can read it: chmod o-r \(secrets)")
+            warnings.append("\(secrets) holds a secret, and every user on this machine can read it: chmod o-r \(secrets)")
         }
         let address: StoreAddress
         do throws(StoreAddress.Problem) {
@@ -41,7 +41,7 @@ struct ArchiveOptions: Equatable {
                 region: given(.archiveRegion)?.value ?? variable("AWS_REGION", "AWS_DEFAULT_REGION") ?? common["region"])
         } catch {
             throw ConfigurationError(
-                place, "\(place.key)=\(place.value) cannot be used: \(error); allowed is \(OwnKey.archive.about.allowed)")
+                place, "\(place.key)=\(place.value) cannot be used: \(error); expected \(OwnKey.archive.about.allowed)")
         }
         let credentials: StoreCredentials
         if let id = variable("AWS_ACCESS_KEY_ID"), let key = variable("AWS_SECRET_ACCESS_KEY") {
@@ -51,7 +51,7 @@ struct ArchiveOptions: Equatable {
         } else {
             throw ConfigurationError(
                 place,
-                "the archive needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or have them in \(secrets) under [\(name)]"
+                "the archive needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them in \(secrets) under [\(name)]"
             )
         }
         return ArchiveOptions(address: address, credentials: credentials, authorities: variable("AWS_CA_BUNDLE"), warnings: warnings)

@@ -15,18 +15,18 @@ extension Authorizer.Settings {
     static func read(_ settings: [String: Setting], warnings: inout [String]) throws(ConfigurationError) -> Authorizer.Settings? {
         guard let authorizer = settings["authorizer.class.name"], !authorizer.value.isEmpty else {
             guard let idle = settings["super.users"] ?? settings["authorizer.trial"] else { return nil }
-            warnings.append("\(idle.key) has no effect without authorizer.class.name: everybody may do everything")
+            warnings.append("\(idle.key) has no effect without authorizer.class.name: all operations are allowed to everyone")
             return nil
         }
         guard known.contains(authorizer.value) else {
-            throw ConfigurationError(authorizer, "\(authorizer.value) cannot run here: set \(known[0]), which knows Kafka's rules (ACLs)")
+            throw ConfigurationError(authorizer, "\(authorizer.value) is not supported: set \(known[0]), which enforces Kafka's ACLs")
         }
         var read = Authorizer.Settings()
         read.sharesUnruled = settings["allow.everyone.if.no.acl.found"]?.value.lowercased() == "true"
         read.isTrial = settings["authorizer.trial"]?.value.lowercased() == "true"
         if let users = settings["super.users"] { read.superUsers = try principals(users) }
         if read.superUsers.isEmpty {
-            warnings.append("super.users names nobody: rules can be changed only by whom a rule allows it already")
+            warnings.append("super.users is empty: only users that an existing ACL authorizes can change ACLs")
         }
         return read
     }
@@ -40,7 +40,7 @@ extension Authorizer.Settings {
         var principals: Set<Name> = []
         for principal in Self.principals(in: setting.value) {
             guard principal.contains(":"), !principal.dropFirst().contains(",User:") else {
-                throw ConfigurationError(setting, "\(principal) is no principal: expected User:NAME, with ; between several")
+                throw ConfigurationError(setting, "\(principal) is not a principal: expected User:NAME, separated by semicolons")
             }
             principals.insert(Name(principal))
         }

@@ -41,7 +41,7 @@ enum ConfigFile {
         try flatten(mapping, under: "", path, &room, into: &settings)
         var seen: Set<String> = []
         for setting in settings where !seen.insert(setting.key).inserted {
-            throw ConfigurationError("\(path): \(setting.key) stands twice")
+            throw ConfigurationError("\(path): \(setting.key) is set twice")
         }
         return settings
     }
@@ -50,14 +50,14 @@ enum ConfigFile {
         do {
             return try Yams.compose(yaml: text)
         } catch YamlError.duplicatedKeysInMapping(let keys, _) {
-            throw ConfigurationError("\(path): \(keys.sorted().joined(separator: ", ")) stands twice")
+            throw ConfigurationError("\(path): \(keys.sorted().joined(separator: ", ")) is set twice")
         } catch YamlError.scanner(_, let problem, let mark, _), YamlError.parser(_, let problem, let mark, _) {
             let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
             let isIndentedByTabs = lines.indices.contains(mark.line - 1) && lines[mark.line - 1].drop { $0 == " " }.first == "\t"
-            let cause = isIndentedByTabs ? "it begins with a tab, where YAML has spaces" : "this is no YAML: \(problem)"
+            let cause = isIndentedByTabs ? "it is indented with a tab, but YAML requires spaces" : "invalid YAML: \(problem)"
             throw ConfigurationError("\(path): line \(mark.line): \(cause)")
         } catch {
-            throw ConfigurationError("\(path): this is no YAML: \(error)")
+            throw ConfigurationError("\(path): invalid YAML: \(error)")
         }
     }
 
@@ -66,7 +66,7 @@ enum ConfigFile {
         _ mapping: Node.Mapping, under prefix: String, _ path: String, _ room: inout Int, into settings: inout [Setting]
     ) throws(ConfigurationError) {
         for (keyNode, node) in mapping {
-            guard let name = keyNode.scalar?.string else { throw ConfigurationError("\(path): a key that is no text") }
+            guard let name = keyNode.scalar?.string else { throw ConfigurationError("\(path): a key is not a string") }
             let key = prefix + name
             func add(_ value: String) throws(ConfigurationError) {
                 settings.append(try setting(key, value, line: keyNode.mark?.line, path))
@@ -88,7 +88,7 @@ enum ConfigFile {
                 try take(scalar.string, &room, path)
                 try add(scalar.string)
             } else {
-                throw ConfigurationError("\(path): \(key) has no value; leave the line out for the default")
+                throw ConfigurationError("\(path): \(key) has no value; remove the line to use the default")
             }
         }
     }
@@ -96,14 +96,14 @@ enum ConfigFile {
     private static func take(_ text: String, _ room: inout Int, _ path: String) throws(ConfigurationError) {
         room -= text.utf8.count + 1
         guard room >= 0 else {
-            throw ConfigurationError("\(path): its settings are more than \(ByteSize(bytes: TextFile.settingsBytesMax)) together")
+            throw ConfigurationError("\(path): its settings exceed \(ByteSize(bytes: TextFile.settingsBytesMax)) in total")
         }
     }
 
     private static func setting(_ key: String, _ value: String, line: Int?, _ path: String) throws(ConfigurationError) -> Setting {
         guard WrittenText.isReadable(key), WrittenText.isReadable(value) else {
             throw ConfigurationError(
-                "\(path): \(line.map { "line \($0): " } ?? "")\(key) has letters that cannot be read: save the file as UTF-8, not in an encoding of Windows"
+                "\(path): \(line.map { "line \($0): " } ?? "")\(key) has characters that cannot be decoded: save the file as UTF-8, not in a Windows encoding"
             )
         }
         return Setting(key: key, value: value, source: .file(path))

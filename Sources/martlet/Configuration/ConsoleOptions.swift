@@ -18,7 +18,7 @@ struct ConsoleOptions {
             }
             guard !named.requiresCertificate else {
                 throw ConfigurationError(
-                    setting, "\(setting.key)=\(setting.value): clients need a certificate there, and the console has none")
+                    setting, "\(setting.key)=\(setting.value): that listener requires a client certificate, and the console has none")
             }
             listener = named
             tokenAllowsChanges = true

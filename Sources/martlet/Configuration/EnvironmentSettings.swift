@@ -52,6 +52,6 @@ enum EnvironmentSettings {
     /// What to say of a variable that means nothing.
     static func warning(ofUnknown name: String) -> String {
         let near = Spelling.suggestion(for: name, among: OwnKey.allCases.map(\.environmentName) + ["MARTLET_CONFIG"])
-        return "environment variable \(name) means nothing to martlet serve\(near)"
+        return "environment variable \(name) is not used by martlet serve\(near)"
     }
 }

@@ -9,7 +9,7 @@ enum JaasText {
         var rest = text[...]
         let module = word(&rest), flag = word(&rest)
         guard module.contains("."), ["required", "requisite", "sufficient", "optional"].contains(flag.lowercased()) else {
-            throw Problem(description: "begins with the name of a module and `required`")
+            throw Problem(description: "must begin with the name of a login module and `required`")
         }
         var options: [String: String] = [:]
         while true {
@@ -18,7 +18,7 @@ enum JaasText {
             let name = String(rest.prefix { $0 != "=" && !$0.isWhitespace && $0 != ";" })
             rest.removeFirst(name.count)
             guard !name.isEmpty, rest.popFirst() == "=", let value = value(&rest) else {
-                throw Problem(description: "has options like user_alice=\"secret\", with a semicolon behind the last")
+                throw Problem(description: "must have options like user_alice=\"secret\", with a semicolon after the last")
             }
             options[name] = value
         }

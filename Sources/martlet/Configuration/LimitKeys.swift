@@ -71,7 +71,7 @@ enum LimitKeys {
     ]
 
     /// Defaults that the machine decides, in words.
-    static let standardsInWords = [memory: "a quarter of the memory that the machine or its container gives"]
+    static let standardsInWords = [memory: "a quarter of the memory of the machine or container"]
     static let memory = "limits.memory.bytes-max"
 
     /// Sets a limit.
@@ -98,8 +98,8 @@ extension LimitKeys.Place {
     var allowed: String {
         switch self {
         case .bytes, .bytes64: "bytes, for instance 65536 or 64MiB"
-        case .count: "a number from 1 on"
-        case .duration: "milliseconds from 1 on"
+        case .count: "a number, 1 or more"
+        case .duration: "milliseconds, 1 or more"
         }
     }
 

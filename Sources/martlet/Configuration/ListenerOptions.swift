@@ -27,6 +27,6 @@ struct ListenerOptions {
         }
         guard address.isOnAllAddresses else { return (address, nil) }
         let guess = HostPort(host: hostName(), port: address.port)
-        return (guess, "clients will be told to connect to \(guess): if they cannot reach this machine by that name, set --advertised")
+        return (guess, "advertising \(guess) to clients: if they cannot reach this machine by that name, set --advertised")
     }
 }

@@ -52,7 +52,7 @@ extension ListenerSettings {
         let mechanisms = names.compactMap { LoginMechanism(name: $0) }
         let known = LoginMechanism.all.map(\.name).joined(separator: ", ")
         guard !mechanisms.isEmpty else { throw ConfigurationError(setting, allowed: "at least one of \(known)") }
-        if mechanisms.count < names.count { warnings.append("of \(setting.key)=\(list) listener \(listener) serves only \(known)") }
+        if mechanisms.count < names.count { warnings.append("\(setting.key)=\(list): listener \(listener) supports only \(known)") }
         return (mechanisms, setting)
     }
 

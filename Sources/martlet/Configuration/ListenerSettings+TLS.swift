@@ -18,20 +18,20 @@ extension ListenerSettings {
         guard let certificate = setting(OwnKey.tlsCertificate.rawValue, of: name) else {
             if let security = settings[OwnKey.peerSecurity.rawValue] {
                 throw ConfigurationError(
-                    security, "\(security.key)=\(security.value) needs tls.certificate, tls.key and tls.ca (scripts/certs makes some)")
+                    security, "\(security.key)=\(security.value) needs tls.certificate, tls.key and tls.ca (scripts/certs creates them)")
             }
             if !areLocal, let told = settings[OwnKey.peers.rawValue] ?? settings[OwnKey.peerListen.rawValue] {
                 throw ConfigurationError(
                     told,
-                    "\(told.key)=\(told.value): nodes on several machines speak TLS with each other: set tls.certificate, tls.key and "
-                        + "tls.ca (scripts/certs makes some), or peer-security=plaintext where nobody else is on the network")
+                    "\(told.key)=\(told.value): nodes on different machines use TLS between them: set tls.certificate, tls.key and "
+                        + "tls.ca (scripts/certs creates them), or set peer-security=plaintext on a trusted network")
             }
             return nil
         }
         guard setting(OwnKey.tlsCA.rawValue, of: name) != nil else {
             throw ConfigurationError(
                 certificate,
-                "nodes with a certificate speak TLS with each other, and need tls.ca to know each other's; or set peer-security to plaintext"
+                "nodes with a certificate use TLS between them, and need tls.ca to verify each other; or set peer-security to plaintext"
             )
         }
         var tls = try options(of: name, certificate)
@@ -57,7 +57,7 @@ extension ListenerSettings {
         guard let certificate = setting(OwnKey.tlsCertificate.rawValue, of: listener) else {
             throw ConfigurationError(
                 listen,
-                "listener \(listener) speaks TLS and needs a certificate: set tls.certificate and tls.key to PEM files (scripts/certs makes some)"
+                "listener \(listener) uses TLS and needs a certificate: set tls.certificate and tls.key to PEM files (scripts/certs creates them)"
             )
         }
         let key = setting(OwnKey.tlsKey.rawValue, of: listener)?.value ?? certificate.value
@@ -70,7 +70,8 @@ extension ListenerSettings {
                 _ = try value(type, of: listener)
             } catch {
                 throw ConfigurationError(
-                    "\(error); openssl pkcs12 -in STORE -nodes -out node.pem converts one (a JKS store first with keytool)")
+                    "\(error); convert a store with openssl pkcs12 -in STORE -nodes -out node.pem (first convert JKS to PKCS#12 with keytool)"
+                )
             }
         }
         options.policy = try policy(of: listener)
@@ -127,12 +128,14 @@ extension ListenerSettings {
         }
         guard ofTLS13.isEmpty || Set(ofTLS13) == CipherSuite.ofTLS13 else {
             throw ConfigurationError(
-                setting, "\(setting.key): TLS 1.3 always has its three suites: name them all, or none of them for TLS 1.2 alone")
+                setting,
+                "\(setting.key): the three TLS 1.3 cipher suites cannot be chosen separately: list all of them, or none to use TLS 1.2 only"
+            )
         }
         let low: TLSPolicy.Version = ofTLS12.isEmpty ? .tls13 : policy.versions.lowerBound
         let high: TLSPolicy.Version = ofTLS13.isEmpty ? .tls12 : policy.versions.upperBound
         guard low <= high else {
-            throw ConfigurationError(setting, "\(setting.key) and ssl.enabled.protocols leave no version of TLS to speak")
+            throw ConfigurationError(setting, "\(setting.key) and ssl.enabled.protocols have no TLS version in common")
         }
         policy.versions = low...high
         if !ofTLS12.isEmpty { policy.suites = ofTLS12 }

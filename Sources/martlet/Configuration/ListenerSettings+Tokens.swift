@@ -18,19 +18,20 @@ extension ListenerSettings {
     mutating func tokenKeys(of listener: String, _ asked: Setting) throws(ConfigurationError) -> TokenKeyOptions {
         let own = "\(Self.ownPrefix)\(listener.lowercased())."
         if let handler = settings["\(own)\(Self.validator)"], !Self.validators.contains(handler.value) {
-            throw ConfigurationError(handler, "\(handler.value) cannot run here: leave it out, and set sasl.oauthbearer.jwks.endpoint.url")
+            throw ConfigurationError(
+                handler, "\(handler.value) is not supported: remove the setting, and set sasl.oauthbearer.jwks.endpoint.url")
         }
         guard let (address, setting) = try value("sasl.oauthbearer.jwks.endpoint.url", of: listener), !address.isEmpty else {
             throw ConfigurationError(
                 asked,
-                "OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url for listener \(listener): where the provider of the tokens publishes its keys"
+                "OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url for listener \(listener): the URL where the identity provider publishes its keys"
             )
         }
         guard let place = TokenKeyOptions.place(address) else {
             throw ConfigurationError(setting, allowed: "an address like https://login.example.com/keys, or file:///etc/martlet/keys.json")
         }
         if case .server(let server, _, isSecure: false) = place, !server.host.isLoopbackHost {
-            warnings.append("\(setting.key)=\(address): who can change what comes over that connection can log in as anybody; use https")
+            warnings.append("\(setting.key)=\(address): anyone who can tamper with that connection can authenticate as any user; use https")
         }
         let least = try number("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", of: listener)
         let most = try number("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", of: listener)
@@ -59,11 +60,12 @@ extension ListenerSettings {
     private static func authorities(_ setting: Setting) throws(ConfigurationError) -> String? {
         let options = try jaasOptions(setting)
         if let unsigned = options.keys.sorted().first(where: { $0.hasPrefix("unsecured") }) {
-            throw ConfigurationError(setting, "\(setting.key): \(unsigned) is for tokens without a signature, which are not taken")
+            throw ConfigurationError(setting, "\(setting.key): \(unsigned) is for unsigned tokens, which are not accepted")
         }
         guard let file = options["ssl.truststore.location"] else { return nil }
         guard options["ssl.truststore.type"]?.uppercased() ?? "PEM" == "PEM" else {
-            throw ConfigurationError(setting, "\(setting.key): ssl.truststore.type must be PEM, and ssl.truststore.location such a file")
+            throw ConfigurationError(
+                setting, "\(setting.key): ssl.truststore.type must be PEM, and ssl.truststore.location must be a PEM file")
         }
         return file
     }

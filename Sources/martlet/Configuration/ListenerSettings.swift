@@ -64,7 +64,7 @@ struct ListenerSettings {
         if let advertised = settings[OwnKey.advertised.rawValue] { try advertise(advertised, &listeners) }
         try checkOwn(listeners)
         if let certificate = settings[OwnKey.tlsCertificate.rawValue], !listeners.contains(where: { $0.security != .plaintext }) {
-            warnings.append("\(certificate.key) is set, and no listener speaks TLS: add one to listen, for instance SSL://0.0.0.0:9093")
+            warnings.append("\(certificate.key) is set, but no listener uses TLS: add one to listen, for instance SSL://0.0.0.0:9093")
         }
         return listeners
     }
@@ -79,7 +79,7 @@ struct ListenerSettings {
             }
             let name = entry.name ?? "PLAINTEXT"
             if listeners.contains(where: { $0.name == name }) {
-                throw ConfigurationError(listen, "\(listen.key) has two listeners \(name)")
+                throw ConfigurationError(listen, "\(listen.key) has two listeners named \(name)")
             }
             if let other = listeners.first(where: { $0.address == entry.address }) {
                 throw ConfigurationError(listen, "\(listen.key) has \(other.name) and \(name) both at \(entry.address)")
@@ -89,7 +89,7 @@ struct ListenerSettings {
         guard !listeners.isEmpty else {
             throw ConfigurationError(
                 listen,
-                "\(listen.key) has controllers' listeners alone, and every node serves clients: add one, for instance PLAINTEXT://0.0.0.0:9092"
+                "\(listen.key) has only controller listeners, but every node serves clients: add a client listener, for instance PLAINTEXT://0.0.0.0:9092"
             )
         }
         return listeners
@@ -116,9 +116,10 @@ struct ListenerSettings {
         case nil:
             throw ConfigurationError(
                 listen,
-                "what listener \(name) speaks is not known: name it PLAINTEXT or SSL, or add \(name):SSL to listener.security.protocol.map")
+                "listener \(name) has no security protocol: name it PLAINTEXT or SSL, or add \(name):SSL to listener.security.protocol.map")
         case let other?:
-            throw ConfigurationError(listen, "listener \(name) is to speak \(other): PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL are known")
+            throw ConfigurationError(
+                listen, "listener \(name) has the unknown security protocol \(other): expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
         }
     }
 
@@ -137,7 +138,7 @@ struct ListenerSettings {
             }
             guard let index = listeners.firstIndex(where: { $0.name == name }) else {
                 throw ConfigurationError(
-                    setting, "\(setting.key) names \(name), and the listeners are \(listeners.map(\.name).joined(separator: ", "))")
+                    setting, "\(setting.key) names \(name), but the listeners are \(listeners.map(\.name).joined(separator: ", "))")
             }
             listeners[index].advertised = entry.address
         }
@@ -161,11 +162,14 @@ struct ListenerSettings {
             let known = Self.ofTLS.union(Self.ofLogin)
             guard let (listener, rest) = Self.split(key), known.contains(rest) else {
                 throw ConfigurationError(
-                    setting, "\(setting.key) is no setting of a listener; those are \(known.sorted().joined(separator: ", "))")
+                    setting, "\(setting.key) is not a listener setting; the listener settings are \(known.sorted().joined(separator: ", "))"
+                )
             }
             guard ["peers", "admin"].contains(listener) || listeners.contains(where: { $0.name.lowercased() == listener }) else {
                 throw ConfigurationError(
-                    setting, "\(setting.key) is for a listener that there is not: \(listeners.map(\.name).joined(separator: ", "))")
+                    setting,
+                    "\(setting.key) is for a listener that does not exist; the listeners are \(listeners.map(\.name).joined(separator: ", "))"
+                )
             }
         }
     }

@@ -23,7 +23,7 @@ struct PeerList: Equatable {
                 address.port > 0
             else { throw ConfigurationError(setting, allowed: Self.allowed) }
             guard seen.insert(id).inserted else {
-                throw ConfigurationError(setting, "node \(id) stands twice in \(setting.key)")
+                throw ConfigurationError(setting, "node \(id) is listed twice in \(setting.key)")
             }
             peers.append(Peer(node: NodeID(id), address: address))
         }

@@ -17,7 +17,7 @@ struct QueueOptions: Equatable {
         case (nil, nil): return nil
         case (let alone?, nil), (nil, let alone?):
             let missing: OwnKey = alone.setting.key == OwnKey.queueBroker.rawValue ? .queueFiler : .queueBroker
-            throw ConfigurationError(alone.setting, "\(alone.setting.key) is set, and \(missing.rawValue) is not: both are needed")
+            throw ConfigurationError(alone.setting, "\(alone.setting.key) is set, but \(missing.rawValue) is not: both are needed")
         }
     }
 }

@@ -14,13 +14,14 @@ extension ServeOptions {
         // Two programs' files in one directory: neither could tell what is its own.
         if FileManager.default.fileExists(atPath: dataDirectory + "/meta.properties") {
             throw ConfigurationError(
-                "the data directory \(dataDirectory) holds Kafka's data: give Martlet one of its own by data-dir (it replaces log.dirs)")
+                "the data directory \(dataDirectory) holds Kafka's data: set data-dir (which replaces log.dirs) to a separate directory for Martlet"
+            )
         }
         var doors = listeners.map { ("listen", $0.address) } + [("admin-listen", admin.listen)]
         if let peers = try peerAddresses() { doors.append((peerListen == nil ? "peers" : "peer-listen", peers.listen)) }
         for (index, door) in doors.enumerated() {
             guard let other = doors[..<index].first(where: { $0.1.collides(with: door.1) }) else { continue }
-            throw ConfigurationError("\(other.0) and \(door.0) are both at port \(door.1.port): give each its own")
+            throw ConfigurationError("\(other.0) and \(door.0) both use port \(door.1.port): give each its own port")
         }
     }
 }

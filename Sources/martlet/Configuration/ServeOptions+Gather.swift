@@ -5,7 +5,7 @@ extension ServeOptions {
             if setting.isSecret, case .file(let path) = setting.source { path } else { nil }
         }
         return Set(files).sorted().filter(FileProblem.isReadableByAll).map {
-            "\($0) holds a secret, and everybody on this machine can read it: chmod o-r \($0)"
+            "\($0) holds a secret, and every user on this machine can read it: chmod o-r \($0)"
         }
     }
 

@@ -79,7 +79,9 @@ struct ServeOptions {
         do throws(ConfigProblem) {
             return try definition.normalized(size.map { "\($0.bytes)" } ?? setting.value)
         } catch {
-            throw ConfigurationError(setting, definition.unit == .bytes ? "\(error.message), also as 64KiB, 64MiB or 1GiB" : error.message)
+            throw ConfigurationError(
+                setting,
+                definition.unit == .bytes ? "\(error.message); sizes such as 64KiB, 64MiB or 1GiB are also accepted" : error.message)
         }
     }
 
@@ -89,7 +91,7 @@ struct ServeOptions {
         case .dataDir:
             guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             guard setting.key != "log.dirs" || !value.contains(",") else {
-                throw ConfigurationError(setting, allowed: "one directory: a node has one")
+                throw ConfigurationError(setting, allowed: "one directory: multiple log directories are not supported")
             }
             dataDirectory = value
         case .listen: node.settings["listeners"] = value
@@ -113,7 +115,7 @@ struct ServeOptions {
             guard level < known.upperBound else { break }
             node.features = known.lowerBound...level
             warnings.append(
-                "\(key.rawValue): this node acts as if it knew no feature level above \(level); its release knows \(known.upperBound)")
+                "\(key.rawValue): this node supports no feature level above \(level), although its release supports \(known.upperBound)")
         case .logLevel:
             guard let level = LogLevel(name: value) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             logLevel = level
@@ -129,14 +131,15 @@ struct ServeOptions {
             switch KafkaOnly(setting, hasPeers: hasPeers) {
             case .idle?: return kafkaOnly.append(setting.key)
             case .ignored(let why)?: return warnings.append("\(setting.key) has no effect in Martlet: \(why)")
-            case .refused(let instead)?: throw ConfigurationError(setting, "\(setting.key) is not taken: \(instead)")
+            case .refused(let instead)?: throw ConfigurationError(setting, "\(setting.key) is not supported: \(instead)")
             case nil: break
             }
             let near = Spelling.suggestion(for: setting.key, among: SettingTable.names)
-            throw ConfigurationError(setting, "\(setting.key) is no setting that Martlet knows\(near)")
+            throw ConfigurationError(setting, "\(setting.key) is not a known setting\(near)")
         }
         guard definition.update != .ofNode else {
-            throw ConfigurationError(setting, "\(setting.key) stands in the cluster, not here: see martlet cluster --help")
+            throw ConfigurationError(
+                setting, "\(setting.key) is stored in the cluster's metadata and cannot be set here: see martlet cluster --help")
         }
         let value = try Self.normalized(setting, definition)
         node.settings[setting.key] = value
@@ -159,8 +162,8 @@ extension ServeOptions {
         guard let listen = peerListen ?? listed else {
             guard peers.peers.isEmpty else {
                 throw ConfigurationError(
-                    "peers names nodes \(peers.peers.map { "\($0.node)" }.joined(separator: ", ")), and this is node \(node.id): set node.id to one of "
-                        + "them, or, to join them, peer-listen to the address where they reach this node")
+                    "peers lists nodes \(peers.peers.map { "\($0.node)" }.joined(separator: ", ")), but this is node \(node.id): set node.id to one of "
+                        + "them, or, to join them, set peer-listen to the address where they can reach this node")
             }
             return nil
         }

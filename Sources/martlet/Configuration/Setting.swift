@@ -32,7 +32,7 @@ struct ConfigurationError: Error, Hashable, CustomStringConvertible {
     init(_ description: String) { self.description = description }
 
     init(_ setting: Setting, allowed: String) {
-        description = "\(setting.source): \(setting.key)=\(setting.shownValue) is not valid: allowed is \(allowed)"
+        description = "\(setting.source): \(setting.key)=\(setting.shownValue) is not valid: expected \(allowed)"
     }
 
     init(_ setting: Setting, _ why: String) { description = "\(setting.source): \(why)" }

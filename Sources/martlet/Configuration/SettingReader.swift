@@ -23,6 +23,6 @@ struct SettingReader {
         if setting.key == other.key {
             return ConfigurationError(setting, "\(setting.key) is given twice: as \(other.shownValue) and as \(setting.shownValue)")
         }
-        return ConfigurationError(setting, "\(other.key) and \(setting.key) mean the same: give one of them")
+        return ConfigurationError(setting, "\(other.key) and \(setting.key) are the same setting: give only one of them")
     }
 }

@@ -18,13 +18,13 @@ enum Password {
     /// Asks whoever sits at the terminal, who does not see what he types; else takes the first line of standard input.
     static func ask(_ question: String) throws -> String {
         guard isatty(STDIN_FILENO) == 1 else { return try first(of: readLine() ?? "", from: "standard input") }
-        guard let typed = getpass("\(question): ") else { throw ValidationError("there is no terminal to ask for a password") }
+        guard let typed = getpass("\(question): ") else { throw ValidationError("there is no terminal to prompt for a password") }
         return try first(of: String(cString: typed), from: "the terminal")
     }
 
     private static func first(of text: String, from place: String) throws -> String {
         let line = text.split(whereSeparator: \.isNewline).first.map(String.init) ?? ""
-        guard !line.isEmpty else { throw ValidationError("no password came from \(place)") }
+        guard !line.isEmpty else { throw ValidationError("no password was read from \(place)") }
         return line
     }
 }

@@ -39,7 +39,7 @@ enum TextFile {
             }
             if count == 0 { return WrittenText.decode(bytes) }
             bytes += part[..<count]
-            guard bytes.count <= bytesMax else { throw FileProblem(description: "it has more than \(ByteSize(bytes: bytesMax))") }
+            guard bytes.count <= bytesMax else { throw FileProblem(description: "it is larger than \(ByteSize(bytes: bytesMax))") }
         }
     }
 }

@@ -13,7 +13,7 @@ enum WrittenNumber {
             && groups.joined().allSatisfy { $0.isASCII && $0.isNumber }
         if isGrouped, let number = Number(groups.joined()) {
             guard groups.count == 2, text.contains(",") || text.contains(".") else { return number }
-            throw Problem(description: "\(text) may mean \(groups[0]) or \(number): write it without a mark between thousands")
+            throw Problem(description: "\(text) may mean \(groups[0]) or \(number): write it without a thousands separator")
         }
         let scientific = text.uppercased().replacing(",", with: ".").split(separator: "E+")
         if scientific.count == 2, let power = Int(scientific[1]), Double(scientific[0]) != nil {
@@ -21,8 +21,8 @@ enum WrittenNumber {
             // 5.012E+03 has all digits of 5012. 1.2E+12 has lost ten.
             if parts.count <= 2, (parts.count == 2 ? parts[1].count : 0) == power, let number = Number(parts.joined()) { return number }
             throw Problem(
-                description: "\(text) has lost its last digits in a spreadsheet: show that column as whole numbers, and save it again")
+                description: "\(text) has lost its last digits in a spreadsheet: format that column as whole numbers, and save it again")
         }
-        throw Problem(description: "\(text.isEmpty ? "nothing" : text) is no whole number")
+        throw Problem(description: "\(text.isEmpty ? "an empty value" : text) is not a whole number")
     }
 }

@@ -27,7 +27,7 @@ struct AdminTLS: Sendable {
         watcher.start(on: loops.next())
         Signals.onHangUp { watcher.readAnew() }
         let acceptor = TLSAcceptor(
-            name: "the admin HTTP", contexts: contexts, policy: options.policy, queues: HandshakeQueues(loops), patience: patience,
+            name: "the admin port", contexts: contexts, policy: options.policy, queues: HandshakeQueues(loops), patience: patience,
             environment: environment)
         return { channel, secured in try acceptor.accept(channel) { certificate in try secured(certificate != nil) } }
     }

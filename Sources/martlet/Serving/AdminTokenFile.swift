@@ -28,7 +28,7 @@ final class AdminTokenFile: Sendable {
                 state.token = try AdminToken.read(path)
                 state.problem = nil
             } catch {
-                if state.problem != error.description { environment.log(.error, "admin.token-file: the token in use stays: \(error)") }
+                if state.problem != error.description { environment.log(.error, "admin.token-file: keeping the current token: \(error)") }
                 state.problem = error.description
             }
             return state.token

@@ -34,9 +34,9 @@ final class ClientDoors: CustomStringConvertible {
             if let guess { environment.log(.warning, guess) }
             let speaksTLS = listener.security != .plaintext
             addresses.append(ClientAddress(Endpoint(listener: listener.name, host: told.host, port: told.port), speaksTLS: speaksTLS))
-            let spoken = [speaksTLS ? "TLS" : nil, listener.login == nil ? nil : "logins"].compactMap(\.self)
+            let spoken = [speaksTLS ? "TLS" : nil, listener.login == nil ? nil : "SASL"].compactMap(\.self)
             texts.append(
-                "\(listener.address)\(spoken.isEmpty ? "" : " (\(spoken.joined(separator: ", ")))")\(told == listener.address ? "" : " (told to connect to \(told))")"
+                "\(listener.address)\(spoken.isEmpty ? "" : " (\(spoken.joined(separator: ", ")))")\(told == listener.address ? "" : " (advertised as \(told))")"
             )
         }
         self.addresses = addresses

@@ -48,7 +48,7 @@ struct ClientTLS: ConnectionSecurity {
             case .uri: certificate.uris.first
             }
         guard let text else {
-            throw TLSProblem("its certificate (\(certificate.subject)) has no \(name.rawValue) among its names, as tls.principal asks for")
+            throw TLSProblem("its certificate (\(certificate.subject)) has no \(name.rawValue) name, which tls.principal requires")
         }
         guard let name = rules.apply(to: text) else {
             throw TLSProblem("no rule of ssl.principal.mapping.rules matches its name, \(text)")

@@ -30,7 +30,8 @@ struct ClusterEntry {
             guard cluster.founders == [own] else {
                 let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
                 throw ConfigurationError(
-                    "\(options.dataDirectory) belongs to a cluster that nodes \(founders) founded: say with --peers where they are")
+                    "\(options.dataDirectory) belongs to a cluster that was bootstrapped by nodes \(founders): give their addresses with --peers"
+                )
             }
             if known == nil { try cluster.write(to: disk) }
             return ClusterEntry(mesh: nil, cluster: cluster, desk: nil, watcher: nil)
@@ -53,7 +54,7 @@ struct ClusterEntry {
         try cluster.write(to: disk)
         mesh.introduce(PeerIntroduction(voter: own, cluster: cluster.number, founders: cluster.founders))
         let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
-        logger.info("this node \(cluster.founders.contains(own) ? "founds" : "joins") the cluster of nodes \(founders)")
+        logger.info("this node \(cluster.founders.contains(own) ? "bootstraps" : "joins") the cluster of nodes \(founders)")
         return ClusterEntry(mesh: mesh, cluster: cluster, desk: desk, watcher: watcher)
     }
 
@@ -69,8 +70,9 @@ struct ClusterEntry {
         guard strangers.count * 2 > others.count + 1 else { return }
         throw ConfigurationError(
             """
-            \(options.dataDirectory) belongs to another cluster than nodes \(strangers.map { "\($0)" }.joined(separator: ", ")): start this node \
-            with an empty data directory to have it join theirs, or without --peers to go on with its own
+            \(options.dataDirectory) belongs to a different cluster than nodes \(strangers.map { "\($0)" }.joined(separator: ", ")): start this node \
+            with an empty data directory to join their cluster, or without \
+            --peers to keep its own
             """)
     }
 

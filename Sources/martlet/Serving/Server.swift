@@ -58,10 +58,10 @@ struct Server {
         let console = options.console.map { WebConsole($0, of: options, access: adminConfiguration.access, logger: logger) }
         adminConfiguration.console = console
         let admin = try await AdminServer.start(adminConfiguration, logger: quietLogger)
-        for setting in options.given { logger.debug("\(setting.key)=\(setting.shownValue), says \(setting.source)") }
+        for setting in options.given { logger.debug("\(setting.key)=\(setting.shownValue), from \(setting.source)") }
         if filesMax < Self.filesWanted {
             logger.warning(
-                "this process may have only \(filesMax) files and sockets open, one for each connection and each partition: raise the limit (ulimit -n, LimitNOFILE)"
+                "this process may open only \(filesMax) files and sockets, and needs one for each connection and each partition: raise the limit (ulimit -n, LimitNOFILE)"
             )
         }
         #if MARTLET_UNOPTIMISED
@@ -94,7 +94,7 @@ struct Server {
         }
         try await waitUntilReady(node)
         try await doors.open(node.gateway.connections) { core in
-            guard let body = cores.body(of: core) as? NodeCore else { violated("a core's body is a node's core") }
+            guard let body = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
             return body.gateway.door
         }
         await console?.open(node)
@@ -109,7 +109,7 @@ struct Server {
         check?.cancel()
         admin.stops()
         await console?.close()
-        logger.info("stopping: leaders are handed over, connections drain, then everything is checkpointed")
+        logger.info("stopping: transferring leadership, draining connections, then writing checkpoints")
         if await handOver(node, cores: cores) { await letClientsMove(cores) }
         try await doors.close()
         await stop(node, cores: cores)
@@ -124,7 +124,9 @@ struct Server {
     private static func visit(_ store: S3Store, _ environment: MachineEnvironment) {
         environment.archivingLane.run {
             do throws(ObjectStoreError) {
-                let remark = try store.probe() ? "" : "; it does not know If-None-Match, so objects are protected by their names alone"
+                let remark =
+                    try store.probe()
+                    ? "" : "; it does not support If-None-Match, so only their unique names protect objects from being overwritten"
                 environment.log(.info, "records are archived in \(store.address)\(remark)")
             } catch {
                 environment.log(.error, "the archive \(store.address) cannot be used: \(error); records stay on this node until it can")
@@ -155,11 +157,11 @@ struct Server {
         var waited = 0
         while let obstacle = node.obstacle() {
             if ContinuousClock.now > deadline, node.obstacle(needsLeaders: false) == nil {
-                return logger.warning("clients are let in though \(obstacle)")
+                return logger.warning("accepting clients although \(obstacle)")
             }
             try await Task.sleep(for: .milliseconds(5))
             waited += 1
-            if waited % 1000 == 0 { logger.warning("clients are not let in yet, after \(waited / 200) s: \(obstacle)") }
+            if waited % 1000 == 0 { logger.warning("not accepting clients yet, after \(waited / 200) s: \(obstacle)") }
         }
     }
 
@@ -177,7 +179,7 @@ struct Server {
             hadSome = true
             await pause(.milliseconds(20))
         }
-        logger.warning("others did not take over all that this node leads in time")
+        logger.warning("timed out before all leadership was transferred to other nodes")
         return hadSome
     }
 
@@ -207,7 +209,7 @@ struct Server {
             await pause(.milliseconds(10))
             open = await connectionCount(cores)
         }
-        if open > 0 { logger.warning("\(open) connections did not take their last answers in time and are closed") }
+        if open > 0 { logger.warning("closing \(open) connections that did not read their last responses in time") }
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
             node.checkpointAll { done.resume() }
         }
@@ -218,7 +220,7 @@ struct Server {
     {
         await withCheckedContinuation { (done: CheckedContinuation<Value, Never>) in
             cores.loop(of: core).execute {
-                guard let nodeCore = cores.body(of: core) as? NodeCore else { violated("a core's body is a node's core") }
+                guard let nodeCore = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
                 done.resume(returning: body(nodeCore))
             }
         }

@@ -26,7 +26,7 @@ struct TokenKeyUpdates {
             return true
         } catch {
             if case .file = options.place { throw error }
-            environment.log(.warning, "\(error); nobody logs in by a token until it can be read")
+            environment.log(.warning, "\(error); OAUTHBEARER authentication fails until the keys can be read")
             return false
         }
     }
@@ -40,10 +40,10 @@ struct TokenKeyUpdates {
             await pause(told == nil ? refresh : wait, isFailing: told != nil)
             do throws(Problem) {
                 try await read()
-                if told != nil { environment.log(.info, "\(options.address): the keys of tokens can be read again") }
+                if told != nil { environment.log(.info, "\(options.address): the token signing keys can be read again") }
                 (wait, told) = (options.backoff.lowerBound, nil)
             } catch {
-                if told != error.description { environment.log(.error, "\(error); those that are known stay") }
+                if told != error.description { environment.log(.error, "\(error); keeping the current keys") }
                 told = error.description
                 wait = min(wait * 2, options.backoff.upperBound)
             }
@@ -92,7 +92,7 @@ struct TokenKeyUpdates {
                 throw Problem(description: "\(options.address) cannot be read: \(error)")
             }
             guard answer.isGood else {
-                throw Problem(description: "\(options.address) answers with status \(answer.status), not with keys")
+                throw Problem(description: "\(options.address) returned status \(answer.status) instead of keys")
             }
             return answer.text
         }

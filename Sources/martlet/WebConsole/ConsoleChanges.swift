@@ -21,7 +21,7 @@ enum ConsoleChanges {
             case "reset-offsets": CommitPlan.self
             case "delete-group": DeleteGroup.self
             case "abort-transaction": AbortTransaction.self
-            default: throw ConsoleProblem(.notFound, "the console knows no change \(name)")
+            default: throw ConsoleProblem(.notFound, "the console has no action \(name)")
             }
         return try JSONDecoder().decode(kind, from: body)
     }
@@ -99,7 +99,7 @@ enum ConsoleChanges {
         var plan: [PlannedOffset]
 
         func make(_ client: KafkaClient) async throws -> String {
-            try GroupMessages.requireNoMembers(try await client.existingGroup(group), to: "to move offsets")
+            try GroupMessages.requireNoMembers(try await client.existingGroup(group), to: "resetting offsets")
             let committed = try await client.committedOffsets(of: group)
             var offsets: [TopicPartition: GroupOffset] = [:]
             for planned in plan {
@@ -107,7 +107,7 @@ enum ConsoleChanges {
                 guard planned.new >= 0 else { throw ConsoleProblem(.badRequest, "the offset for \(place) must not be negative") }
                 guard committed[place]?.offset == planned.committed else {
                     throw ConsoleProblem(
-                        .badRequest, "the group has committed another offset of \(place) since the preview: make a new one")
+                        .badRequest, "the group has committed a different offset for \(place) since the preview: preview again")
                 }
                 offsets[place] = GroupOffset(offset: planned.new)
             }
@@ -132,7 +132,7 @@ enum ConsoleChanges {
 
         func make(_ client: KafkaClient) async throws -> String {
             guard case let open?? = try await client.describeTransactions([id]).first, open.summary.isOpen, open.startedAtMs == startedAtMs
-            else { throw ConsoleProblem(.badRequest, "that transaction of \(id) has ended already") }
+            else { throw ConsoleProblem(.badRequest, "that transaction of \(id) has already ended") }
             try await client.abortTransaction(of: id, timeoutMs: open.timeoutMs)
             return "aborted transaction \(id)"
         }

@@ -39,7 +39,7 @@ extension ConsolePages {
         var notes: [String] = []
         var disks: [ClusterPage.Disk] = []
         for node in report.nodes where node.problem == nil {
-            disks += await part("the disk of node \(node.id) is not known", &notes) { try await self.disks(of: node.id) } ?? []
+            disks += await part("disk usage of node \(node.id) is unavailable", &notes) { try await self.disks(of: node.id) } ?? []
         }
         let findings = await guest.viewer.findings(given: report, client)
         let isWell = report.isWell && findings.isEmpty
@@ -112,7 +112,7 @@ extension ConsolePages {
         var notes: [String] = []
         // All partitions are asked: a transaction that no coordinator knows holds readers back, too.
         let places = topics.flatMap { topic in topic.partitions.filter { $0.leader >= 0 }.map { TopicPartition(topic.name, $0.index) } }
-        let held = await part("where readers wait is not known", &notes) {
+        let held = await part("blocked consumers cannot be shown", &notes) {
             try await client.heldBack(in: client.offsets(of: .latest, in: places))
         }
         return TransactionsPage(open: paging.rows(of: open).map { TransactionLine($0) }, paging: paging, heldBack: held ?? [], notes: notes)

@@ -61,7 +61,7 @@ extension ConsolePages {
         // Each member is told once, and what clients note with a commit may be long.
         for index in rows.indices { (rows[index].client, rows[index].host, rows[index].metadata) = (nil, nil, nil) }
         let ends = rows.compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }
-        let held = await part("whether transactions hold it back is not known", &notes) {
+        let held = await part("blocking transactions cannot be shown", &notes) {
             try await client.heldBack(in: Dictionary(ends, uniquingKeysWith: { $1 }))
         }
         let may = try await allowed {
@@ -87,7 +87,7 @@ extension ConsolePages {
             default: .shift(try query.number("at"))
             }
         let group = try await client.existingGroup(query.text("name"))
-        try GroupMessages.requireNoMembers(group, to: "to move offsets")
+        try GroupMessages.requireNoMembers(group, to: "resetting offsets")
         let committed = try await client.committedOffsets(of: group.id)
         var places = committed.keys.sorted()
         if let topic = query["topic"] {
@@ -96,7 +96,7 @@ extension ConsolePages {
             }
             places = try await selection.places(client)
         }
-        if places.isEmpty { throw ConsoleProblem(.badRequest, "group \(group.id) has committed nothing: name a topic") }
+        if places.isEmpty { throw ConsoleProblem(.badRequest, "group \(group.id) has no committed offsets: name a topic") }
         return try await client.planReset(of: places, to: target, committed: committed)
     }
 }

@@ -113,7 +113,7 @@ extension ConsolePages {
         let topic = try await client.topic(query.text("name"))
         let places = (try query.index("partition").map { [$0] } ?? topic.partitions.map(\.index)).map { TopicPartition(topic.name, $0) }
         guard places.count <= Self.partitionsMax else {
-            throw ConsoleProblem(.badRequest, "at most \(Self.partitionsMax) partitions are read together: choose one")
+            throw ConsoleProblem(.badRequest, "at most \(Self.partitionsMax) partitions can be read at once: choose one")
         }
         let from = try query.choice("from", of: "newest", "live", "oldest", "offset", "time")
         var search = RecordSearch(topic.name, client)

@@ -45,7 +45,7 @@ struct ConsoleProblem: Error {
     private static func advice(for error: KafkaClientError) -> String {
         switch error {
         case .cannotConnect(_, .tls): ". The console trusts the CAs of console.ca, or else of tls.ca"
-        case .cannotConnect: ". If that node runs, name in console.listener a listener whose advertised addresses the nodes reach"
+        case .cannotConnect: ". If that node is running, set console.listener to a listener whose advertised addresses the nodes can reach"
         default: ""
         }
     }

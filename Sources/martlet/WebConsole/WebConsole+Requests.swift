@@ -80,7 +80,7 @@ extension WebConsole: ConsoleBackend {
             if let cause = guest.readOnly { throw ConsoleProblem(.forbidden, cause) }
             let change = try ConsoleChanges.read(request.name, body)
             let done = try await guest.viewer.change { try await change.make($0) }
-            logger.info("console: \((guest.viewer.login?.user ?? "somebody with the admin token").plain()) \(done.plain())")
+            logger.info("console: \((guest.viewer.login?.user ?? "a user with the admin token").plain()) \(done.plain())")
             return try Self.json(done)
         }
     }

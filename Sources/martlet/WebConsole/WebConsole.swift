@@ -86,7 +86,7 @@ actor WebConsole {
         self.door = door
         mechanisms = console.listener?.login?.mechanisms ?? []
         anonymous = console.listener?.login == nil ? door.map { Viewer($0, login: nil) } : nil
-        let advice = "for the admin token to change something here, set console.listener=\(console.listener?.name ?? "")"
+        let advice = "to allow changes with the admin token, set console.listener=\(console.listener?.name ?? "")"
         loginIsReadOnly = console.listener?.login == nil && !console.tokenAllowsChanges ? advice : nil
         let names = ["localhost", options.admin.listen.host] + options.listeners.map { advertised($0).host }
         hosts = access.token == nil && options.admin.tls == nil ? Set(names.map { $0.lowercased() }) : nil
@@ -105,7 +105,7 @@ actor WebConsole {
     /// Runs `work` unless too much is under way.
     func limited<Value: Sendable>(_ work: @Sendable () async throws -> Value) async throws -> Value {
         guard requests < Self.requestsMax else {
-            throw ConsoleProblem(.unavailable, "the console works on \(Self.requestsMax) requests already")
+            throw ConsoleProblem(.unavailable, "the console is already handling \(Self.requestsMax) requests")
         }
         requests += 1
         defer { requests -= 1 }
@@ -141,8 +141,8 @@ actor WebConsole {
         guard let door else {
             throw ConsoleProblem(
                 .forbidden,
-                "the console has no listener to ask the cluster through: it has no client certificate, and takes no listener that is more closed "
-                    + "than the admin HTTP. Add one where users log in (SASL_SSL), or name one in console.listener")
+                "the console has no listener to connect through: it has no client certificate, and does not use a listener that is more restricted "
+                    + "than the admin port. Add a listener with SASL authentication (SASL_SSL), or name one in console.listener")
         }
         guard let node else { throw ConsoleProblem(.unavailable, "the node is starting or stopping") }
         return (node, door)
@@ -161,7 +161,7 @@ actor WebConsole {
         }
         guard let anonymous, access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) else { return nil }
         let how = access.token == nil ? "set admin.token and console.listener, and log in with that token" : "log in with the admin token"
-        return Guest(viewer: anonymous, readOnly: "to change something here, \(how)", noRecords: Self.addressBinding(of: nil, node))
+        return Guest(viewer: anonymous, readOnly: "to make changes, \(how)", noRecords: Self.addressBinding(of: nil, node))
     }
 
     /// The cluster sees the node's address and not the browser's, so a rule that names addresses would be applied to the wrong one.
@@ -174,7 +174,8 @@ actor WebConsole {
         if isKnown, settings.superUsers.contains(principal) { return nil }
         let rules = isKnown ? Array(all.rules(of: principal)) + Array(all.rules(of: AccessRule.everybody)) : all.inOrder
         guard rules.contains(where: { $0.host.text != "*" }) else { return nil }
-        return "rules for this user depend on the client's address, and the console has the node's: it shows no records and changes nothing"
+        return
+            "this user's ACLs depend on the client's address, but the console connects from the node's: it shows no records and makes no changes"
     }
 
     // MARK: Sessions
@@ -184,11 +185,13 @@ actor WebConsole {
         let door = try serving(request).door
         let token = access.token == nil ? nil : credentials.token.map { "Bearer \($0)" }
         guard access.admits(authorization: token ?? request.authorization, hasCertificate: token == nil && request.hasCertificate) else {
-            throw ConsoleProblem(.needsLogin, access.token == nil ? "this port asks for a client certificate" : "the admin token is wrong")
+            throw ConsoleProblem(.needsLogin, access.token == nil ? "this port requires a client certificate" : "the admin token is wrong")
         }
         let viewer: Viewer
         if let anonymous {
-            guard token != nil else { throw ConsoleProblem(.needsLogin, "no users log in here: it takes the token of admin.token") }
+            guard token != nil else {
+                throw ConsoleProblem(.needsLogin, "this console has no user logins: log in with the token in admin.token")
+            }
             viewer = anonymous
         } else {
             viewer = Viewer(door, login: try login(credentials))
@@ -205,7 +208,7 @@ actor WebConsole {
 
     private func login(_ credentials: Credentials) throws -> ClientLogin {
         guard let mechanism = mechanisms.first(where: { $0.name == credentials.mechanism ?? $0.name }) else {
-            throw ConsoleProblem(.badRequest, "users log in by \(mechanisms.map(\.name).joined(separator: ", "))")
+            throw ConsoleProblem(.badRequest, "the supported SASL mechanisms are \(mechanisms.map(\.name).joined(separator: ", "))")
         }
         guard let user = mechanism == .oauthBearer ? "a token's user" : credentials.user, let password = credentials.password,
             !user.isEmpty, !password.isEmpty, !(user + password).utf8.contains(0)

@@ -5,9 +5,9 @@ import KafkaProtocol
 
 struct AclsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "acls", abstract: "Who may do what: rules as Kafka has them (ACLs).",
+        commandName: "acls", abstract: "Manage authorization: Kafka's access control lists (ACLs).",
         discussion: """
-            Nodes go by them where authorizer.class.name is set: docs/security.md.
+            Nodes enforce ACLs when authorizer.class.name is set. See docs/security.md.
 
             EXAMPLES
               martlet acls add alice --producer --topic orders
@@ -48,9 +48,9 @@ struct RuleLine: Encodable {
 
 struct ListRules: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List rules.",
+        commandName: "list", abstract: "List ACLs.",
         discussion: """
-            A resource that is named lists all rules that concern it, also those for all names that begin as its does.
+            If you name a resource, the list has every ACL that applies to it, including prefixed and wildcard ACLs.
 
             EXAMPLES
               martlet acls list
@@ -62,7 +62,7 @@ struct ListRules: AsyncParsableCommand {
 
     @OptionGroup var resources: ResourceOptions
 
-    @Option(help: ArgumentHelp("Whose rules alone.", valueName: "name")) var principal: String?
+    @Option(help: ArgumentHelp("Only the ACLs of this principal.", valueName: "name")) var principal: String?
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -86,9 +86,9 @@ struct ListRules: AsyncParsableCommand {
 
 struct AddRules: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "Allow somebody something, or deny it.",
+        commandName: "add", abstract: "Add ACLs that allow or deny operations.",
         discussion: """
-            Who may read, write, delete or alter something may also know that it is there.
+            Allowing read, write, delete or alter on a resource also allows describe.
 
             EXAMPLES
               martlet acls add alice --producer --topic orders
@@ -110,7 +110,7 @@ struct AddRules: AsyncParsableCommand {
 
 struct RemoveRules: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "remove", abstract: "Take back rules, named as they were made.",
+        commandName: "remove", abstract: "Remove ACLs. Give the same options as when you added them.",
         discussion: """
             EXAMPLES
               martlet acls remove alice --producer --topic orders
@@ -132,7 +132,7 @@ struct RemoveRules: AsyncParsableCommand {
             return filter
         }
         let removed = try await cluster.withClient { client in try await client.removeRules(filters) }
-        guard !removed.isEmpty else { throw ValidationError("there is no such rule: see martlet acls list") }
+        guard !removed.isEmpty else { throw ValidationError("there is no such ACL: see martlet acls list") }
         for rule in removed { Console.line("removed: \(rule)") }
     }
 }

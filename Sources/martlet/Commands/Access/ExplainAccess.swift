@@ -5,7 +5,7 @@ import KafkaProtocol
 
 struct ExplainAccess: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "explain", abstract: "Tell why somebody may do something, or may not.",
+        commandName: "explain", abstract: "Explain why a user is allowed or denied an operation.",
         discussion: """
             EXAMPLES
               martlet acls explain alice read --topic orders
@@ -14,13 +14,13 @@ struct ExplainAccess: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "Who: the name of a user.") var principal: String
+    @Argument(help: "The user's name.") var principal: String
 
-    @Argument(help: "What, for instance read.") var operation: String
+    @Argument(help: "The operation, for example read.") var operation: String
 
     @OptionGroup var resources: ResourceOptions
 
-    @Option(help: ArgumentHelp("From which address.", valueName: "address")) var host = "127.0.0.1"
+    @Option(help: ArgumentHelp("The client's address.", valueName: "address")) var host = "127.0.0.1"
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -33,10 +33,10 @@ struct ExplainAccess: AsyncParsableCommand {
     func validate() throws {
         guard AccessOperation(name: operation) != nil else {
             let known = AccessOperation.allCases.map(\.description).joined(separator: ", ")
-            throw ValidationError("\(operation) is no operation: expected \(known)")
+            throw ValidationError("\(operation) is not an operation: expected \(known)")
         }
         guard !resources.patterns.isEmpty, !resources.prefixed else {
-            throw ValidationError("name what it is done to: --topic, --group, --transactional-id or --cluster")
+            throw ValidationError("name a resource: --topic, --group, --transactional-id or --cluster")
         }
     }
 
@@ -58,10 +58,10 @@ struct ExplainAccess: AsyncParsableCommand {
 
     private static func text(_ explanation: Explanation, _ who: Name) -> String {
         switch explanation {
-        case .superUser: "\(who.text) is one of super.users"
+        case .superUser: "\(who.text) is in super.users"
         case .rule(let rule): "\(rule)"
-        case .unruled: "no rule is about it, and allow.everyone.if.no.acl.found is true"
-        case .nothing: "no rule allows it"
+        case .unruled: "the resource has no ACL, and allow.everyone.if.no.acl.found is true"
+        case .nothing: "no ACL allows it"
         }
     }
 }

@@ -5,9 +5,9 @@ import Quotas
 
 struct QuotasCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "quotas", abstract: "How much clients may use up in a second.",
+        commandName: "quotas", abstract: "Manage client quotas.",
         discussion: """
-            Who is beyond a quota is served, and then rests: docs/security.md.
+            A client that exceeds its quota gets its response and is then throttled. See docs/security.md.
 
             EXAMPLES
               martlet quotas set --principal alice producer_byte_rate=10MiB consumer_byte_rate=20MiB
@@ -21,24 +21,26 @@ struct QuotasCommand: ParsableCommand {
 
 /// Whom quotas are for.
 struct QuotaOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("A user. With --client-id: only with that program.", valueName: "name")) var principal: String?
+    @Option(help: ArgumentHelp("A user. With --client-id: only that user's clients with that id.", valueName: "name")) var principal:
+        String?
 
-    @Flag(help: "Each user that has no quota of its own.") var principalDefaults = false
+    @Flag(help: "The default for users that have no quota of their own.") var principalDefaults = false
 
-    @Option(help: ArgumentHelp("What clients call themselves (client.id).", valueName: "id")) var clientId: String?
+    @Option(help: ArgumentHelp("A client id (client.id).", valueName: "id")) var clientId: String?
 
-    @Flag(help: "Each client id that has no quota of its own.") var clientDefaults = false
+    @Flag(help: "The default for client ids that have no quota of their own.") var clientDefaults = false
 
-    @Option(help: ArgumentHelp("An address that clients come from.", valueName: "address")) var ip: String?
+    @Option(help: ArgumentHelp("A client IP address.", valueName: "address")) var ip: String?
 
-    @Flag(help: "Each address that has no quota of its own.") var ipDefaults = false
+    @Flag(help: "The default for addresses that have no quota of their own.") var ipDefaults = false
 
     func validate() throws {
         guard !entity.parts.isEmpty else {
-            throw ValidationError("name somebody: --principal, --client-id or --ip, or the same with defaults")
+            throw ValidationError(
+                "name an entity: --principal, --client-id, --ip, --principal-defaults, --client-defaults or --ip-defaults")
         }
         guard principal == nil || !principalDefaults, clientId == nil || !clientDefaults, ip == nil || !ipDefaults else {
-            throw ValidationError("a name and the defaults have quotas of their own: set them one after the other")
+            throw ValidationError("a named entity and the default have separate quotas: use one command for each")
         }
     }
 
@@ -85,7 +87,7 @@ struct ListQuotas: AsyncParsableCommand {
                 })
         case .table:
             Console.table(
-                ["WHO", "QUOTA", "A SECOND"],
+                ["ENTITY", "QUOTA", "PER SECOND"],
                 quotas.flatMap { entity, quotas in
                     quotas.sorted { $0.key < $1.key }.map { name, value in ["\(entity)", name, Self.text(value, of: name)] }
                 })
@@ -104,13 +106,13 @@ struct ListQuotas: AsyncParsableCommand {
 
 struct SetQuotas: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set", abstract: "Set how much somebody may use up in a second, on each node.",
+        commandName: "set", abstract: "Set quotas. Each is a rate per second, enforced by each node separately.",
         discussion: """
-            producer_byte_rate        bytes sent
-            consumer_byte_rate        bytes read
-            request_percentage        time of a core, in percent
-            controller_mutation_rate  partitions made and deleted
-            connection_creation_rate  new connections, of an --ip
+            producer_byte_rate        bytes produced
+            consumer_byte_rate        bytes fetched
+            request_percentage        request handling time, in percent of one core
+            controller_mutation_rate  partitions created and deleted
+            connection_creation_rate  new connections, with --ip
 
             EXAMPLES
               martlet quotas set --principal alice producer_byte_rate=10MiB
@@ -122,7 +124,7 @@ struct SetQuotas: AsyncParsableCommand {
 
     @OptionGroup var options: QuotaOptions
 
-    @Argument(help: ArgumentHelp("What, and how much.", valueName: "quota=value")) var quotas: [KeyValue]
+    @Argument(help: ArgumentHelp("The quotas and their values.", valueName: "quota=value")) var quotas: [KeyValue]
 
     func run() async throws {
         let values = try Dictionary(quotas.map { ($0.key, try Self.value($0)) }) { _, last in last }
@@ -134,10 +136,10 @@ struct SetQuotas: AsyncParsableCommand {
     private static func value(_ quota: KeyValue) throws -> Double? {
         let known = Quota.allCases.map(\.rawValue)
         guard known.contains(quota.key) else {
-            throw ValidationError("\(quota.key) is no quota: expected one of \(known.joined(separator: ", "))")
+            throw ValidationError("\(quota.key) is not a quota: expected one of \(known.joined(separator: ", "))")
         }
         guard let value = Double(quota.value) ?? ByteSize(quota.value).map({ Double($0.bytes) }) else {
-            throw ValidationError("\(quota.key)=\(quota.value): expected a number, or bytes as 10MiB")
+            throw ValidationError("\(quota.key)=\(quota.value): expected a number, or a size such as 10MiB")
         }
         return value
     }
@@ -145,7 +147,7 @@ struct SetQuotas: AsyncParsableCommand {
 
 struct RemoveQuotas: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "remove", abstract: "Take quotas back: those named, or all that somebody has.",
+        commandName: "remove", abstract: "Remove the named quotas of an entity, or all of them.",
         discussion: """
             EXAMPLES
               martlet quotas remove --principal alice
@@ -156,7 +158,7 @@ struct RemoveQuotas: AsyncParsableCommand {
 
     @OptionGroup var options: QuotaOptions
 
-    @Argument(help: ArgumentHelp("Which quotas.", valueName: "quota")) var quotas: [String] = []
+    @Argument(help: ArgumentHelp("The quotas to remove. Default: all.", valueName: "quota")) var quotas: [String] = []
 
     func run() async throws {
         let (entity, named) = (options.entity, quotas)

@@ -5,9 +5,10 @@ import KafkaClient
 
 struct RefusedAccess: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "refused", abstract: "Tell what clients wanted lately and may not do.",
+        commandName: "refused", abstract: "List operations that were recently denied to clients.",
         discussion: """
-            Where authorizer.trial is true it was done all the same: so rules are tried out before they count. Each node remembers some since its start.
+            With authorizer.trial=true a denied operation is listed but still carried out, so you can test ACLs before you enforce \
+            them. Each node remembers a limited number of denials since it started.
 
             EXAMPLES
               martlet acls refused
@@ -47,7 +48,7 @@ struct RefusedAccess: AsyncParsableCommand {
                 lines.map {
                     [
                         "\($0.node)", $0.principal, $0.host, $0.operation, $0.resource, "\($0.times)",
-                        $0.last + ($0.isTrial ? " (done)" : ""),
+                        $0.last + ($0.isTrial ? " (not enforced)" : ""),
                     ]
                 })
         }

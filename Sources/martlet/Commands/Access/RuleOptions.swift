@@ -10,9 +10,9 @@ struct ResourceOptions: ParsableArguments {
 
     @Option(help: ArgumentHelp("A producer's transactional id, or * for all.", valueName: "id")) var transactionalId: [String] = []
 
-    @Flag(help: "The cluster: its settings, nodes, users and rules.") var cluster = false
+    @Flag(help: "The cluster: its settings, nodes, users and ACLs.") var cluster = false
 
-    @Flag(help: "All whose names begin like those given.") var prefixed = false
+    @Flag(help: "Treat the given names as prefixes.") var prefixed = false
 
     var patterns: [ResourcePattern] {
         let named = topic.map { (ResourceType.topic, $0) } + group.map { (.group, $0) } + transactionalId.map { (.transactionalID, $0) }
@@ -20,26 +20,25 @@ struct ResourceOptions: ParsableArguments {
     }
 
     func validate() throws {
-        guard !prefixed || !patterns.isEmpty else { throw ValidationError("--prefixed needs the beginning of a name, as --topic orders.") }
+        guard !prefixed || !patterns.isEmpty else { throw ValidationError("--prefixed needs a name prefix, such as --topic orders.") }
     }
 }
 
 /// Which rules: what `acls add` makes, and `acls remove` takes back.
 struct RuleOptions: ParsableArguments {
-    @Argument(help: "Who: the name of a user, or * for everybody.") var principal: String
+    @Argument(help: "The user's name, or * for all users.") var principal: String
 
-    @Option(help: ArgumentHelp("What may be done, several with commas between: \(Self.operations).", valueName: "operations")) var allow:
-        String?
+    @Option(help: ArgumentHelp("Operations to allow, separated by commas: \(Self.operations).", valueName: "operations")) var allow: String?
 
-    @Option(help: ArgumentHelp("What may not be done, whatever else is allowed.", valueName: "operations")) var deny: String?
+    @Option(help: ArgumentHelp("Operations to deny. A deny overrides any allow.", valueName: "operations")) var deny: String?
 
-    @Flag(help: "All that a producer needs for its --topic, and for its --transactional-id.") var producer = false
+    @Flag(help: "The operations that a producer needs on --topic and --transactional-id.") var producer = false
 
-    @Flag(help: "All that a consumer needs for its --topic and --group.") var consumer = false
+    @Flag(help: "The operations that a consumer needs on --topic and --group.") var consumer = false
 
     @OptionGroup var resources: ResourceOptions
 
-    @Option(help: ArgumentHelp("From where: an address, or a range as 10.0.0.0/8.", valueName: "address")) var host = "*"
+    @Option(help: ArgumentHelp("The client's address, or a range such as 10.0.0.0/8.", valueName: "address")) var host = "*"
 
     private static let operations = AccessOperation.allCases.map(\.description).joined(separator: ", ")
 
@@ -53,7 +52,7 @@ struct RuleOptions: ParsableArguments {
         guard !consumer || !resources.topic.isEmpty && !resources.group.isEmpty else {
             throw ValidationError("--consumer: give the --topic that it reads and its --group")
         }
-        guard !producer || !resources.topic.isEmpty else { throw ValidationError("--producer: give the --topic that it writes") }
+        guard !producer || !resources.topic.isEmpty else { throw ValidationError("--producer: give the --topic that it writes to") }
         _ = try rules()
     }
 
@@ -86,7 +85,7 @@ struct RuleOptions: ParsableArguments {
     private static func parse(_ text: String?) throws -> [AccessOperation] {
         try (text ?? "").split(separator: ",").map { part in
             guard let operation = AccessOperation(name: String(part)) else {
-                throw ValidationError("\(part) is no operation: expected \(operations)")
+                throw ValidationError("\(part) is not an operation: expected \(operations)")
             }
             return operation
         }

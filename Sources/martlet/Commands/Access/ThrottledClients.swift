@@ -4,9 +4,9 @@ import Quotas
 
 struct ThrottledClients: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "throttled", abstract: "Tell whom quotas have slowed down, and by how much.",
+        commandName: "throttled", abstract: "List the clients that were throttled, and for how long.",
         discussion: """
-            Each node tells of its own clients since its start.
+            Each node reports its own clients since it started.
 
             EXAMPLES
               martlet quotas throttled
@@ -33,7 +33,7 @@ struct ThrottledClients: AsyncParsableCommand {
         case .json: try Console.json(lines)
         case .table:
             Console.table(
-                ["NODE", "WHO", "QUOTA", "RESTED"], lines.map { ["\($0.node)", $0.who, $0.quota, "\($0.restedSeconds) s"] })
+                ["NODE", "ENTITY", "QUOTA", "THROTTLED"], lines.map { ["\($0.node)", $0.who, $0.quota, "\($0.restedSeconds) s"] })
         }
     }
 }

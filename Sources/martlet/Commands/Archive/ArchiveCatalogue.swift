@@ -44,7 +44,8 @@ struct ArchiveCatalogue {
                 topic.leftovers += names.count - history.count
                 if let start = history.first?.baseOffset, let end = names.map(\.endOffset).filter({ $0 < start }).max() {
                     topic.gaps.append(
-                        "\(topic.name)-\(partition): the archive lacks the offsets \(end) to \(start - 1), and has earlier ones")
+                        "\(topic.name)-\(partition): offsets \(end) to \(start - 1) are missing from the archive, but earlier offsets exist"
+                    )
                 }
             }
             return topic
@@ -54,7 +55,7 @@ struct ArchiveCatalogue {
     /// The latest topic of each name, or of those that are named.
     func latest(_ names: [String]) throws(ArchiveProblem) -> [Topic] {
         let latest = Dictionary(topics.map { ($0.name, $0) }) { $1 }
-        if let missing = names.first(where: { latest[$0] == nil }) { throw ArchiveProblem("the archive has nothing of a topic \(missing)") }
+        if let missing = names.first(where: { latest[$0] == nil }) { throw ArchiveProblem("the archive has no topic \(missing)") }
         return latest.values.filter { names.isEmpty || names.contains($0.name) }.sorted { $0.name < $1.name }
     }
 }

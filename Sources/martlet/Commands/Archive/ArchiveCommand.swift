@@ -6,9 +6,10 @@ import RecordLog
 
 struct ArchiveCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "archive", abstract: "See what the archive has of topics, check it, and make topics anew from it.",
+        commandName: "archive", abstract: "Inspect and verify tiered storage (the archive), and restore topics from it.",
         discussion: """
-            Credentials are those of S3's tools: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials.
+            Credentials are read as S3 tools read them: from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from \
+            ~/.aws/credentials.
 
             EXAMPLES
               martlet archive status
@@ -21,13 +22,14 @@ struct ArchiveCommand: ParsableCommand {
 
 /// Where the archive is.
 struct ArchivePlaceOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("The archive, as the nodes have it. Default: $MARTLET_ARCHIVE.", valueName: "s3://..."))
+    @Option(help: ArgumentHelp("The archive, as configured on the nodes. Default: $MARTLET_ARCHIVE.", valueName: "s3://..."))
     var archive: String?
     @Option(
         help: ArgumentHelp(
-            "Where it is asked. Default: $MARTLET_ARCHIVE_ENDPOINT, $AWS_ENDPOINT_URL, or else Amazon's own.", valueName: "url"))
+            "The S3 endpoint. Default: $MARTLET_ARCHIVE_ENDPOINT, $AWS_ENDPOINT_URL, or else Amazon S3.", valueName: "url"))
     var archiveEndpoint: String?
-    @Option(help: ArgumentHelp("Its region. Default: $MARTLET_ARCHIVE_REGION, $AWS_REGION.", valueName: "name")) var archiveRegion: String?
+    @Option(help: ArgumentHelp("The S3 region. Default: $MARTLET_ARCHIVE_REGION, $AWS_REGION.", valueName: "name")) var archiveRegion:
+        String?
 
     func withStore(_ body: (S3Store) async throws -> Void) async throws {
         let variables = Variables.ofProcess
@@ -52,9 +54,10 @@ struct ArchivePlaceOptions: ParsableArguments {
 
 struct ListArchive: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "The topics in the archive.",
+        commandName: "list", abstract: "List the topics in the archive.",
         discussion: """
-            LEFT OVER are objects that nobody needs: of leaders that were deposed while they sent them. The nodes remove them with the records around them.
+            LEFT OVER counts unused objects, uploaded by a leader that lost its leadership during the upload. The nodes delete them \
+            together with the records around them.
 
             EXAMPLES
               martlet archive list --archive s3://records/production
@@ -96,7 +99,7 @@ struct ListArchive: AsyncParsableCommand {
 
 struct VerifyArchive: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verify", abstract: "Read all that the archive has of topics, down to the checksum of each record batch.",
+        commandName: "verify", abstract: "Read the archived data of topics and verify the checksum of every record batch.",
         discussion: """
             EXAMPLES
               martlet archive verify
@@ -104,7 +107,7 @@ struct VerifyArchive: AsyncParsableCommand {
             """)
 
     @OptionGroup var place: ArchivePlaceOptions
-    @Argument(help: "Their names. Default: all.") var topics: [String] = []
+    @Argument(help: "Topic names. Default: all.") var topics: [String] = []
 
     func run() async throws {
         try await place.withStore { store in
@@ -121,9 +124,10 @@ struct VerifyArchive: AsyncParsableCommand {
                         } catch ObjectStoreError.notFound {
                             if try store.list(name, after: nil).contains(name) {
                                 damaged += 1
-                                Console.line("\(name) is missing: the store lists it, but does not find it when asked for it")
+                                Console.line("\(name) is missing: the store lists it, but a read does not find it")
                             } else {
-                                Console.line("\(name) is not checked: it has gone since it was listed, as by compaction or retention")
+                                Console.line(
+                                    "\(name) was not checked: it was deleted after the listing, for example by compaction or retention")
                             }
                         } catch let error as ArchiveObjectError {
                             damaged += 1

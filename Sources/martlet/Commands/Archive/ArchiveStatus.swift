@@ -3,10 +3,10 @@ import KafkaClient
 
 struct ArchiveStatus: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "How much of each topic is archived, how much waits, and why.",
+        commandName: "status", abstract: "Show how much of each topic is archived, how much is waiting for upload, and why.",
         discussion: """
-            Asks the nodes, so it needs no credentials for the store. WAITING is what would be lost with all nodes' disks. Ends with status 1 if a node
-            cannot archive.
+            This command queries the nodes, so it needs no credentials for the object store. WAITING is the data that would be lost \
+            if all nodes lost their disks. Exits with status 1 if a node cannot archive.
 
             EXAMPLES
               martlet archive status
@@ -38,12 +38,13 @@ struct ArchiveStatus: AsyncParsableCommand {
         let warnings = accounts.compactMap { NodeArchive($0.account)?.warning(of: $0.node) }
         switch output {
         case .json: try Console.json(lines)
-        case .table where lines.isEmpty: Console.line("no topic is archived: remote.storage.enable=true says that one shall be")
+        case .table where lines.isEmpty:
+            Console.line("no topic is archived: set remote.storage.enable=true on a topic to enable tiered storage")
         case .table:
             Console.table(
                 ["TOPIC", "ARCHIVED", "WAITING", "STATE"],
                 lines.map {
-                    [$0.topic, ByteSize.rounded($0.bytes), ByteSize.rounded($0.waitingBytes), $0.trouble == nil ? "well" : "failing"]
+                    [$0.topic, ByteSize.rounded($0.bytes), ByteSize.rounded($0.waitingBytes), $0.trouble == nil ? "healthy" : "failing"]
                 })
             for warning in warnings { Console.line(warning) }
         }

@@ -21,8 +21,9 @@ struct NodeArchive: Encodable, Equatable {
     /// A store that is only slow is worth a word when more waits for it than the disk still takes.
     func warning(of node: Int32) -> String? {
         guard trouble != nil || waitingBytes > diskRoomBytes ?? .max else { return nil }
-        let what = trouble.map { "cannot archive: \($0)" } ?? "archives more slowly than records come"
-        let room = diskRoomBytes.map { ", and producers are refused when its disk has taken \(ByteSize.rounded($0)) more" } ?? ""
-        return "node \(node) \(what); \(ByteSize.rounded(waitingBytes)) wait\(room)"
+        let what = trouble.map { "cannot archive: \($0)" } ?? "archives more slowly than records arrive"
+        let room =
+            diskRoomBytes.map { ", and produce requests will be rejected after \(ByteSize.rounded($0)) more is written to its disk" } ?? ""
+        return "node \(node) \(what); \(ByteSize.rounded(waitingBytes)) waiting for upload\(room)"
     }
 }

@@ -10,11 +10,11 @@ import RecordLog
 struct RestoreArchive: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
-        abstract: "Make topics anew in a cluster that has them no more, with the records and settings that the archive has.",
+        abstract: "Recreate lost topics in a cluster from the records and settings in the archive.",
         discussion: """
-            The nodes of the cluster must have the same archive. Records stay there and are read from there at once, under the offsets that they had; what is new
-            goes on behind them. Committed offsets come with them. Topics and offsets that exist are left as they are, so that the command can be ended
-            and begun again.
+            The cluster's nodes must be configured with the same archive. Records stay in the archive and are readable at once, at \
+            their original offsets. New records are appended after them. Committed offsets are restored too. Existing topics and \
+            offsets are left unchanged, so you can interrupt the command and run it again.
 
             EXAMPLES
               martlet archive restore --bootstrap new-cluster:9092 --archive s3://records/production
@@ -23,9 +23,9 @@ struct RestoreArchive: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var place: ArchivePlaceOptions
-    @Argument(help: "Their names. Default: all.") var topics: [String] = []
-    @Option(help: "Replicas of each partition. Default: the cluster's default.replication.factor.") var replicationFactor: Int16?
-    @Flag(help: "Where objects are missing in the midst of a partition, give up what stands before them. The nodes then delete it.")
+    @Argument(help: "Topic names. Default: all.") var topics: [String] = []
+    @Option(help: "The replication factor. Default: the cluster's default.replication.factor.") var replicationFactor: Int16?
+    @Flag(help: "If objects are missing in the middle of a partition, discard the records before the gap. The nodes then delete them.")
     var skipGaps = false
 
     /// How long a partition may take to look through its part of the archive.
@@ -36,7 +36,7 @@ struct RestoreArchive: AsyncParsableCommand {
             let found = try ArchiveCatalogue(store).latest(topics)
             if found.isEmpty { Console.line("the archive has no topics") }
             if !skipGaps, let gap = found.flatMap(\.gaps).first {
-                throw ArchiveProblem("\(gap): put the missing objects back, or give the earlier ones up with --skip-gaps")
+                throw ArchiveProblem("\(gap): put the missing objects back, or discard the earlier offsets with --skip-gaps")
             }
             try await cluster.withClient { client in
                 var restored: Set<String> = []
@@ -47,7 +47,8 @@ struct RestoreArchive: AsyncParsableCommand {
                 try await Self.restoreOffsets(of: restored, from: store, client)
                 guard restored.count == found.count else {
                     throw ArchiveProblem(
-                        "\(found.count - restored.count) topics are not restored: stop their clients, delete them, and begin again")
+                        "\(found.count - restored.count) topics were not restored: stop their clients, delete the topics, and run the command again"
+                    )
                 }
             }
         }
@@ -70,13 +71,13 @@ struct RestoreArchive: AsyncParsableCommand {
                 ArchiveOrigin($0)
             }
             guard origin?.topicID ?? "\(made.id)" == topic.id else {
-                Console.line("\(progress) the cluster has another topic of that name")
+                Console.line("\(progress) the cluster has a different topic with that name")
                 return false
             }
         }
         // Also for one that is there: the command may have been ended while its partitions were being looked through.
         let records = try await Self.records(of: made.partitions.map { TopicPartition(topic.name, $0.index) }, client)
-        Console.line(isNew ? "\(progress) \(records) records restored" : "\(progress) is there already")
+        Console.line(isNew ? "\(progress) \(records) records restored" : "\(progress) already exists")
         return true
     }
 

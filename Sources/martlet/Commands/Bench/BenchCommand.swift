@@ -2,10 +2,10 @@ import ArgumentParser
 
 struct BenchCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "bench", abstract: "Measure a cluster: any that speaks Kafka's protocol.",
+        commandName: "bench", abstract: "Benchmark any cluster that speaks the Kafka protocol.",
         discussion: """
-            Prints one line of JSON. With --server-pid it also tells what that process used, so that different servers can be measured by the
-            same program.
+            Prints one line of JSON. With --server-pid it also reports that process's CPU and memory use, so that one program can \
+            compare different servers.
 
             EXAMPLES
               martlet bench produce --topic load --partitions 6 --records 5000000 --server-pid $(pidof martlet)

@@ -4,9 +4,10 @@ import Platform
 
 struct BenchCommit: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "commit", abstract: "Commit offsets from many groups and measure: commits/s, latency, the server's CPU for each.",
+        commandName: "commit", abstract: "Commit offsets from many groups. Measures commits/s, latency and server CPU per commit.",
         discussion: """
-            Each committer is a group without members, with a connection of its own. With --depth above 1 it sends without waiting for answers.
+            Each committer is a group without members and has its own connection. With --depth above 1 it sends requests without \
+            waiting for responses.
 
             EXAMPLES
               martlet bench commit --committers 32 --commits 200000 --server-pid $(pidof martlet)
@@ -15,15 +16,15 @@ struct BenchCommit: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "Its offsets are committed; made if it is missing.") var topic = "bench"
-    @Option(help: "Partitions to commit for, and of the topic if it is made.") var partitions: Int32 = 6
-    @Option(help: "Groups, each with a connection of its own.") var committers = 32
-    @Option(help: "How many, all committers together.") var commits = 200_000
+    @Option(help: "The topic to commit offsets for. Created if it does not exist.") var topic = "bench"
+    @Option(help: "Partitions to commit for, and the partition count if the topic is created.") var partitions: Int32 = 6
+    @Option(help: "Number of groups, each with its own connection.") var committers = 32
+    @Option(help: "Total number of commits.") var commits = 200_000
     @Option(help: "Partitions in each commit.") var offsets = 1
     @Option(help: "Commits in flight, per committer.") var depth = 1
-    @Option(help: "Begins the names of the groups.") var groupPrefix = "bench-commit"
+    @Option(help: "Prefix of the group names.") var groupPrefix = "bench-commit"
     @Option(help: "Threads of this load generator.") var threads = 1
-    @Option(help: "A server's process on this machine: tells the CPU and the anonymous memory it used.") var serverPid: Int32?
+    @Option(help: "Process id of a server on this machine. Reports the CPU and anonymous memory that it used.") var serverPid: Int32?
 
     func run() async throws {
         MemoryTuning.apply()

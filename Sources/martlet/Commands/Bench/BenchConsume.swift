@@ -4,9 +4,9 @@ import Platform
 
 struct BenchConsume: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "consume", abstract: "Read a topic from its beginning and measure.",
+        commandName: "consume", abstract: "Read a topic from the beginning and measure throughput.",
         discussion: """
-            Counts records by the headers of their batches and does not unpack them.
+            Counts records from the batch headers, without decompressing the batches.
 
             EXAMPLES
               martlet bench consume --topic load --server-pid $(pidof martlet)
@@ -15,18 +15,18 @@ struct BenchConsume: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "Where from.") var topic = "bench"
-    @Option(help: "Stop after so many. Default: at what is the end when it begins.") var records: Int?
-    @Flag(help: "Go on beyond the end, until --records have come; also tells how old records are when they come.") var follow = false
+    @Option(help: "The topic to read.") var topic = "bench"
+    @Option(help: "Stop after this many records. Default: all records that exist when the run starts.") var records: Int?
+    @Flag(help: "Keep reading past the end until --records have arrived. Also reports the age of records on arrival.") var follow = false
     @Option(help: "Clients, each with a share of the partitions.") var connections = 1
-    @Option(help: "Fetches in flight, per client, each for other partitions.") var depth = 1
-    @Option(help: "Bytes of one answer.") var fetchBytes: Int32 = 50 << 20
-    @Option(help: "Bytes of one partition in an answer.") var partitionBytes: Int32 = 1 << 20
-    @Option(help: "The server waits for so many bytes ...") var minBytes: Int32 = 1
-    @Option(help: ArgumentHelp("... but not longer than this.", valueName: "ms")) var wait: Int = 500
+    @Option(help: "Fetches in flight per client, each for different partitions.") var depth = 1
+    @Option(help: "Maximum bytes per fetch response.") var fetchBytes: Int32 = 50 << 20
+    @Option(help: "Maximum bytes per partition in a fetch response.") var partitionBytes: Int32 = 1 << 20
+    @Option(help: "Minimum bytes that the server waits for before it responds.") var minBytes: Int32 = 1
+    @Option(help: ArgumentHelp("Maximum time that the server waits for --min-bytes.", valueName: "ms")) var wait: Int = 500
     @Flag(help: "Check the checksum of every batch.") var verify = false
     @Option(help: "Threads of this load generator.") var threads = 1
-    @Option(help: "A server's process on this machine: tells the CPU and the anonymous memory it used.") var serverPid: Int32?
+    @Option(help: "Process id of a server on this machine. Reports the CPU and anonymous memory that it used.") var serverPid: Int32?
 
     func run() async throws {
         MemoryTuning.apply()

@@ -4,9 +4,10 @@ import Platform
 
 struct BenchGroups: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "groups", abstract: "Many members in many groups: time until all are stable, heartbeats, memory; ListGroups.",
+        commandName: "groups",
+        abstract: "Run many members in many groups. Measures time until all are stable, heartbeats, memory and ListGroups.",
         discussion: """
-            "generatorLagMs" says how late this load generator itself was: that much of the heartbeats' latency is not the server's.
+            "generatorLagMs" is the load generator's own delay. That part of the heartbeat latency is not caused by the server.
 
             EXAMPLES
               martlet bench groups --members 1000 --groups 100 --server-pid $(pidof martlet)
@@ -16,18 +17,18 @@ struct BenchGroups: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "Of all groups together; 0: none.") var members = 1000
+    @Option(help: "Total number of members in all groups; 0 for none.") var members = 1000
     @Option(help: "Groups with members.") var groups = 100
-    @Option(help: ArgumentHelp("Between two heartbeats of a member.", valueName: "ms")) var heartbeat = 3000
-    @Option(help: ArgumentHelp("After which a silent member is out.", valueName: "ms")) var sessionTimeout = 45_000
+    @Option(help: ArgumentHelp("Heartbeat interval.", valueName: "ms")) var heartbeat = 3000
+    @Option(help: ArgumentHelp("Session timeout.", valueName: "ms")) var sessionTimeout = 45_000
     @Option(help: ArgumentHelp("How long heartbeats are measured.", valueName: "seconds")) var seconds = 10.0
-    @Option(help: "Groups without members that get committed offsets first.") var offsetGroups = 0
-    @Option(help: "Committed offsets, all those groups together.") var offsets = 0
-    @Option(help: "How often ListGroups is timed.") var lists = 5
-    @Option(help: "What members subscribe to and offsets are committed for.") var topic = "bench"
-    @Option(help: "Begins the names of the groups.") var groupPrefix = "bench-groups"
+    @Option(help: "Groups without members to commit offsets for before the run.") var offsetGroups = 0
+    @Option(help: "Total number of committed offsets in those groups.") var offsets = 0
+    @Option(help: "Number of ListGroups requests to time.") var lists = 5
+    @Option(help: "The topic that members subscribe to and offsets are committed for.") var topic = "bench"
+    @Option(help: "Prefix of the group names.") var groupPrefix = "bench-groups"
     @Option(help: "Threads of this load generator.") var threads = 1
-    @Option(help: "A server's process on this machine: tells the CPU and the anonymous memory it used.") var serverPid: Int32?
+    @Option(help: "Process id of a server on this machine. Reports the CPU and anonymous memory that it used.") var serverPid: Int32?
 
     func run() async throws {
         MemoryTuning.apply()

@@ -4,10 +4,11 @@ import Platform
 
 struct BenchProduce: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "produce", abstract: "Send records and measure: records/s, latency, the server's CPU and memory.",
+        commandName: "produce", abstract: "Produce records. Measures records/s, latency, and server CPU and memory.",
         discussion: """
-            The topic is made if it is missing. Batches are built once and only stamped anew for each send, so the generator takes little
-            of the machine. "latencyMs" counts from the sending of a batch to its answer; with --rate, from when its first record was due.
+            The topic is created if it does not exist. Batches are built once and only restamped for each send, so the load \
+            generator uses little CPU. "latencyMs" is the time from sending a batch to its response. With --rate it starts when the \
+            batch's first record was due.
 
             EXAMPLES
               martlet bench produce --topic load --partitions 6 --records 5000000 --record-bytes 100
@@ -17,25 +18,26 @@ struct BenchProduce: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "Where to.") var topic = "bench"
-    @Option(help: "Partitions to write to, and of the topic if it is made.") var partitions: Int32 = 6
-    @Option(help: "Of the topic, if it is made. Default: the cluster's.") var replicationFactor: Int16?
-    @Option(help: "How many.") var records = 1_000_000
+    @Option(help: "The topic to write to.") var topic = "bench"
+    @Option(help: "Partitions to write to, and the partition count if the topic is created.") var partitions: Int32 = 6
+    @Option(help: "The replication factor if the topic is created. Default: the cluster's.") var replicationFactor: Int16?
+    @Option(help: "Total number of records.") var records = 1_000_000
     @Option(help: "Bytes of each record's value.") var recordBytes = 100
-    @Option(help: "Different keys in each partition, one after the other; 0: records have none.") var keys = 0
-    @Option(help: "Bytes of the largest batch, before compression.") var batchBytes = 1_000_000
-    @Option(help: "Records of the largest batch.") var batchRecords = 10_000
-    @Option(help: ArgumentHelp("How long a record waits for others; matters only with --rate.", valueName: "ms")) var linger = 5.0
+    @Option(help: "Distinct keys per partition, used in turn; 0 for records without keys.") var keys = 0
+    @Option(help: "Maximum bytes per batch, before compression.") var batchBytes = 1_000_000
+    @Option(help: "Maximum records per batch.") var batchRecords = 10_000
+    @Option(help: ArgumentHelp("How long a record waits for its batch to fill. Only used with --rate.", valueName: "ms")) var linger = 5.0
     @Option(help: ArgumentHelp("all, 1 or 0.")) var acks: Acks = .all
     @Option(help: "none, gzip, snappy, lz4 or zstd.") var codec: Codec = .none
     @Option(help: "Clients, each with a connection to each leader.") var connections = 1
     @Option(help: "Requests in flight, per client.") var depth = 5
-    @Flag(help: "Number the batches, so that none is written twice (KIP-98).") var idempotent = false
-    @Option(help: ArgumentHelp("Write in transactions, each of this length.", valueName: "ms")) var transactionMs: Int?
-    @Option(help: "Records a second, all clients together. Default: as many as the server takes.") var rate: Double?
+    @Flag(help: "Use an idempotent producer, so that no batch is written twice (KIP-98).") var idempotent = false
+    @Option(help: ArgumentHelp("Write in transactions of this duration.", valueName: "ms")) var transactionMs: Int?
+    @Option(help: "Total records per second. Default: as many as the server accepts.") var rate: Double?
     @Option(help: "Threads of this load generator.") var threads = 1
-    @Option(help: "A server's process on this machine: tells the CPU and the anonymous memory it used.") var serverPid: Int32?
-    @Option(help: "Between any two requests also append and sync as many bytes to a file here, and compare. For --depth 1.")
+    @Option(help: "Process id of a server on this machine. Reports the CPU and anonymous memory that it used.") var serverPid: Int32?
+    @Option(
+        help: "Between requests, append and sync the same number of bytes to a file in this directory, for comparison. Needs --depth 1.")
     var probeDir: String?
 
     func run() async throws {

@@ -4,11 +4,11 @@ import Platform
 
 struct BenchRebalance: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rebalance", abstract: "Make groups rebalance and measure: the coordinator's time, and what neighbours feel.",
+        commandName: "rebalance", abstract: "Trigger rebalances. Measures the coordinator's time and the effect on other groups.",
         discussion: """
-            "coordinatorMs" leaves out the time in which the coordinator waits for members. With --heartbeat members learn of a rebalance as clients
-            do, and "totalMs" is what those see. With --storm-members one large group rebalances without a pause, and the heartbeats of others
-            are measured before it and during it.
+            "coordinatorMs" excludes the time that the coordinator waits for members. With --heartbeat, members learn of a rebalance \
+            as real clients do, and "totalMs" is the time that such clients see. With --storm-members, one large group rebalances \
+            continuously, and the heartbeats of other groups are measured before and during this storm.
 
             EXAMPLES
               martlet bench rebalance --rounds 100 --server-pid $(pidof martlet)
@@ -18,20 +18,21 @@ struct BenchRebalance: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "Of the group; the last leaves and joins again.") var members = 3
-    @Option(help: "Each a leave and a join.") var rounds = 50
+    @Option(help: "Members in the group. The last one leaves and rejoins.") var members = 3
+    @Option(help: "Number of rounds, each one leave and one join.") var rounds = 50
     @Option(
         help: ArgumentHelp(
-            "Between two heartbeats of a member. Default: they look every 2 ms while a rebalance runs; 100 in a storm.", valueName: "ms"))
+            "Heartbeat interval. Default: 2 ms while a rebalance is in progress; 100 in a storm.", valueName: "ms"))
     var heartbeat: Int?
-    @Option(help: ArgumentHelp("Between two rebalances.", valueName: "ms")) var pause = 50
-    @Option(help: "Members of a group that rebalances without a pause.") var stormMembers: Int?
-    @Option(help: "In a storm: members of other groups, three in each.") var neighbours = 30
-    @Option(help: ArgumentHelp("In a storm: how long it is measured, before and during.", valueName: "seconds")) var seconds = 10.0
-    @Option(help: "What members subscribe to.") var topic = "bench"
-    @Option(help: "The group's name, or how the names begin.") var group = "bench-rebalance"
-    @Option(help: ArgumentHelp("What the members say they are (KIP-511).", valueName: "name/version")) var software: String?
-    @Option(help: "A server's process on this machine: tells the CPU and the anonymous memory it used.") var serverPid: Int32?
+    @Option(help: ArgumentHelp("Pause between rebalances.", valueName: "ms")) var pause = 50
+    @Option(help: "Run a storm: a group of this many members rebalances continuously.") var stormMembers: Int?
+    @Option(help: "In a storm: total members of the other groups, three per group.") var neighbours = 30
+    @Option(help: ArgumentHelp("In a storm: how long to measure, both before and during it.", valueName: "seconds")) var seconds = 10.0
+    @Option(help: "The topic that members subscribe to.") var topic = "bench"
+    @Option(help: "The group's name, or the prefix of the group names.") var group = "bench-rebalance"
+    @Option(help: ArgumentHelp("The client software name and version that members report (KIP-511).", valueName: "name/version"))
+    var software: String?
+    @Option(help: "Process id of a server on this machine. Reports the CPU and anonymous memory that it used.") var serverPid: Int32?
 
     func validate() throws {
         if let software, software.split(separator: "/").count != 2 {

@@ -4,9 +4,10 @@ import Platform
 
 struct BenchTransactions: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "transactions", abstract: "Write transactions and measure: transactions/s, latency, the server's CPU for each.",
+        commandName: "transactions", abstract: "Run transactions. Measures transactions/s, latency and server CPU per transaction.",
         discussion: """
-            Each transaction has records in all partitions and an offset of a consumer group, as in a program that reads, changes and writes.
+            Each transaction writes records to all partitions and commits a consumer group offset, as a consume-transform-produce \
+            application does.
 
             EXAMPLES
               martlet bench transactions --producers 32 --transactions 50000 --server-pid $(pidof martlet)
@@ -15,18 +16,18 @@ struct BenchTransactions: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "Gets the records; made if it is missing.") var topic = "bench"
-    @Option(help: "Of the topic, if it is made.") var partitions: Int32 = 6
+    @Option(help: "The topic to write to. Created if it does not exist.") var topic = "bench"
+    @Option(help: "The partition count if the topic is created.") var partitions: Int32 = 6
     @Option(help: "Producers, each with a transactional id of its own.") var producers = 1
-    @Option(help: "How many, all producers together.") var transactions = 1000
+    @Option(help: "Total number of transactions.") var transactions = 1000
     @Option(help: "Records in each transaction.") var records = 100
     @Option(help: "Bytes of each record.") var recordBytes = 100
     @Flag(inversion: .prefixedNo, help: "Also commit an offset in each transaction.") var offsets = true
-    @Option(help: "Begins the transactional ids.") var idPrefix = "bench-transactions"
+    @Option(help: "Prefix of the transactional ids.") var idPrefix = "bench-transactions"
     @Option(help: "Threads of this load generator.") var threads = 1
-    @Option(help: "Append and sync in this directory beside each transaction, to compare: name one on the server's disk.") var probeDir:
-        String?
-    @Option(help: "A server's process on this machine: tells the CPU and the anonymous memory it used.") var serverPid: Int32?
+    @Option(help: "For comparison, append and sync a file in this directory with each transaction. Use a directory on the server's disk.")
+    var probeDir: String?
+    @Option(help: "Process id of a server on this machine. Reports the CPU and anonymous memory that it used.") var serverPid: Int32?
 
     func run() async throws {
         MemoryTuning.apply()

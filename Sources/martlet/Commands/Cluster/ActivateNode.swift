@@ -3,7 +3,7 @@ import KafkaClient
 
 struct ActivateNode: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "activate", abstract: "Give a node that was drained, or was to leave, its part again.",
+        commandName: "activate", abstract: "Return a drained node to service, or cancel its decommissioning.",
         discussion: """
             EXAMPLES
               martlet cluster activate 2
@@ -19,7 +19,7 @@ struct ActivateNode: AsyncParsableCommand {
         try await cluster.withClient { client in
             try await client.alterNodeConfigs(node, [ConfigChange(key: "node.state", value: nil)])
             try NodeChange(node: node, state: "active").tell(
-                output, "node \(node) takes its part again: it gets its leaderships back within seconds")
+                output, "node \(node) is active again: it gets its leaderships back within seconds")
         }
     }
 }

@@ -3,10 +3,11 @@ import KafkaClient
 
 struct AddNode: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add-node", abstract: "Say how a new node is started, wait until it has joined, and give it its share.",
+        commandName: "add-node", abstract: "Show how to start a new node, wait until it joins, and move replicas to it.",
         discussion: """
-            Prints the command that starts the node, with what it must be told of the others. Once it is there, replicas move to it from the nodes that have most, until it has
-            as many as they. New topics use it anyhow. Ended and called again, it goes on where it was.
+            Prints the command that starts the node, including the addresses of its peers. When the node has joined, replicas move \
+            to it from the nodes that have the most, until the counts are even. New topics use the node in any case. If you \
+            interrupt the command and run it again, it resumes.
 
             EXAMPLES
               martlet cluster add-node 4
@@ -16,9 +17,9 @@ struct AddNode: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "The new node's id: one that no other has.") var node: Int32
+    @Argument(help: "The new node's id. No other node may have it.") var node: Int32
 
-    @Flag(name: .customLong("print"), help: "Only say how to start it.") var printsOnly = false
+    @Flag(name: .customLong("print"), help: "Only print how to start the node.") var printsOnly = false
 
     @Flag(inversion: .prefixedNo, help: "Move replicas of existing partitions to it.") var spread = true
 
@@ -40,7 +41,7 @@ struct AddNode: AsyncParsableCommand {
     }
 
     func validate() throws {
-        guard node >= 0 else { throw ValidationError("node \(node): expected a number from 0 on") }
+        guard node >= 0 else { throw ValidationError("node \(node): expected 0 or more") }
     }
 
     func run() async throws {
@@ -73,7 +74,7 @@ struct AddNode: AsyncParsableCommand {
             separator: ",")
         guard !peers.isEmpty else {
             throw ValidationError(
-                "node \(other.id) was started without an address for other nodes: start it with --peers and --peer-listen, then others can join"
+                "node \(other.id) was started without a peer address: restart it with --peers and --peer-listen so that other nodes can join"
             )
         }
         return Settings(
@@ -87,7 +88,9 @@ struct AddNode: AsyncParsableCommand {
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
             if view.broker(node) != nil { return }
             if !hasTold {
-                Console.note("node \(node) is not there yet. Start it, HOST being its own address:\n  \(settings.command)\nwaiting for it")
+                Console.note(
+                    "node \(node) has not joined yet. Start it, with HOST replaced by its own address:\n  \(settings.command)\nwaiting for it"
+                )
             }
             hasTold = true
             try await Task.sleep(for: .milliseconds(200))

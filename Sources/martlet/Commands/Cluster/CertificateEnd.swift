@@ -5,7 +5,7 @@ import KafkaClient
 struct CertificateEnd: Encodable, Equatable {
     /// How many days before its end a certificate is told, as the nodes' logs do.
     private static let warningDays: Int64 = 30
-    static let advice = "put a new one in place of the file: the node reads it at once"
+    static let advice = "replace the certificate file: the node reloads it at once"
 
     /// Where the node reads it; nil: the node does not tell.
     var file: String?
@@ -23,7 +23,7 @@ struct CertificateEnd: Encodable, Equatable {
     /// Nil if there is more than a month left.
     func warning(of node: Int32) -> String? {
         guard daysLeft < Self.warningDays else { return nil }
-        let name = file.map { "the certificate in \($0) on node \(node)" } ?? "the certificate that node \(node) shows"
-        return "\(name) \(daysLeft < 0 ? "has ended" : "ends in \(daysLeft) days,") on \(endsOn)"
+        let name = file.map { "the certificate in \($0) on node \(node)" } ?? "the certificate that node \(node) presents"
+        return "\(name) \(daysLeft < 0 ? "expired" : "expires in \(daysLeft) days,") on \(endsOn)"
     }
 }

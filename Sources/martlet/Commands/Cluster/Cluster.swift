@@ -2,7 +2,7 @@ import ArgumentParser
 
 struct Cluster: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show a cluster, change which nodes it has and what is set for them.",
+        abstract: "Show a cluster's status, manage its nodes and change their settings.",
         discussion: """
             EXAMPLES
               martlet cluster status

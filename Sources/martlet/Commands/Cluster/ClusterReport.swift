@@ -121,25 +121,26 @@ extension ClusterReport {
     /// One screen.
     var lines: [String] {
         var lines = [
-            "cluster \(clusterID ?? "-")  controller \(controller.map { "node \($0)" } ?? "none: no topic can be made or changed now")"
+            "cluster \(clusterID ?? "-")  controller \(controller.map { "node \($0)" } ?? "none: topics cannot be created or changed now")"
         ]
         lines += nodeLines
         lines += memoryLines
         for node in nodes {
             guard let age = node.metadataAgeMs, age >= Self.metadataAgeShown else { continue }
             lines.append(
-                "node \(node.id) goes by rules and settings that may be \(Int(age / 1000)) s old: it does not hear who leads the metadata")
+                "node \(node.id) uses ACLs and settings that may be \(Int(age / 1000)) s old: it has no contact with the controller")
         }
         if let featureLevel { lines.append("feature level \(featureLevel)\(waitingForUpgrade)") }
         lines.append("\(topics) topics, \(partitions) partitions")
         if case let archives = nodes.compactMap(\.archive), !archives.isEmpty {
             let (bytes, waiting) = (archives.map(\.bytes).reduce(0, +), archives.map(\.waitingBytes).reduce(0, +))
-            lines.append("\(ByteSize.rounded(bytes)) in the archive, \(ByteSize.rounded(waiting)) still to go there")
+            lines.append("\(ByteSize.rounded(bytes)) in the archive, \(ByteSize.rounded(waiting)) waiting for upload")
         }
-        lines += Self.named(withoutLeader, "without a leader: neither written nor read until one is elected")
-        lines += Self.named(withoutMajority, "without a majority of their replicas: committed records are read, and nobody can write")
-        lines += Self.named(underReplicated, "with replicas that are behind or gone")
-        if shardsLacking > 0 { lines.append("coordinator shards with replicas that are behind or gone: \(shardsLacking)") }
+        lines += Self.named(withoutLeader, "without a leader: unavailable for reads and writes until one is elected")
+        lines += Self.named(
+            withoutMajority, "without a majority of their replicas: committed records can be read, but writes are unavailable")
+        lines += Self.named(underReplicated, "under-replicated, with replicas that are lagging or offline")
+        if shardsLacking > 0 { lines.append("under-replicated coordinator shards: \(shardsLacking)") }
         if !unknownNodes.isEmpty {
             lines.append("replicas on nodes that are not listed: \(unknownNodes.map(String.init).joined(separator: ", "))")
         }
@@ -161,12 +162,12 @@ extension ClusterReport {
 
     var nodeLines: [String] {
         Console.lines(
-            ["NODE", "ADDRESS", "RACK", "LEADS", "PREFERRED", "REPLICAS", "IN SYNC", "CERTIFICATE UNTIL", "ANSWERS"],
+            ["NODE", "ADDRESS", "RACK", "LEADS", "PREFERRED", "REPLICAS", "IN SYNC", "CERTIFICATE UNTIL", "RESPONDS"],
             nodes.map { node in
                 [
                     "\(node.id)", node.address, node.rack ?? "-", "\(node.leads)", "\(node.preferred)", "\(node.replicas)",
                     "\(node.inSync)", node.certificates.first?.endsOn ?? "-",
-                    node.answersInMs.map { "in \($0) ms" } ?? "no: \(node.problem ?? "not asked")",
+                    node.answersInMs.map { "in \($0) ms" } ?? "no: \(node.problem ?? "not contacted")",
                 ]
             })
     }
@@ -195,7 +196,7 @@ extension ClusterReport {
             return
                 "  \(partition.topic)-\(partition.partition): replicas \(partition.replicas.map(String.init).joined(separator: ", "))\(missing)"
         }
-        if partitions.count > namedMax { lines.append("  and \(partitions.count - namedMax) more (--output json names all)") }
+        if partitions.count > namedMax { lines.append("  and \(partitions.count - namedMax) more (--output json lists all)") }
         return lines
     }
 }

@@ -3,9 +3,9 @@ import KafkaClient
 
 struct ClusterStatus: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "One screen: nodes, leaders, what is missing.",
+        commandName: "status", abstract: "Show the nodes, their leaderships, and leaderless or under-replicated partitions.",
         discussion: """
-            Ends with status 1 if something is missing, so that scripts can wait for a cluster that is whole.
+            Exits with status 1 if the cluster is not healthy, so that scripts can wait until it is fully replicated.
 
             EXAMPLES
               martlet cluster status

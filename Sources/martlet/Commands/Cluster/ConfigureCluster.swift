@@ -3,9 +3,10 @@ import KafkaClient
 
 struct ConfigureCluster: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "configure", abstract: "Change settings of the nodes while they run, or show those that were changed so.",
+        commandName: "configure", abstract: "Change node settings at run time, or show the dynamic settings.",
         discussion: """
-            For all nodes, unless one is named. `martlet settings` says which settings there are, and which of them can change so.
+            A change applies to all nodes unless you give --node. `martlet settings` lists the settings and shows which of them can \
+            change at run time.
 
             EXAMPLES
               martlet cluster configure
@@ -18,10 +19,12 @@ struct ConfigureCluster: AsyncParsableCommand {
 
     @Argument(help: ArgumentHelp("Settings.", valueName: "key=value")) var settings: [KeyValue] = []
 
-    @Option(name: .customLong("delete"), help: ArgumentHelp("A setting to put back to what the nodes were started with.", valueName: "key"))
+    @Option(
+        name: .customLong("delete"),
+        help: ArgumentHelp("A setting to reset to the value that the nodes were started with.", valueName: "key"))
     var deleted: [String] = []
 
-    @Option(help: "Only of the node with this id.") var node: Int32?
+    @Option(help: "Only the node with this id.") var node: Int32?
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -41,7 +44,7 @@ struct ConfigureCluster: AsyncParsableCommand {
             .map { Line(setting: $0.name, value: $0.value) }
             switch output {
             case .json: try Console.json(lines)
-            case .table where lines.isEmpty: Console.line("nothing is set for \(whose): what they were started with counts")
+            case .table where lines.isEmpty: Console.line("nothing is set for \(whose): the startup settings apply")
             case .table:
                 Console.line("set for \(whose):")
                 Console.table(["SETTING", "VALUE"], lines.map { [$0.setting, $0.value ?? "(hidden)"] })

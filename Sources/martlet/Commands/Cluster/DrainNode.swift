@@ -3,9 +3,10 @@ import KafkaClient
 
 struct DrainNode: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "drain", abstract: "Have other nodes lead what a node leads, so that it can be stopped unnoticed.",
+        commandName: "drain", abstract: "Move leadership away from a node, so that it can be stopped without disturbing clients.",
         discussion: """
-            Its replicas stay. Until `martlet cluster activate` it leads only partitions that have no other replica, also after a restart.
+            The node keeps its replicas. Until `martlet cluster activate`, even after a restart, it leads only partitions that have \
+            no other replica.
 
             EXAMPLES
               martlet cluster drain 2
@@ -26,9 +27,11 @@ struct DrainNode: AsyncParsableCommand {
             }
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
             let alone = view.topics.reduce(0) { $0 + $1.partitions.count { $0.replicas == [node] } }
-            if alone > 0 { Console.note("\(alone) partitions have no other replica: they stay, and are away while the node is") }
+            if alone > 0 {
+                Console.note("\(alone) partitions have no other replica: they stay on this node and are unavailable while it is down")
+            }
             try NodeChange(node: node, state: "drained").tell(
-                output, "node \(node) leads nothing\(alone > 0 ? " else" : " any more"); stop it whenever you like")
+                output, "node \(node) leads nothing\(alone > 0 ? " else" : " any more"); you can stop it now")
         }
     }
 }

@@ -10,10 +10,10 @@ extension KafkaClient {
             do throws(KafkaClientError) {
                 account = try await connection(to: .node(broker.id)).account()
             } catch {
-                Console.note("node \(broker.id) does not answer: \(error)")
+                Console.note("node \(broker.id) does not respond: \(error)")
                 continue
             }
-            guard account.node != nil else { throw ValidationError("this user may not ask: it needs Describe on the cluster") }
+            guard account.node != nil else { throw ValidationError("this user is not authorized: it needs Describe on the cluster") }
             accounts.append((broker.id, account))
         }
         return accounts

@@ -19,7 +19,7 @@ enum Progress {
             last = left
             if let timeout, ContinuousClock.now - began > .seconds(timeout) {
                 throw ValidationError(
-                    "\(what) left after \(timeout) s: \(left). Is there a node that could take them? See martlet cluster status")
+                    "\(what) left after \(timeout) s: \(left). Is another node available for them? See martlet cluster status")
             }
             try await Task.sleep(for: .milliseconds(200))
         }

@@ -4,14 +4,16 @@ import KafkaProtocol
 
 struct RecoverGroups: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "recover", abstract: "Go on with what is left, where the disks of most replicas are lost for good.",
+        commandName: "recover",
+        abstract: "Recover from the remaining replicas after most replicas have permanently lost their disks (unclean leader election).",
         discussion: """
-            For partitions, coordinators and metadata without a leader whose nodes are back with empty disks, or with fewer full ones than a majority. The most complete
-            replica that is left becomes the only one, and the others are made anew from it; where none is left, the partition begins anew and empty. Records, offsets and
-            topics that only the lost disks had are gone.
+            Use this for partitions, coordinators and metadata that have no leader because their nodes came back with empty disks, \
+            so that fewer than a majority of the replicas still have data. The most complete remaining replica becomes the only one, \
+            and the others are rebuilt from it. If no replica remains, the partition restarts empty. Records, offsets and topics \
+            that existed only on the lost disks are lost.
 
-            Nothing is given up that may come back: while a node is down whose disk may have what is missing, the command says so and changes nothing. If that disk is lost,
-            start the node with an empty data directory first.
+            Data that may still come back is never discarded. While a node is down whose disk may hold the missing data, the command \
+            reports this and changes nothing. If that disk is lost, first start the node with an empty data directory.
 
             EXAMPLES
               martlet cluster recover                 # shows which partitions have no leader
@@ -23,7 +25,7 @@ struct RecoverGroups: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Only TOPIC or TOPIC:PARTITION,...; may be repeated.", valueName: "topic")) var topic: [TopicSelection] = []
 
-    @Flag(help: "Do it.") var execute = false
+    @Flag(help: "Apply the changes.") var execute = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -43,8 +45,10 @@ struct RecoverGroups: AsyncParsableCommand {
         case .json: try Console.json(places)
         case .table:
             if places.isEmpty { Console.line("everything has a leader") }
-            for place in places { Console.line("\(place.name): \(place.isRecovered ? "goes on" : place.problem ?? "has no leader")") }
-            if !places.isEmpty, !execute { Console.note("--execute has them go on with what is left of them, if that is all there is") }
+            for place in places { Console.line("\(place.name): \(place.isRecovered ? "recovered" : place.problem ?? "has no leader")") }
+            if !places.isEmpty, !execute {
+                Console.note("--execute recovers them from their remaining replicas, unless a node that is down may hold more data")
+            }
         }
         if places.contains(where: { !$0.isRecovered }) { throw ExitCode(1) }
     }

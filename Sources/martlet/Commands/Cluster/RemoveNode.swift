@@ -3,10 +3,11 @@ import KafkaClient
 
 struct RemoveNode: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "remove-node", abstract: "Move all that a node holds to other nodes, and forget it.",
+        commandName: "remove-node", abstract: "Decommission a node: move all its replicas to other nodes, then unregister it.",
         discussion: """
-            The node may run or be dead; its replicas are copied from others. There must be as many other nodes as partitions have replicas. The move goes on if this
-            command is ended; called again, it shows how far it is.
+            The node may be running or dead: its replicas are copied from other nodes. The number of remaining nodes must be at \
+            least the largest replication factor. The move continues if you interrupt this command. Run it again to see the \
+            progress.
 
             EXAMPLES
               martlet cluster remove-node 4
@@ -27,7 +28,7 @@ struct RemoveNode: AsyncParsableCommand {
             // Coordinators and moves that end take another moment.
             try await Progress.retry(for: .seconds(cluster.timeout)) { try await client.unregisterNode(node) }
             try NodeChange(node: node, state: "removed").tell(
-                output, "node \(node) is no part of the cluster any more; if it runs, stop it")
+                output, "node \(node) is no longer part of the cluster; if it is running, stop it")
         }
     }
 }

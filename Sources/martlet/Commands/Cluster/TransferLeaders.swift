@@ -3,10 +3,11 @@ import KafkaClient
 
 struct TransferLeaders: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "transfer", abstract: "Have a node lead partitions that another leads.",
+        commandName: "transfer", abstract: "Transfer the leadership of partitions to a node.",
         discussion: """
-            The node must have a replica of them. It leads them from now on whenever it is there; no record moves, and clients go on. Say which: a topic's, some of its
-            partitions, or what a certain node leads. To empty a node before it is stopped, use `martlet cluster drain`.
+            The node must have a replica of each partition. It becomes their preferred leader, so it leads them whenever it is up. \
+            No records move, and clients keep working. Select a topic, some of its partitions, or the partitions that another node \
+            leads. To move all leadership off a node before you stop it, use `martlet cluster drain`.
 
             EXAMPLES
               martlet cluster transfer --to 3 --topic orders
@@ -17,13 +18,13 @@ struct TransferLeaders: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: ArgumentHelp("Who shall lead.", valueName: "node")) var to: Int32
+    @Option(help: ArgumentHelp("The new leader.", valueName: "node")) var to: Int32
 
-    @Option(help: ArgumentHelp("Only what this node leads.", valueName: "node")) var from: Int32?
+    @Option(help: ArgumentHelp("Only partitions that this node leads.", valueName: "node")) var from: Int32?
 
     @Option(help: ArgumentHelp("TOPIC or TOPIC:PARTITION,...; may be repeated.", valueName: "topic")) var topic: [TopicSelection] = []
 
-    @Option(help: "No more partitions than this.") var count: Int?
+    @Option(help: "Transfer at most this many partitions.") var count: Int?
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -37,9 +38,9 @@ struct TransferLeaders: AsyncParsableCommand {
 
     func validate() throws {
         guard from != nil || !topic.isEmpty else {
-            throw ValidationError("say what: --topic TOPIC, or --from NODE for what that node leads")
+            throw ValidationError("select partitions: --topic TOPIC, or --from NODE for those that a node leads")
         }
-        guard count.map({ $0 > 0 }) ?? true else { throw ValidationError("--count \(count ?? 0): expected a number from 1 on") }
+        guard count.map({ $0 > 0 }) ?? true else { throw ValidationError("--count \(count ?? 0): expected 1 or more") }
     }
 
     func run() async throws {
@@ -53,7 +54,7 @@ struct TransferLeaders: AsyncParsableCommand {
             let plan = LeaderTransfer(to: to, from: from, asked: asked, count: count, view)
             if !plan.moves.isEmpty {
                 try await client.moveReplicas(plan.moves)
-                try await Progress.wait("leaderships on their way to node \(to)", client, timeout: cluster.timeout) { view in
+                try await Progress.wait("leadership transfers to node \(to)", client, timeout: cluster.timeout) { view in
                     view.topics.reduce(0) { left, topic in
                         left + topic.partitions.count { plan.moves[TopicPartition(topic.name, $0.index)] != nil && $0.leader != to }
                     }
@@ -64,10 +65,11 @@ struct TransferLeaders: AsyncParsableCommand {
             switch output {
             case .json: try Console.json(result)
             case .table:
-                Console.line("node \(to) leads \(result.transferred.count) partitions more")
+                Console.line("node \(to) now leads \(result.transferred.count) more partitions")
                 if let first = result.withoutReplica.first {
                     Console.note(
-                        "it has no replica of \(result.withoutReplica.count) others, among them \(first): they stay where they are")
+                        "it has no replica of \(result.withoutReplica.count) other partitions, including \(first): their leaders are unchanged"
+                    )
                 }
             }
         }

@@ -14,7 +14,7 @@ extension Diagnosis {
         } else if address.isLocal, !facts.doors.contains(where: { $0.address.isLocal }) {
             add(
                 .advertisedLocally, node: id, address: address,
-                "node \(id) tells clients to connect to \(address): only programs on its own machine can",
+                "node \(id) advertises \(address): only clients on its own machine can connect",
                 "set `advertised` on node \(id) to the name by which clients on other machines reach it")
         }
         for certificate in visit.answer?.account.certificates ?? [] {
@@ -25,10 +25,12 @@ extension Diagnosis {
         for trouble in visit.answer?.account.compactionTroubles ?? [] {
             add(
                 .notCompacted, node: id, "node \(id) cannot compact \(trouble.partition): \(trouble.cause)",
-                "give its disk room for a copy of the largest segment, or repair what is named; until then the topic grows")
+                "free enough disk space for a copy of the largest segment, or fix the reported cause; until then the topic keeps growing")
         }
         if let warning = visit.answer.flatMap({ NodeArchive($0.account) })?.warning(of: id) {
-            add(.notArchived, node: id, warning, "see that the store can be reached from there, takes what is sent, and keeps up")
+            add(
+                .notArchived, node: id, warning,
+                "check that the node can reach the object store, and that the store accepts uploads and keeps up")
         }
     }
 
@@ -48,18 +50,20 @@ extension Diagnosis {
         switch lives(id, facts) {
         case false:
             add(
-                .nodeDown, node: id, address: address, "node \(id) is down: \(trouble.what), and the other nodes do not hear it either",
-                "start node \(id); the end of its log says why it ended")
+                .nodeDown, node: id, address: address,
+                "node \(id) is down: \(trouble.what), and the other nodes have no contact with it either",
+                "start node \(id); the end of its log shows why it stopped")
         case true:
             add(
                 .advertisedWrongly, node: id, address: address,
-                "node \(id) runs, and the address that it tells clients does not lead to it from here: \(trouble.what)",
-                "set `advertised` on node \(id) to what clients here can dial, or give them a listener of their own (docs/deploy.md, Addresses)"
+                "node \(id) is running, but its advertised address does not reach it from here: \(trouble.what)",
+                "set `advertised` on node \(id) to an address that clients here can reach, or give them their own listener (docs/deploy.md, Addresses)"
             )
         case nil:
             add(
-                trouble.kind, node: id, address: address, "node \(id), as clients are told to reach it: \(trouble.what)",
-                "if node \(id) runs, the address that it advertises is none for clients here (advertised.listeners); if not, start it")
+                trouble.kind, node: id, address: address, "node \(id), at its advertised address: \(trouble.what)",
+                "if node \(id) is running, it advertises an address that clients here cannot reach (advertised.listeners); if not, start it"
+            )
         }
     }
 
@@ -82,8 +86,8 @@ extension Diagnosis {
             }
         add(
             .advertisedWrongly, node: broker.id, address: broker.address,
-            "node \(broker.id) tells clients to connect to \(broker.address), and there answers \(who)",
-            "each node needs an address of its own that leads to it: set `advertised` on node \(broker.id)")
+            "node \(broker.id) advertises \(broker.address), but that address leads to \(who)",
+            "each node must advertise its own address: set `advertised` on node \(broker.id)")
     }
 
     // MARK: Among each other
@@ -96,8 +100,8 @@ extension Diagnosis {
             guard !deaf.isEmpty else { continue }
             let names = deaf.map { "node \($0)" }.joined(separator: " and ")
             add(
-                .nodesApart, node: node, "node \(node) does not hear \(names), though clients reach both",
-                "look at the network between them, at the peers' addresses and at their certificates; both logs name the cause")
+                .nodesApart, node: node, "node \(node) has no contact with \(names), though clients reach both",
+                "check the network between them, their peer addresses and their certificates; both nodes log the cause")
         }
     }
 
@@ -113,14 +117,15 @@ extension Diagnosis {
         let middle = clocks.count < 3 ? .zero : clocks.map(\.ahead).sorted()[clocks.count / 2]
         if abs(middle) > Self.clockMax {
             add(
-                .clockOff, "the clock of this machine is \(Self.off(.zero - middle)) that of the nodes", "let it follow a time server (NTP)"
+                .clockOff, "the clock of this machine is \(Self.off(.zero - middle)) that of the nodes",
+                "synchronize it with a time server (NTP)"
             )
         }
         for clock in clocks where abs(clock.ahead - middle) > Self.clockMax {
             let others = clocks.count < 3 ? "that of this machine" : "those of the others"
             add(
                 .clockOff, node: clock.node, "the clock of node \(clock.node) is \(Self.off(clock.ahead - middle)) \(others)",
-                "let all machines follow a time server (NTP)")
+                "synchronize all machines with a time server (NTP)")
         }
     }
 

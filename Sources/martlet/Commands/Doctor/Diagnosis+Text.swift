@@ -3,9 +3,9 @@ extension Diagnosis {
     var lines: [String] {
         var lines: [String] = []
         if !nodes.isEmpty {
-            lines.append("cluster \(clusterID ?? "-"), as clients find it from here:")
+            lines.append("cluster \(clusterID ?? "-"), as clients see it from here:")
             lines += Console.lines(
-                ["  NODE", "ADDRESS", "ANSWERS", "CERTIFICATE UNTIL"],
+                ["  NODE", "ADDRESS", "RESPONDS", "CERTIFICATE UNTIL"],
                 nodes.map { ["  \($0.id)", $0.address, $0.answersInMs.map { "in \($0) ms" } ?? "no", $0.certificateEndsOn ?? "-"] })
         }
         if isWell { return lines + ["all is well"] }

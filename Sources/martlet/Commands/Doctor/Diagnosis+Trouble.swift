@@ -10,22 +10,22 @@ extension Diagnosis {
             guard !answer.lacks.isEmpty else { return nil }
             return (
                 .oldServer, "\(address) does not serve \(answer.lacks.map { "\($0)" }.joined(separator: ", ")), which clients need",
-                "dial a listener for clients, not one for controllers, and no proxy that filters"
+                "connect to a client listener, not to a controller listener or through a proxy that filters requests"
             )
         case .speaksTLS:
             return (
-                .otherProtocol, "\(address) speaks TLS, and was dialled without",
-                "dial SSL://\(address) with --tls-ca; clients need security.protocol=SSL"
+                .otherProtocol, "\(address) uses TLS, but the connection was made without it",
+                "connect to SSL://\(address) with --tls-ca; clients need security.protocol=SSL"
             )
         case .speaksPlaintext:
             return (
-                .otherProtocol, "\(address) speaks plaintext, and was dialled with TLS",
-                "leave SSL:// and the TLS options out, or dial the port of a TLS listener; clients need security.protocol=PLAINTEXT"
+                .otherProtocol, "\(address) uses plaintext, but the connection was made with TLS",
+                "omit SSL:// and the TLS options, or connect to the port of a TLS listener; clients need security.protocol=PLAINTEXT"
             )
         case .mute(let words):
             return (
-                .noKafka, "\(address) takes connections, and does not answer as a Kafka listener: \(words)",
-                "is it the port of a listener for clients? If it is, the node hangs, is paused or overloaded: look at its log"
+                .noKafka, "\(address) accepts connections, but does not respond as a Kafka listener: \(words)",
+                "check that this is the port of a client listener. If it is, the node is hung, paused or overloaded: check its log"
             )
         case .failed(let failure): return trouble(failure, at: address, now)
         }
@@ -37,26 +37,26 @@ extension Diagnosis {
         switch failure {
         case .unknownHost(let host):
             return (
-                .unknownHost, "no address is known here for the name \(host)",
+                .unknownHost, "the name \(host) does not resolve here",
                 host.contains(".")
                     ? "check the spelling, the DNS and /etc/hosts"
-                    : "check the spelling. Names like this are often known only inside a container network: dial what is published outside"
+                    : "check the spelling. Names like this often resolve only inside a container network: connect to the published address"
             )
         case .refused:
             return (
                 .refused, "\(address) refuses connections",
-                "the machine is there, and nothing listens at that port: start the node, or correct the port; with containers, publish it"
+                "the machine is up, but nothing listens on that port: start the node, or correct the port; with containers, publish it"
             )
         case .silent:
             return (
-                .silent, "\(address) does not answer at all",
+                .silent, "\(address) does not respond at all",
                 "look for a firewall or security group between here and there, a wrong address, or a machine that is down"
             )
         case .noRoute:
             return (.noRoute, "there is no route from here to \(address)", "is this the right network? Is the address a private one?")
         case .tls(let refusal): return trouble(refusal, at: address, now)
         case .other(let words):
-            return (.noKafka, "\(address): \(words)", "look at the network between here and there, and at the node's log")
+            return (.noKafka, "\(address): \(words)", "check the network path to the node, and the node's log")
         }
     }
 
@@ -66,8 +66,8 @@ extension Diagnosis {
         switch refusal {
         case .notTrusted(let peer?) where peer.notAfter < now:
             return (
-                .certificateExpired, "the certificate of \(address) (\(peer.subject)) has expired on \(peer.notAfter.day)",
-                "put a new one in place of its file: the node reads it at once"
+                .certificateExpired, "the certificate of \(address) (\(peer.subject)) expired on \(peer.notAfter.day)",
+                "replace the certificate file: the node reloads it at once"
             )
         case .notTrusted(let peer?) where peer.notBefore > now:
             return (
@@ -77,30 +77,30 @@ extension Diagnosis {
         case .notTrusted(let peer):
             return (
                 .certificateNotTrusted,
-                "the certificate of \(address)\(peer.map { " (\($0.subject))" } ?? "") is of a CA that is not trusted here"
+                "the certificate of \(address)\(peer.map { " (\($0.subject))" } ?? "") was issued by a CA that is not trusted here"
                     + (peer.map { ": \($0.issuer)" } ?? ""),
-                "name that CA's certificate by --tls-ca; clients need it too (ssl.ca.location, ssl_cafile, ssl.truststore.location)"
+                "pass that CA's certificate with --tls-ca; clients need it too (ssl.ca.location, ssl_cafile, ssl.truststore.location)"
             )
         case .otherName(let host, let peer):
             let names = peer?.names ?? []
             return (
                 .certificateForOthers,
                 "the certificate of \(address) is not for \(host)\(names.isEmpty ? "" : ", but for \(names.joined(separator: ", "))")",
-                "dial and advertise a name that it has, or make one with this name: "
+                "use and advertise a name that is in the certificate, or create a certificate for this name: "
                     + (isOfCompose(names)
                         ? "MARTLET_HOST=\(host) in docker/.env, then docker compose up certs" : "scripts/certs DIR node NAME \(host)")
             )
         case .certificateWanted:
-            return (.certificateWanted, "\(address) asks for a certificate of ours", "give one by --tls-certificate and --tls-key")
+            return (.certificateWanted, "\(address) requires a client certificate", "pass one with --tls-certificate and --tls-key")
         case .ownNotTrusted:
             return (
-                .certificateWanted, "\(address) does not accept our certificate",
-                "use one of a CA that stands in the node's tls.ca; its log names the cause"
+                .certificateWanted, "\(address) does not accept the client certificate",
+                "use a certificate issued by a CA in the node's tls.ca; the node logs the cause"
             )
         case .noTLS, .leftEarly, .failed:
             return (
-                .tlsFailed, "no TLS connection to \(address) comes about: \(refusal)",
-                "the node's log names the cause; see docs/security.md, \"What is wrong?\""
+                .tlsFailed, "the TLS handshake with \(address) failed: \(refusal)",
+                "the node logs the cause; see docs/troubleshooting.md"
             )
         }
     }

@@ -39,7 +39,9 @@ struct Diagnosis: Encodable, Equatable {
             judgeState(ClusterReport(view), facts)
             judgeTransactions(facts)
         } else if let failure = facts.viewFailure {
-            add(.clusterUntold, "the cluster is not told: \(failure)", "look at the log of the node; `martlet cluster status` asks again")
+            add(
+                .clusterUntold, "cannot get the cluster's metadata: \(failure)",
+                "check the node's log; `martlet cluster status` tries again")
         }
     }
 
@@ -67,7 +69,7 @@ struct Diagnosis: Encodable, Equatable {
             guard let other = door.visit.answer?.account.clusterID, let first = facts.view?.clusterID, other != first else { continue }
             add(
                 .otherCluster, address: door.address, "\(door.address) belongs to cluster \(other), and the first address to \(first)",
-                "name nodes of one cluster")
+                "give addresses of one cluster only")
         }
     }
 
@@ -76,31 +78,31 @@ struct Diagnosis: Encodable, Equatable {
     private mutating func judgeState(_ report: ClusterReport, _ facts: DoctorFacts) {
         for node in report.unknownNodes {
             add(
-                .nodeUnknown, node: node, "node \(node) has replicas, and the cluster does not list it",
-                "start node \(node), or take it out of the cluster for good: martlet cluster remove-node \(node)")
+                .nodeUnknown, node: node, "node \(node) has replicas, but the cluster does not list it",
+                "start node \(node), or decommission it: martlet cluster remove-node \(node)")
         }
         if report.controller == nil {
             add(
-                .noController, "the cluster has no controller: no topic can be made or changed now",
-                "a majority of the nodes must run and hear each other; start those that do not")
+                .noController, "the cluster has no controller: topics cannot be created or changed now",
+                "a majority of the nodes must be running and connected to each other; start the nodes that are down")
         }
         if !report.withoutLeader.isEmpty {
             add(
                 .noLeader,
                 "\(report.withoutLeader.count) partitions have no leader, and can be neither written nor read: "
                     + Self.named(report.withoutLeader),
-                "a majority of each partition's replicas must run; `martlet cluster status` says which nodes hold them")
+                "a majority of each partition's replicas must be running; `martlet cluster status` shows which nodes hold them")
         }
         if !report.underReplicated.isEmpty {
             add(
                 .underReplicated,
-                "\(report.underReplicated.count) partitions have replicas that are behind or gone: \(Self.named(report.underReplicated))",
-                "they catch up by themselves once their nodes run and have space on their disks")
+                "\(report.underReplicated.count) partitions are under-replicated: \(Self.named(report.underReplicated))",
+                "the replicas catch up automatically once their nodes are running and have free disk space")
         }
         if let failure = facts.coordinatorFailure {
             add(
-                .noCoordinator, "no coordinator of consumer groups is found: \(failure)",
-                "consumers cannot join or commit until there is one; a majority of the nodes must run")
+                .noCoordinator, "no group coordinator is available: \(failure)",
+                "consumers cannot join or commit until there is one; a majority of the nodes must be running")
         }
     }
 
@@ -113,9 +115,9 @@ struct Diagnosis: Encodable, Equatable {
             let id = transaction.summary.id
             add(
                 .longTransaction,
-                "transaction \(id) of producer \(transaction.summary.producerID) is open for \(RebalanceStory.span(facts.now.milliseconds - began)): "
+                "transaction \(id) of producer \(transaction.summary.producerID) has been open for \(RebalanceStory.span(facts.now.milliseconds - began)): "
                     + "consumers with isolation.level=read_committed wait for it in \(Self.named(transaction.partitions))",
-                "look why its producer does not end it; martlet transactions abort \(id) does")
+                "find out why its producer does not commit or abort it; martlet transactions abort \(id) aborts it")
         }
     }
 

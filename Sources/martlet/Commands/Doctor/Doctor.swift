@@ -3,13 +3,14 @@ import KafkaClient
 
 struct Doctor: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Connect as clients do, and say in words what is wrong.",
+        abstract: "Connect as a client does, and diagnose problems.",
         discussion: """
-            Run it where the clients run: it dials the addresses given, then each node at the address that the cluster tells clients, and looks at names,
-            ports, TLS, certificates, clocks, missing nodes, leaders and coordinators. Nothing is changed. It waits at most 5 seconds for each answer, less
-            with --timeout. Ends with status 0 if all is well, with 1 if anything is to be done.
+            Run it where the clients run. It connects to the given addresses, then to each node at its advertised address, and \
+            checks names, ports, TLS, certificates, clocks, missing nodes, leaders and coordinators. It changes nothing. It waits at \
+            most 5 seconds for each response, or less with --timeout. Exits with status 0 if all is well, and with 1 if something \
+            needs attention.
 
-            Works with any server of Kafka's protocol; clocks, and whether nodes hear each other, are told by Martlet alone.
+            It works with any server that speaks the Kafka protocol. Only Martlet reports clocks and the connections between nodes.
 
             EXAMPLES
               martlet doctor
@@ -20,7 +21,7 @@ struct Doctor: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "table (words) or json.") var output: OutputFormat = .table
+    @Option(help: "table (text) or json.") var output: OutputFormat = .table
 
     private struct Page: Encodable {
         var isWell: Bool

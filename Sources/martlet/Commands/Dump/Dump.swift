@@ -2,7 +2,7 @@ import ArgumentParser
 
 struct Dump: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show what lies in a node's files, damage included. Changes nothing; the node may be running.",
+        abstract: "Show the contents of a node's files, including any damage. Changes nothing; the node may be running.",
         discussion: """
             EXAMPLES
               martlet dump journal ./martlet-data

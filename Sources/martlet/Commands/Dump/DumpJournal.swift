@@ -5,21 +5,22 @@ import Raft
 
 struct DumpJournal: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "journal", abstract: "Show a journal: flushes, votes, entries and marks of all groups.",
+        commandName: "journal", abstract: "Show a journal: the flushes, votes, entries and marks of all Raft groups.",
         discussion: """
-            Ends with status 1 if something is damaged: flushes are numbered without gaps, so what is missing between two shows. Behind the last
-            flush stands what was never written, or what a crash left of a write that was never acknowledged; both are the end.
+            Exits with status 1 if the journal is damaged. Flushes are numbered consecutively, so a missing flush is detected. The \
+            bytes after the last flush are unused space, or the remains of an unacknowledged write that a crash interrupted. Both \
+            count as the end of the journal.
 
             EXAMPLES
               martlet dump journal ./martlet-data
               martlet dump journal ./martlet-data --group 4096 --output json
             """)
 
-    @Argument(help: "A data directory, or the journal's own.") var path: String
+    @Argument(help: "A data directory, or its journal directory.") var path: String
 
-    @Option(help: "Only this group: 0 is the metadata, from 4096 on partitions.") var group: UInt64?
+    @Option(help: "Only this Raft group: 0 is the metadata, 4096 and above are partitions.") var group: UInt64?
 
-    @Option(help: "table or json, one item a line.") var output: OutputFormat = .table
+    @Option(help: "table or json, one item per line.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var file: String
@@ -87,7 +88,7 @@ struct DumpJournal: AsyncParsableCommand {
         case .hardState(let group, let state): "  group \(group): term \(state.term), vote \(state.vote?.description ?? "none")"
         case .entries(let group, let first, let last, let bytes): "  group \(group): entries \(first) to \(last), \(bytes) bytes"
         case .released(let group, let position): "  group \(group): released up to \(position)"
-        case .restarted(let group, let position): "  group \(group): begins anew behind \(position)"
+        case .restarted(let group, let position): "  group \(group): restarts after \(position)"
         case .removed(let group): "  group \(group): removed"
         case .damaged(let reason): "DAMAGED: \(reason)"
         }

@@ -7,20 +7,20 @@ import RecordLog
 
 struct DumpSegment: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "segment", abstract: "Show a segment file of a partition: its batches and whether their checksums hold.",
+        commandName: "segment", abstract: "Show a partition's segment file: its batches and whether their checksums are valid.",
         discussion: """
-            Ends with status 1 if a checksum fails or something else than a batch stands where one should.
+            Exits with status 1 if a checksum fails or the file contains something other than a batch.
 
             EXAMPLES
               martlet dump segment ./martlet-data/partitions/4096/00000000000000000000.log
               martlet dump segment 00000000000000000042.log --records --output json
             """)
 
-    @Argument(help: "The file, named by its first offset.") var path: String
+    @Argument(help: "The segment file, named after its first offset.") var path: String
 
-    @Flag(help: "Also each record.") var records = false
+    @Flag(help: "Also show each record.") var records = false
 
-    @Option(help: "table or json, one item a line.") var output: OutputFormat = .table
+    @Option(help: "table or json, one item per line.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var position: Int64

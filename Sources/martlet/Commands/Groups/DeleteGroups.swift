@@ -7,7 +7,8 @@ struct DeleteGroups: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete groups and their committed offsets.",
         discussion: """
-            There is no way back but `martlet groups export` before it. On a terminal it asks first, unless --yes is given.
+            This cannot be undone, unless you first save the offsets with `martlet groups export`. On a terminal the command asks \
+            for confirmation, unless you give --yes.
 
             EXAMPLES
               martlet groups delete old-app
@@ -17,13 +18,13 @@ struct DeleteGroups: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "Their names.") var names: [String]
+    @Argument(help: "Group names.") var names: [String]
 
-    @Flag(help: "No error if there is none of that name.") var ifExists = false
+    @Flag(help: "Do not fail if a group does not exist.") var ifExists = false
 
-    @Flag(help: "Remove members first. Consumers that still run come back, and make the group anew.") var force = false
+    @Flag(help: "Remove the members first. Consumers that are still running rejoin and recreate the group.") var force = false
 
-    @Flag(help: "Do not ask.") var yes = false
+    @Flag(help: "Do not ask for confirmation.") var yes = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -61,7 +62,7 @@ struct DeleteGroups: AsyncParsableCommand {
                 case .json: try Console.json(Line(group: group.id, deleted: wasThere, removedMembers: removed))
                 case .table:
                     let members = removed > 0 ? ", \(removed) members removed" : ""
-                    Console.line(wasThere ? "\(group.id) deleted\(members)" : "there was no \(group.id)")
+                    Console.line(wasThere ? "\(group.id) deleted\(members)" : "\(group.id) does not exist")
                 }
             }
         }

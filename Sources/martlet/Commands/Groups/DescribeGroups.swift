@@ -3,9 +3,10 @@ import KafkaClient
 
 struct DescribeGroups: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "describe", abstract: "Show groups: members, who reads which partition, how far behind.",
+        commandName: "describe", abstract: "Show groups: members, partition assignments and lag.",
         discussion: """
-            LAG counts records that are there and not read: it is never negative, and what retention has taken is told as "lost" beside it.
+            LAG counts the records that exist and have not been read, so it is never negative. Unread records that retention has \
+            deleted are shown next to it as "lost".
 
             EXAMPLES
               martlet groups describe orders-app
@@ -16,13 +17,13 @@ struct DescribeGroups: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "Their names.") var names: [String]
+    @Argument(help: "Group names.") var names: [String]
 
-    @Flag(name: .customLong("members-only"), help: "Without offsets: one question instead of many.") var membersOnly = false
+    @Flag(name: .customLong("members-only"), help: "Omit offsets, which needs one request instead of many.") var membersOnly = false
 
-    @Flag(name: .customLong("offsets-only"), help: "Without the list of members.") var offsetsOnly = false
+    @Flag(name: .customLong("offsets-only"), help: "Omit the list of members.") var offsetsOnly = false
 
-    @Flag(help: "Also how old the first record not read is: reads a batch of each partition that is behind.") var age = false
+    @Flag(help: "Also show the age of the oldest unread record. Fetches one batch from each partition that has lag.") var age = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -122,7 +123,7 @@ struct DescribeGroups: AsyncParsableCommand {
                     number(row.logEnd), number(row.lag) + lost,
                 ] + (age ? [row.ageMs.map(RebalanceStory.span) ?? "-"] : []) + [row.client.map { text($0) } ?? "-", row.member ?? "-"]
             })
-        if let lag = description.lag { Console.line("  lag of all partitions: \(lag)") }
+        if let lag = description.lag { Console.line("  total lag: \(lag)") }
         for held in description.heldBack ?? [] { Console.line("  \(held.text)") }
     }
 }

@@ -3,10 +3,10 @@ import KafkaClient
 
 struct ExplainGroup: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "explain", abstract: "Say why a group rebalanced, how long it took, and who was waited for.",
+        commandName: "explain", abstract: "Explain why a group rebalanced, how long it took, and which members it waited for.",
         discussion: """
-            Martlet keeps the causes and the course of each group's last rebalances with the group itself: they survive restarts and a change of
-            coordinator. Other servers do not tell.
+            Martlet stores the causes and timing of each group's recent rebalances with the group, so they survive restarts and \
+            coordinator changes. Other servers do not report them.
 
             EXAMPLES
               martlet groups explain orders-app
@@ -16,11 +16,11 @@ struct ExplainGroup: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "Its name.") var name: String
+    @Argument(help: "The group's name.") var name: String
 
-    @Option(help: "Only the newest so many.") var last: Int?
+    @Option(help: "Show only this many of the latest rebalances.") var last: Int?
 
-    @Option(help: "table (words, one rebalance a paragraph) or json.") var output: OutputFormat = .table
+    @Option(help: "table (text, one paragraph per rebalance) or json.") var output: OutputFormat = .table
 
     private struct Explanation: Encodable {
         var group: String
@@ -43,7 +43,7 @@ struct ExplainGroup: AsyncParsableCommand {
             try GroupMessages.requireExists(group)
             guard let rebalances = group.rebalances else {
                 throw KafkaClientError.invalid(
-                    "node \(group.coordinator), the coordinator of group \(name), does not tell why its groups rebalance: only Martlet does"
+                    "node \(group.coordinator), the coordinator of group \(name), does not report why its groups rebalance: only Martlet does"
                 )
             }
             let all = rebalances.map(RebalanceStory.init)

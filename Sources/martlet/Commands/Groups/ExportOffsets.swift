@@ -5,7 +5,8 @@ struct ExportOffsets: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "export", abstract: "Write groups' committed offsets as JSON lines or CSV.",
         discussion: """
-            The CSV is that of Kafka's own tool: TOPIC,PARTITION,OFFSET for one group, GROUP,TOPIC,PARTITION,OFFSET for several.
+            The CSV format is that of kafka-consumer-groups.sh: TOPIC,PARTITION,OFFSET for one group, GROUP,TOPIC,PARTITION,OFFSET \
+            for several.
 
             EXAMPLES
               martlet groups export orders-app > offsets.json
@@ -15,14 +16,14 @@ struct ExportOffsets: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "The groups' names.") var names: [String] = []
+    @Argument(help: "Group names.") var names: [String] = []
 
     @Flag(help: "All groups.") var all = false
 
     @Option(help: "json or csv.") var format: OffsetLine.Format = .json
 
     func validate() throws {
-        if names.isEmpty != all { throw ValidationError(all ? "--all excludes names" : "name groups, or give --all") }
+        if names.isEmpty != all { throw ValidationError(all ? "--all cannot be combined with group names" : "name groups, or give --all") }
     }
 
     func run() async throws {

@@ -7,7 +7,7 @@ enum GroupMessages {
     static func requireExists(_ group: GroupDescription) throws(KafkaClientError) {
         guard !group.exists else { return }
         throw .refused(
-            .groupIdNotFound, about: "group \(group.id)", detail: "there is no such group; `martlet groups list` shows those that are there"
+            .groupIdNotFound, about: "group \(group.id)", detail: "there is no such group; `martlet groups list` shows the existing groups"
         )
     }
 

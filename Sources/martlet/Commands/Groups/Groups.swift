@@ -2,9 +2,9 @@ import ArgumentParser
 
 struct Groups: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Look at consumer groups, say why they rebalance, move and carry their offsets.",
+        abstract: "Inspect consumer groups, explain their rebalances, and reset, export or import their offsets.",
         discussion: """
-            All but `explain` work against any server that speaks Kafka's protocol.
+            All subcommands except `explain` work with any server that speaks the Kafka protocol.
 
             EXAMPLES
               martlet groups list --state Stable

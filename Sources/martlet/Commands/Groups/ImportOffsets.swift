@@ -3,13 +3,14 @@ import KafkaClient
 
 struct ImportOffsets: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "import", abstract: "Commit offsets from a file that export, or Kafka's own tool, wrote.",
+        commandName: "import", abstract: "Commit offsets from a file written by `martlet groups export` or kafka-consumer-groups.sh.",
         discussion: """
-            Shows what it would do; --execute does it. The groups must have no members. Offsets go over as they are: they mean the same only where
-            the partitions hold the same records. What lies outside of a partition is put to its nearer end.
+            Without --execute the command only shows what it would do. The groups must have no members. Offsets are not translated, \
+            so they point to the same records only if the partitions hold the same records at the same offsets. An offset outside a \
+            partition's range is moved to the nearer end of that range.
 
-            The file may have been through a spreadsheet: commas, semicolons or tabs, with or without a heading. It has at most 64 MiB, about a
-            million offsets.
+            The file may come from a spreadsheet: commas, semicolons and tabs are accepted, with or without a header row. The \
+            maximum size is 64 MiB, about a million offsets.
 
             EXAMPLES
               martlet groups import offsets.json --bootstrap other:9092
@@ -21,11 +22,11 @@ struct ImportOffsets: AsyncParsableCommand {
 
     @Argument(help: "The file; - is standard input.") var file = "-"
 
-    @Option(help: "For this group, whatever the file says; needed for CSV of a single group.") var group: String?
+    @Option(help: "Import into this group, whatever group the file names. Required for CSV without a group column.") var group: String?
 
-    @Flag(help: "Leave out partitions that are not there.") var skipMissing = false
+    @Flag(help: "Skip partitions that do not exist.") var skipMissing = false
 
-    @Flag(help: "Do it.") var execute = false
+    @Flag(help: "Apply the changes.") var execute = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -33,7 +34,7 @@ struct ImportOffsets: AsyncParsableCommand {
         let groups = try Self.groups(in: try TextFile.offsets(file), named: group)
         try await cluster.withClient { client in
             for description in try await client.describeGroups(groups.map(\.name)) {
-                try GroupMessages.requireNoMembers(description, to: "to commit for it")
+                try GroupMessages.requireNoMembers(description, to: "importing offsets")
             }
             for (name, lines) in groups {
                 let committed = try await client.committedOffsets(of: name)
@@ -50,7 +51,7 @@ struct ImportOffsets: AsyncParsableCommand {
                         })
                 }
             }
-            if !execute { Console.note("nothing was changed: --execute does it") }
+            if !execute { Console.note("nothing was changed: add --execute to apply") }
         }
     }
 
@@ -60,11 +61,11 @@ struct ImportOffsets: AsyncParsableCommand {
         if let named {
             let others = Set(lines.compactMap(\.group))
             guard others.count <= 1 else {
-                throw .invalid("the file has offsets of \(others.count) groups: leave --group out, or divide it")
+                throw .invalid("the file has offsets of \(others.count) groups: omit --group, or split the file")
             }
             return [(named, lines)]
         }
-        if lines.contains(where: { $0.group == nil }) { throw .invalid("the file does not say for which group: name it by --group") }
+        if lines.contains(where: { $0.group == nil }) { throw .invalid("the file does not name a group: give --group") }
         return Dictionary(grouping: lines) { $0.group ?? "" }.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
@@ -88,9 +89,9 @@ struct ImportOffsets: AsyncParsableCommand {
         let missing = places.filter { ends[$0] == nil }
         if let first = missing.first {
             guard skipMissing else {
-                throw KafkaClientError.invalid("partition \(first) is not there: make its topic, or give --skip-missing")
+                throw KafkaClientError.invalid("partition \(first) does not exist: create its topic, or give --skip-missing")
             }
-            Console.note("\(name): \(missing.count) partitions are not there and left out")
+            Console.note("\(name): skipped \(missing.count) partitions that do not exist")
             places.removeAll { ends[$0] == nil }
         }
         return try PlannedOffset.plan(places, to: .each(wanted), committed: committed, starts: starts, ends: ends)

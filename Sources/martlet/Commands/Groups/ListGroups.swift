@@ -15,13 +15,13 @@ struct ListGroups: AsyncParsableCommand {
 
     @Option(
         name: .customLong("state"),
-        help: "Only groups in this state: Stable, Empty, PreparingRebalance, CompletingRebalance, Dead; may stand more than once.")
+        help: "Only groups in this state: Stable, Empty, PreparingRebalance, CompletingRebalance, Dead; may be repeated.")
     var states: [String] = []
 
-    @Option(name: .customLong("type"), help: "Only groups of this type: classic or consumer; may stand more than once.")
+    @Option(name: .customLong("type"), help: "Only groups of this type: classic or consumer; may be repeated.")
     var types: [String] = []
 
-    @Flag(help: "Also count their members: asks the coordinators once more.") var members = false
+    @Flag(help: "Also count their members, which needs another request to each coordinator.") var members = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 

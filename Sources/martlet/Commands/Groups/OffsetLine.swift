@@ -40,7 +40,7 @@ struct OffsetLine: Codable, Equatable {
             let other = offsets[line.group, default: [:]].updateValue(line.offset, forKey: line.place)
             guard other == nil || other == line.offset else {
                 throw Malformed(
-                    "partition \(line.place) stands twice, with the offsets \(other ?? 0) and \(line.offset): take one of them out")
+                    "partition \(line.place) is listed twice, with offsets \(other ?? 0) and \(line.offset): remove one of them")
             }
         }
         return lines

@@ -24,7 +24,7 @@ enum OffsetObjects {
                 }
                 line += bytes[index..<end].count { $0 == UInt8(ascii: "\n") }
                 index = end - 1
-            default: throw OffsetLine.Malformed(line: line, "expected an object of JSON; CSV and JSON do not stand in one file")
+            default: throw OffsetLine.Malformed(line: line, "expected a JSON object; a file cannot mix CSV and JSON")
             }
             index += 1
         }

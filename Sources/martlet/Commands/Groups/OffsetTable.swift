@@ -77,18 +77,19 @@ struct OffsetTable {
     private func row(_ line: Substring, number: Int) throws(OffsetLine.Malformed) -> OffsetLine {
         let cells = Self.cells(line, separator)
         guard heading != nil || (3...4).contains(width) else {
-            throw Malformed(line: number, "expected TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET; it is \(line)")
+            throw Malformed(line: number, "expected TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET; found \(line)")
         }
         guard cells.count <= width, heading != nil || cells.count == width else {
             throw Malformed(
-                line: number, "it has \(cells.count) columns, and \(heading == nil ? "the first row" : "the heading") \(width): \(line)")
+                line: number,
+                "it has \(cells.count) columns, but \(heading == nil ? "the first row" : "the header row") has \(width): \(line)")
         }
         func cell(_ column: Column) -> String { places[column].flatMap { $0 < cells.count ? cells[$0] : nil } ?? "" }
         let (group, topic) = (places[.group].map { _ in cell(.group) }, cell(.topic))
         guard !topic.isEmpty, group?.isEmpty != true else { throw Malformed(line: number, "a name is missing: \(line)") }
         guard WrittenText.isReadable(topic + (group ?? "")) else {
             throw Malformed(
-                line: number, "it has letters that cannot be read: save the file as UTF-8 (\"CSV UTF-8\"), not in an encoding of Windows")
+                line: number, "it has characters that cannot be decoded: save the file as UTF-8 (\"CSV UTF-8\"), not in a Windows encoding")
         }
         let partition = try Self.number(cell(.partition), Int32.self, "partition", number)
         let offset = try Self.number(cell(.offset), Int64.self, "offset", number)

@@ -53,8 +53,8 @@ struct RebalanceStory: Encodable, Equatable {
         lines.append("\(subject) began \(begunAt)\(because)")
         for cause in causes.dropFirst() { lines.append("  then \(cause.words)") }
         if let waitsFor {
-            let awaited = waitsFor.isEmpty ? "for others that may come" : "for \(waitsFor.joined(separator: ", "))"
-            lines.append("  it goes on for \(Self.span(joinMilliseconds)) and waits \(awaited)")
+            let awaited = waitsFor.isEmpty ? "for more members to join" : "for \(waitsFor.joined(separator: ", "))"
+            lines.append("  in progress for \(Self.span(joinMilliseconds)), waiting \(awaited)")
             return lines
         }
         if members == 0 {
@@ -105,16 +105,20 @@ extension RebalanceStory.Cause {
             case 1: ("memberJoined", "\(who) joined\(reason)")
             case 2: ("memberLeft", "\(who) left\(reason)")
             case 3: ("memberRemoved", "an administrator removed \(who)\(reason)")
-            case 4: ("sessionExpired", "\(who) was silent for \(span), its whole session timeout")
+            case 4: ("sessionExpired", "\(who) sent no heartbeat for \(span), its session timeout")
             case 5: ("disconnected", "\(who) closed its connection without leaving, and did not come back within \(span)")
-            case 6: ("notRejoined", "\(who) did not join again within \(span)")
-            case 7: ("notSynced", "\(who) joined, but did not ask for its assignment within \(span)")
-            case 8: ("leaderRejoined", "\(who), the leader, joined again\(reason.isEmpty ? ", as when a topic has grown" : reason)")
+            case 6: ("notRejoined", "\(who) did not rejoin within \(span)")
+            case 7: ("notSynced", "\(who) joined, but did not request its assignment within \(span)")
+            case 8:
+                (
+                    "leaderRejoined",
+                    "\(who), the leader, rejoined\(reason.isEmpty ? ", for example because a topic gained partitions" : reason)"
+                )
             case 9: ("metadataChanged", "\(who) changed its subscription\(reason)")
-            case 10: ("staticReplaced", "\(who) came back with another subscription")
-            case 11: ("pendingExpired", "\(who) was given an id and never used it")
+            case 10: ("staticReplaced", "\(who) came back with a different subscription")
+            case 11: ("pendingExpired", "\(who) was given a member id and never used it")
             case 12: ("coordinatorMoved", "another node became the coordinator while the group was rebalancing")
-            default: ("unknown\(cause.kind)", "of something that this program is too old to know (\(cause.kind))")
+            default: ("unknown\(cause.kind)", "of a cause that this version of martlet does not know (\(cause.kind))")
             }
         milliseconds = cause.ms > 0 ? cause.ms : nil
     }
@@ -129,13 +133,15 @@ extension RebalanceStory.Cause {
 
     fileprivate static let advice: [String: String] = [
         "sessionExpired":
-            "members fall silent. Look for long pauses of their processes or network, or raise session.timeout.ms",
-        "disconnected": "clients end without leaving. Let them close their consumer when they stop, or give them a group.instance.id",
+            "members stop sending heartbeats. Look for long process pauses or network outages, or raise session.timeout.ms",
+        "disconnected": "clients exit without leaving the group. Close the consumer on shutdown, or give each a group.instance.id",
         "notRejoined":
-            "members do not join again in time: they handle records for longer than max.poll.interval.ms. Poll fewer records, or raise it",
-        "notSynced": "members join and then ask for no assignment: they die or stall in the middle of a rebalance",
-        "memberJoined": "members come and go. A rolling restart is quieter with a group.instance.id for each (static membership)",
-        "memberLeft": "members come and go. A rolling restart is quieter with a group.instance.id for each (static membership)",
-        "leaderRejoined": "the leader asks for new assignments: its topics grow, or its pattern meets new topics",
+            "members do not rejoin in time: they process records for longer than max.poll.interval.ms. Poll fewer records, or raise it",
+        "notSynced": "members join but do not request their assignment: they crash or stall during the rebalance",
+        "memberJoined":
+            "members join and leave often. A rolling restart causes fewer rebalances if each has a group.instance.id (static membership)",
+        "memberLeft":
+            "members join and leave often. A rolling restart causes fewer rebalances if each has a group.instance.id (static membership)",
+        "leaderRejoined": "the leader requests new assignments: its topics gain partitions, or its pattern matches new topics",
     ]
 }

@@ -3,10 +3,10 @@ import KafkaClient
 
 struct ResetOffsets: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reset-offsets", abstract: "Put a group's committed offsets elsewhere.",
+        commandName: "reset-offsets", abstract: "Reset a group's committed offsets.",
         discussion: """
-            Shows what it would do; --execute does it. The group must have no members: stop its consumers first. Offsets outside of a partition
-            are put to its nearer end.
+            Without --execute the command only shows what it would do. The group must have no members: stop its consumers first. An \
+            offset outside a partition's range is moved to the nearer end of that range.
 
             EXAMPLES
               martlet groups reset-offsets orders-app --topic orders --to-earliest
@@ -20,26 +20,29 @@ struct ResetOffsets: AsyncParsableCommand {
 
     @Argument(help: "The group's name.") var group: String
 
-    @Option(name: .customLong("topic"), help: ArgumentHelp("Of this topic; may stand more than once.", valueName: "topic[:p,...]"))
+    @Option(name: .customLong("topic"), help: ArgumentHelp("Only this topic; may be repeated.", valueName: "topic[:p,...]"))
     var topics: [TopicSelection] = []
 
-    @Flag(help: "Of all partitions that the group has committed.") var allTopics = false
+    @Flag(help: "All partitions for which the group has committed offsets.") var allTopics = false
 
-    @Flag(help: "To the first record that is there.") var toEarliest = false
+    @Flag(help: "To the earliest available record.") var toEarliest = false
 
-    @Flag(help: "To the end: only what comes from now on is read.") var toLatest = false
+    @Flag(help: "To the end, so that only new records are read.") var toLatest = false
 
     @Option(help: "To this offset.") var toOffset: Int64?
 
-    @Option(help: ArgumentHelp("To the first record of that time or later, such as 2026-11-22T10:00:00Z.", valueName: "time"))
+    @Option(help: ArgumentHelp("To the first record at or after this time, such as 2026-11-22T10:00:00Z.", valueName: "time"))
     var toDatetime: String?
 
-    @Option(parsing: .unconditional, help: ArgumentHelp("By so many records; negative is back.", valueName: "records")) var shiftBy: Int64?
+    @Option(parsing: .unconditional, help: ArgumentHelp("Shift by this many records; a negative number moves back.", valueName: "records"))
+    var shiftBy: Int64?
 
-    @Option(help: ArgumentHelp("To what a file says: TOPIC,PARTITION,OFFSET, or JSON lines of `martlet groups export`.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "To the offsets in a file: TOPIC,PARTITION,OFFSET, or JSON lines from `martlet groups export`.", valueName: "file"))
     var fromFile: String?
 
-    @Flag(help: "Do it.") var execute = false
+    @Flag(help: "Apply the changes.") var execute = false
 
     @Flag(help: "Only show what would be done: the default.") var dryRun = false
 
@@ -56,9 +59,9 @@ struct ResetOffsets: AsyncParsableCommand {
         guard targets.filter({ $0 }).count == 1 else {
             throw ValidationError("name one of --to-earliest, --to-latest, --to-offset, --to-datetime, --shift-by and --from-file")
         }
-        if fromFile == nil, topics.isEmpty, !allTopics { throw ValidationError("name the topics by --topic, or give --all-topics") }
+        if fromFile == nil, topics.isEmpty, !allTopics { throw ValidationError("name the topics with --topic, or give --all-topics") }
         if fromFile != nil || !topics.isEmpty, allTopics { throw ValidationError("--all-topics excludes --topic and --from-file") }
-        if fromFile != nil, !topics.isEmpty { throw ValidationError("--from-file names the topics itself: leave --topic out") }
+        if fromFile != nil, !topics.isEmpty { throw ValidationError("--from-file already names the topics: omit --topic") }
         if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
         if let toOffset, toOffset < 0 { throw ValidationError("--to-offset \(toOffset): expected 0 or more") }
         if let toDatetime {
@@ -72,10 +75,10 @@ struct ResetOffsets: AsyncParsableCommand {
         let target = try target()
         try await cluster.withClient { client in
             guard let description = try await client.describeGroups([group]).first else { return }
-            try GroupMessages.requireNoMembers(description, to: "to move offsets")
+            try GroupMessages.requireNoMembers(description, to: "resetting offsets")
             let committed = try await client.committedOffsets(of: group)
             let places = try await places(target, committed, client)
-            if places.isEmpty { throw KafkaClientError.invalid("group \(group) has committed nothing: name topics by --topic") }
+            if places.isEmpty { throw KafkaClientError.invalid("group \(group) has no committed offsets: name topics with --topic") }
             let plan = try await client.planReset(of: places, to: target, committed: committed)
             if execute {
                 let offsets = plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }
@@ -114,6 +117,6 @@ struct ResetOffsets: AsyncParsableCommand {
         Console.table(
             ["TOPIC", "PARTITION", "COMMITTED", "NEW", "NOTE"],
             plan.map { [$0.topic, "\($0.partition)", $0.committed.map(String.init) ?? "-", "\($0.new)", $0.note ?? ""] })
-        if !execute { Console.note("nothing was changed: --execute does it") }
+        if !execute { Console.note("nothing was changed: add --execute to apply") }
     }
 }

@@ -33,7 +33,7 @@ struct PlannedOffset: Codable, Equatable {
         var plan: [PlannedOffset] = []
         for place in places.sorted() {
             guard let start = starts[place], let end = ends[place] else {
-                throw .invalid("partition \(place) is not there: leave it out, or make its topic")
+                throw .invalid("partition \(place) does not exist: omit it, or create its topic")
             }
             let before = committed[place]?.offset
             let wanted: Int64
@@ -45,7 +45,7 @@ struct PlannedOffset: Codable, Equatable {
             case .each(let offsets): wanted = offsets[place] ?? before ?? start
             case .shift(let distance):
                 guard let before else {
-                    throw .invalid("partition \(place): nothing is committed that could be shifted; leave it out, or use --to-earliest")
+                    throw .invalid("partition \(place) has no committed offset to shift: omit it, or use --to-earliest")
                 }
                 let (sum, overflow) = before.addingReportingOverflow(distance)
                 wanted = overflow ? (distance < 0 ? 0 : .max) : sum
@@ -53,7 +53,7 @@ struct PlannedOffset: Codable, Equatable {
             let new = min(max(wanted, start), end)
             let note: String? =
                 if wanted < start { "\(wanted) is before the start of the partition" } else if wanted > end {
-                    "\(wanted) is behind the end of the partition"
+                    "\(wanted) is past the end of the partition"
                 } else { nil }
             plan.append(PlannedOffset(topic: place.topic, partition: place.partition, committed: before, new: new, note: note))
         }

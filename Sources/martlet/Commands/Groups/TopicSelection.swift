@@ -30,7 +30,7 @@ struct TopicSelection: Hashable, ExpressibleByArgument {
             }
         }
         guard let known else {
-            throw .invalid("topic \(topic): there is none of that name; `martlet topics list` shows those that are there")
+            throw .invalid("topic \(topic) does not exist; `martlet topics list` shows the existing topics")
         }
         let all = known.partitions.map(\.index)
         if let missing = partitions?.first(where: { !all.contains($0) }) {

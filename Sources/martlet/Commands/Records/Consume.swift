@@ -6,8 +6,8 @@ struct Consume: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Read records and print them.",
         discussion: """
-            Ends at what is the end of each partition when it begins, unless --follow is given. Nothing is committed: each run begins where --from
-            says.
+            Without --follow, reading stops at the end offset that each partition had when the command started. No offsets are \
+            committed: each run starts at --from.
 
             EXAMPLES
               martlet consume orders
@@ -29,11 +29,11 @@ struct Consume: AsyncParsableCommand {
 
     @Option(help: "earliest, latest, an offset, or a time such as 2026-11-22T10:00:00Z.") var from: StartPoint = .earliest
 
-    @Option(name: .customLong("partition"), help: "Only this one; may stand more than once.") var partitions: [Int32] = []
+    @Option(name: .customLong("partition"), help: "Only this partition; may be repeated.") var partitions: [Int32] = []
 
-    @Option(name: .customLong("max"), help: "Stop after so many records.") var max: Int?
+    @Option(name: .customLong("max"), help: "Stop after this many records.") var max: Int?
 
-    @Flag(help: "Wait for more at the end, until interrupted or --max have come.") var follow = false
+    @Flag(help: "Wait for new records at the end, until interrupted or --max is reached.") var follow = false
 
     @Option(help: "value or json.") var output: Output = .value
 
@@ -81,7 +81,7 @@ struct Consume: AsyncParsableCommand {
         defer { lines.flush() }
         let batches = try RecordBatch.all(in: fetched.bytes)
         if batches.isEmpty, fetched.bytes.readableBytes > 0 {
-            throw KafkaClientError.invalid("partition \(partition) has no whole batch at offset \(position)")
+            throw KafkaClientError.invalid("partition \(partition) has no complete batch at offset \(position)")
         }
         for batch in batches where batch.header.nextOffset > position {
             guard batch.hasValidChecksum else {

@@ -7,11 +7,11 @@ import Platform
 
 struct Produce: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Send records: values given, or the lines of standard input.",
+        abstract: "Produce records from the given values or from the lines of standard input.",
         discussion: """
-            Each record is acknowledged before the command ends, unless --acks 0 is given. One that was sent again after an answer got lost may be
-            there twice. A key decides the partition as in Kafka's own clients. Lines without a key that are read together go to one partition, the next
-            ones to the next.
+            Every record is acknowledged before the command exits, unless you give --acks 0. A record that is retried after a lost \
+            response may be written twice. The key selects the partition as in Kafka's own clients. Lines without a key that are \
+            read together go to one partition, and the next lines go to the next partition.
 
             EXAMPLES
               martlet produce orders --value hello
@@ -24,24 +24,24 @@ struct Produce: AsyncParsableCommand {
 
     @Argument(help: "The topic.") var topic: String
 
-    @Option(name: .customLong("value"), help: "A record's value; may stand more than once. Default: each line of standard input.")
+    @Option(name: .customLong("value"), help: "A record's value; may be repeated. Default: each line of standard input.")
     var values: [String] = []
 
     @Option(help: "The key of every record.") var key: String?
 
-    @Option(help: "What stands between key and value, at its first place in a line. A line without it has no key.")
+    @Option(help: "The separator between key and value. A line is split at its first occurrence; a line without it has no key.")
     var keySeparator: String?
 
-    @Option(name: .customLong("header"), help: ArgumentHelp("Of every record; may stand more than once.", valueName: "name=value"))
+    @Option(name: .customLong("header"), help: ArgumentHelp("A header for every record; may be repeated.", valueName: "name=value"))
     var headers: [KeyValue] = []
 
-    @Option(help: "Where to, whatever the key.") var partition: Int32?
+    @Option(help: "Write to this partition, regardless of the key.") var partition: Int32?
 
     @Option(help: "none, gzip, snappy, lz4 or zstd.") var compression: Codec = .none
 
     @Option(help: "all, 1 or 0.") var acks: Acks = .all
 
-    @Option(help: "table: nothing but a count at the end; json: each record's place.") var output: OutputFormat = .table
+    @Option(help: "table: only a count at the end; json: each record's partition and offset.") var output: OutputFormat = .table
 
     func validate() throws {
         if key != nil, keySeparator != nil { throw ValidationError("--key and --key-separator exclude each other") }

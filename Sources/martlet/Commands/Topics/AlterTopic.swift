@@ -3,7 +3,7 @@ import KafkaClient
 
 struct AlterTopic: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "alter", abstract: "Give a topic more partitions, or other settings.",
+        commandName: "alter", abstract: "Add partitions to a topic, or change its settings.",
         discussion: """
             EXAMPLES
               martlet topics alter orders --partitions 12
@@ -12,14 +12,14 @@ struct AlterTopic: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "Its name.") var name: String
+    @Argument(help: "The topic's name.") var name: String
 
-    @Option(help: "How many it shall have; never fewer than now. Keys may then fall to other partitions.") var partitions: Int32?
+    @Option(help: "The new partition count; it cannot decrease. Keys may then map to different partitions.") var partitions: Int32?
 
-    @Option(name: .customLong("config"), help: ArgumentHelp("A setting; may stand more than once.", valueName: "key=value"))
+    @Option(name: .customLong("config"), help: ArgumentHelp("A setting; may be repeated.", valueName: "key=value"))
     var configs: [KeyValue] = []
 
-    @Option(name: .customLong("delete-config"), help: ArgumentHelp("A setting to put back to its default.", valueName: "key"))
+    @Option(name: .customLong("delete-config"), help: ArgumentHelp("A setting to reset to its default.", valueName: "key"))
     var deletedConfigs: [String] = []
 
     @Option(help: "table or json.") var output: OutputFormat = .table

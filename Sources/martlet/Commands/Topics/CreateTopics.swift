@@ -3,7 +3,7 @@ import KafkaClient
 
 struct CreateTopics: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "create", abstract: "Make topics.",
+        commandName: "create", abstract: "Create topics.",
         discussion: """
             EXAMPLES
               martlet topics create orders
@@ -13,18 +13,18 @@ struct CreateTopics: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "Their names.") var names: [String]
+    @Argument(help: "Topic names.") var names: [String]
 
-    @Option(help: "Partitions of each. Default: the cluster's num.partitions.") var partitions: Int32?
+    @Option(help: "Partitions per topic. Default: the cluster's num.partitions.") var partitions: Int32?
 
-    @Option(help: "Replicas of each partition. Default: the cluster's default.replication.factor.") var replicationFactor: Int16?
+    @Option(help: "The replication factor. Default: the cluster's default.replication.factor.") var replicationFactor: Int16?
 
-    @Option(name: .customLong("config"), help: ArgumentHelp("A setting; may stand more than once.", valueName: "key=value"))
+    @Option(name: .customLong("config"), help: ArgumentHelp("A setting; may be repeated.", valueName: "key=value"))
     var configs: [KeyValue] = []
 
-    @Flag(help: "No error if there is one of that name already.") var ifNotExists = false
+    @Flag(help: "Do not fail if a topic already exists.") var ifNotExists = false
 
-    @Flag(help: "Only check whether they could be made.") var validateOnly = false
+    @Flag(help: "Only check whether the topics can be created.") var validateOnly = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -48,7 +48,7 @@ struct CreateTopics: AsyncParsableCommand {
                 }
                 switch output {
                 case .json: try Console.json(Line(topic: name, created: isNew && !validateOnly))
-                case .table: Console.line(validateOnly ? "\(name) could be made" : isNew ? "\(name) made" : "\(name) was there already")
+                case .table: Console.line(validateOnly ? "\(name) can be created" : isNew ? "\(name) created" : "\(name) already exists")
                 }
             }
         }

@@ -5,7 +5,7 @@ struct DeleteTopics: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete topics and all their records.",
         discussion: """
-            There is no way back.
+            This cannot be undone.
 
             EXAMPLES
               martlet topics delete orders
@@ -14,9 +14,9 @@ struct DeleteTopics: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "Their names.") var names: [String]
+    @Argument(help: "Topic names.") var names: [String]
 
-    @Flag(help: "No error if there is none of that name.") var ifExists = false
+    @Flag(help: "Do not fail if a topic does not exist.") var ifExists = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -37,7 +37,7 @@ struct DeleteTopics: AsyncParsableCommand {
                 }
                 switch output {
                 case .json: try Console.json(Line(topic: name, deleted: wasThere))
-                case .table: Console.line(wasThere ? "\(name) deleted" : "there was no \(name)")
+                case .table: Console.line(wasThere ? "\(name) deleted" : "\(name) does not exist")
                 }
             }
         }

@@ -5,10 +5,11 @@ import KafkaMessages
 
 struct DescribeTopics: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "describe", abstract: "Show topics: partitions, leaders, replicas, what they hold, settings.",
+        commandName: "describe", abstract: "Show topics: partitions, leaders, replicas, offsets, sizes and settings.",
         discussion: """
-            START is the first offset that is there, END the one that the next record gets; SIZE is that of one replica.
-            Of compacted topics also what is not compacted yet (DIRTY), and what compaction took away since the leader's node began (SAVED).
+            START is the log start offset. END is the offset that the next record gets. SIZE is the size of one replica.
+            For compacted topics, DIRTY is the data not yet compacted, and SAVED is what compaction has removed since the leader's \
+            node started.
 
             EXAMPLES
               martlet topics describe orders
@@ -17,9 +18,9 @@ struct DescribeTopics: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "Their names.") var names: [String]
+    @Argument(help: "Topic names.") var names: [String]
 
-    @Flag(help: "Also the settings that stand at their defaults.") var allConfigs = false
+    @Flag(help: "Also show settings that have their default value.") var allConfigs = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -89,7 +90,7 @@ struct DescribeTopics: AsyncParsableCommand {
         for (key, value) in (description.configs ?? [:]).sorted(by: { $0.key < $1.key }) {
             Console.line("  \(key) = \(value ?? "(hidden)")")
         }
-        if description.configs == nil { Console.line("  (this server does not tell a topic's settings)") }
+        if description.configs == nil { Console.line("  (this server does not report topic settings)") }
         func list(_ nodes: [Int32]) -> String { nodes.isEmpty ? "-" : nodes.map(String.init).joined(separator: ",") }
         let isCompacted = description.partitions.contains { $0.compaction != nil }
         func size(_ bytes: Int64?) -> String { bytes.map(ByteSize.rounded) ?? "-" }

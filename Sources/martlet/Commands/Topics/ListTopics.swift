@@ -12,7 +12,7 @@ struct ListTopics: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Flag(help: "Also those that the cluster keeps for itself.") var `internal` = false
+    @Flag(help: "Also list internal topics.") var `internal` = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 

@@ -2,7 +2,7 @@ import ArgumentParser
 
 struct Topics: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Make, list, describe, change and delete topics.",
+        abstract: "Create, list, describe, alter and delete topics.",
         discussion: """
             EXAMPLES
               martlet topics create orders --partitions 6 --config retention.ms=86400000

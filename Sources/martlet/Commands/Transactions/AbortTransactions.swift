@@ -4,10 +4,11 @@ import KafkaProtocol
 
 struct AbortTransactions: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "abort", abstract: "Abort open transactions: readers of committed records go on.",
+        commandName: "abort", abstract: "Abort open transactions, so that read_committed consumers can continue.",
         discussion: """
-            With transactional ids it asks their coordinator. Whoever writes under such an id is fenced: most programs begin anew by themselves, others must be
-            started again. With --topic and --partition it aborts the oldest open transaction in that partition alone, for one that no coordinator knows any more.
+            With transactional ids, the command asks their coordinator to abort. The producer that uses such an id is fenced: most \
+            applications recover by themselves, and others must be restarted. With --topic and --partition, it aborts the oldest \
+            open transaction in that partition only. Use this for a hanging transaction that no coordinator knows.
 
             EXAMPLES
               martlet transactions abort payments-1
@@ -23,9 +24,9 @@ struct AbortTransactions: AsyncParsableCommand {
     @Option(help: "The partition's number.") var partition: Int32?
 
     func validate() throws {
-        guard (topic == nil) == (partition == nil) else { throw ValidationError("--topic and --partition belong together") }
+        guard (topic == nil) == (partition == nil) else { throw ValidationError("--topic and --partition must be given together") }
         guard ids.isEmpty != (topic == nil) else {
-            throw ValidationError("name transactional ids, or a partition by --topic and --partition")
+            throw ValidationError("name transactional ids, or a partition with --topic and --partition")
         }
     }
 
@@ -40,7 +41,7 @@ struct AbortTransactions: AsyncParsableCommand {
                 }
                 // One whose outcome is decided is ended by that.
                 try await client.abortTransaction(of: id, timeoutMs: known.timeoutMs)
-                Console.line("\(id): \(known.summary.state == "PrepareCommit" ? "committed before" : "aborted"); its producer is fenced")
+                Console.line("\(id): \(known.summary.state == "PrepareCommit" ? "already committed" : "aborted"); its producer is fenced")
             }
         }
     }
@@ -51,10 +52,10 @@ struct AbortTransactions: AsyncParsableCommand {
         }
         if let known = try await client.openTransactions(of: [oldest.producerID]).first {
             throw KafkaClientError.invalid(
-                "the transaction at offset \(oldest.offset) of \(place) is \(known.summary.id)'s: martlet transactions abort \(known.summary.id)"
+                "the transaction at offset \(oldest.offset) of \(place) belongs to \(known.summary.id): martlet transactions abort \(known.summary.id)"
             )
         }
         try await client.abort(oldest, in: place)
-        Console.line("\(place): the transaction of producer \(oldest.producerID) from offset \(oldest.offset) on is aborted")
+        Console.line("\(place): aborted the transaction of producer \(oldest.producerID) that began at offset \(oldest.offset)")
     }
 }

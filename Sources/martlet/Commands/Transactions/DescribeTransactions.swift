@@ -44,6 +44,6 @@ extension KafkaClient {
         if let transaction { return transaction }
         throw .refused(
             .transactionalIdNotFound, about: "transactional id \(id)",
-            detail: "nobody has used it lately; `martlet transactions list` shows those that are there")
+            detail: "it has not been used recently; `martlet transactions list` shows the known ids")
     }
 }

@@ -19,7 +19,7 @@ struct HeldBack: Encodable, Equatable {
         let age = openForMs.map { ", open for \(RebalanceStory.span($0))" } ?? ""
         let command =
             transaction.map { "martlet transactions abort \($0)" } ?? "martlet transactions abort --topic \(topic) --partition \(partition)"
-        return "\(place): readers of committed records wait at offset \(offset) for \(name)\(age); to end it: \(command)"
+        return "\(place): read_committed consumers wait at offset \(offset) for \(name)\(age); to abort it: \(command)"
     }
 }
 

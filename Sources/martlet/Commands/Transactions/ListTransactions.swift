@@ -7,7 +7,7 @@ struct ListTransactions: AsyncParsableCommand {
         discussion: """
             EXAMPLES
               martlet transactions list
-              martlet transactions list --open          # those that hold back readers, and for how long
+              martlet transactions list --open          # those that block consumers, and for how long
               martlet transactions list --state PrepareCommit --output json
             """)
 
@@ -16,10 +16,10 @@ struct ListTransactions: AsyncParsableCommand {
     @Option(
         name: .customLong("state"),
         help:
-            "Only ids in this state: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort; may stand more than once.")
+            "Only ids in this state: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort; may be repeated.")
     var states: [String] = []
 
-    @Flag(help: "Only ids with a transaction that has not ended; also says since when, and in which partitions.") var open = false
+    @Flag(help: "Only ids with an open transaction. Also shows its age and partitions.") var open = false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 

@@ -2,9 +2,9 @@ import ArgumentParser
 
 struct TransactionsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "transactions", abstract: "See which transactions hold back readers of committed records, and end them.",
+        commandName: "transactions", abstract: "Find and abort transactions that block read_committed consumers.",
         discussion: """
-            Works against any server that speaks Kafka's protocol.
+            Works with any server that speaks the Kafka protocol.
 
             EXAMPLES
               martlet transactions list --open

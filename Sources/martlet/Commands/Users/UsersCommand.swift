@@ -5,9 +5,9 @@ import KafkaProtocol
 
 struct UsersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "users", abstract: "Who logs in to the cluster, and by which passwords.",
+        commandName: "users", abstract: "Manage SCRAM users and their passwords.",
         discussion: """
-            For listeners that speak SASL_SSL or SASL_PLAINTEXT: docs/security.md.
+            Users authenticate on SASL_SSL and SASL_PLAINTEXT listeners. See docs/security.md.
 
             EXAMPLES
               martlet users set alice                   # asks for the password
@@ -20,9 +20,9 @@ struct UsersCommand: ParsableCommand {
 
 struct ListUsers: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List who can log in, and how.",
+        commandName: "list", abstract: "List the users and their SASL mechanisms.",
         discussion: """
-            Users of PLAIN stand in the nodes' settings, and not here.
+            SASL/PLAIN users are defined in the nodes' settings and are not listed here.
 
             EXAMPLES
               martlet users list --output json
@@ -42,16 +42,17 @@ struct ListUsers: AsyncParsableCommand {
         let lines = users.map { user in Line(user: user.name, mechanisms: user.mechanisms.map(\.mechanism.name)) }
         switch output {
         case .json: try Console.json(lines)
-        case .table: Console.table(["USER", "LOGS IN BY"], lines.map { [$0.user, $0.mechanisms.joined(separator: ", ")] })
+        case .table: Console.table(["USER", "MECHANISMS"], lines.map { [$0.user, $0.mechanisms.joined(separator: ", ")] })
         }
     }
 }
 
 struct SetUser: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set", abstract: "Make a user, or change a user's password.",
+        commandName: "set", abstract: "Create a user, or change a user's password.",
         discussion: """
-            The password is asked for, or is the first line of standard input. Who is logged in stays so.
+            The command prompts for the password, or reads the first line of standard input. Connections that are already \
+            authenticated stay open.
 
             EXAMPLES
               martlet users set alice
@@ -62,25 +63,26 @@ struct SetUser: AsyncParsableCommand {
 
     @Argument(help: "The user's name.") var name: String
 
-    @Option(help: "The one mechanism to set it for. Default: SCRAM-SHA-512 and SCRAM-SHA-256.") var only: ScramMechanism?
+    @Option(help: "Set the password for this mechanism only. Default: SCRAM-SHA-512 and SCRAM-SHA-256.") var only: ScramMechanism?
 
-    @Option(help: "How often the password is hashed, 4096 to 16384: more makes guessing slower, and logging in.") var iterations: Int32 =
-        4096
+    @Option(help: "Hash iterations, 4096 to 16384. More iterations slow down both password guessing and authentication.") var iterations:
+        Int32 =
+            4096
 
     func run() async throws {
-        let password = try Password.ask("New password of \(name)")
+        let password = try Password.ask("New password for \(name)")
         try await cluster.withClient { client in
             try await client.setPassword(password, of: name, only.map { [$0] } ?? [.sha512, .sha256], iterations: iterations)
         }
-        Console.line("\(name) logs in by this password from now on")
+        Console.line("password set for \(name)")
     }
 }
 
 struct DeleteUser: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "delete", abstract: "Let a user log in no more.",
+        commandName: "delete", abstract: "Delete a user.",
         discussion: """
-            Connections that are open stay so.
+            The user's existing connections stay open.
 
             EXAMPLES
               martlet users delete alice

@@ -25,7 +25,7 @@ struct AddressCheck {
                 do {
                     done(try await visitor.troubles(at: addresses, of: peer))
                 } catch {
-                    environment.log(.warning, "the addresses of node \(peer) cannot be tried: \(error)")
+                    environment.log(.warning, "cannot check the advertised addresses of node \(peer): \(error)")
                     done([])
                 }
             }

@@ -18,12 +18,12 @@ struct AddressVerdict: Equatable {
             note = nil
         } else if isReached {
             note =
-                "node \(peer) does not reach this node by every address that clients are told: \(found.joined(separator: ", ")); "
-                + "right if that is for others"
+                "node \(peer) cannot reach this node at some of its advertised addresses: \(found.joined(separator: ", ")); "
+                + "ignore this if they are meant for other networks"
         } else {
             note =
                 "clients on other machines cannot reach this node, as node \(peer) has found: \(found.joined(separator: ", ")); "
-                + "set advertised to what they can dial (docs/deploy.md, Addresses)"
+                + "set advertised to an address that they can reach (docs/deploy.md, Addresses)"
         }
     }
 }

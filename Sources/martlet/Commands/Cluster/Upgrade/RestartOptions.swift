@@ -3,33 +3,33 @@ import KafkaClient
 
 /// How a node is restarted. Each way comes to a line for the shell.
 struct RestartOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Restart by systemd over ssh, for instance root@{host} or kafka-{id}.", valueName: "destination"))
+    @Option(help: ArgumentHelp("Restart with systemd over ssh, for example root@{host} or kafka-{id}.", valueName: "destination"))
     var ssh: String?
 
     @Option(help: ArgumentHelp("With --ssh: the systemd unit. Default: martlet.", valueName: "name")) var unit: String?
 
-    @Option(help: ArgumentHelp("With --ssh: what to run there before the restart, to install the release.", valueName: "line"))
+    @Option(help: ArgumentHelp("With --ssh: a command to run on the host before the restart, to install the release.", valueName: "line"))
     var install: String?
 
     @Flag(help: "With --ssh: run both through sudo, which must not ask for a password.") var sudo = false
 
     @Option(
-        help: ArgumentHelp("Restart by Docker Compose with this file; may stand more than once.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("Restart with Docker Compose, using this file; may be repeated.", valueName: "file"), completion: .file())
     var compose: [String] = []
 
     @Option(help: ArgumentHelp("With --compose: a node's service. Default: martlet-{id}.", valueName: "name")) var service: String?
 
-    @Option(help: ArgumentHelp("Restart by this line, which sh runs here.", valueName: "line")) var command: String?
+    @Option(help: ArgumentHelp("Restart with this command, which sh runs on this machine.", valueName: "line")) var command: String?
 
     func validate() throws {
         guard [ssh, compose.first, command].count(where: { $0 != nil }) == 1 else {
-            throw ValidationError("say how a node is restarted, by exactly one of --ssh, --compose and --command")
+            throw ValidationError("choose how to restart a node: give exactly one of --ssh, --compose and --command")
         }
         if [ssh, unit, install, service, command].contains("") {
             throw ValidationError("--ssh, --unit, --install, --service and --command cannot be empty")
         }
-        if ssh == nil, unit != nil || install != nil || sudo { throw ValidationError("--unit, --install and --sudo go with --ssh") }
-        if compose.isEmpty, service != nil { throw ValidationError("--service goes with --compose") }
+        if ssh == nil, unit != nil || install != nil || sudo { throw ValidationError("--unit, --install and --sudo need --ssh") }
+        if compose.isEmpty, service != nil { throw ValidationError("--service needs --compose") }
         for file in compose {
             if let problem = FileProblem(file) { throw ValidationError("--compose \(file): \(problem)") }
         }
@@ -55,11 +55,12 @@ struct RestartOptions: ParsableArguments {
             let host = node.address.host
             // It comes from the network, and goes to a shell.
             guard !template.contains("{host}") || (Self.isPlain(host, besides: ".-_:") && !host.hasPrefix("-")) else {
-                throw .invalid("node \(node.id) advertises '\(host)', which is no host name to put in the place of {host}")
+                throw .invalid("node \(node.id) advertises '\(host)', which is not a valid host name to substitute for {host}")
             }
             let line = template.replacing("{id}", with: "\(node.id)").replacing("{host}", with: host)
             if let other = lines.first(where: { $0.value == line })?.key {
-                throw .invalid("nodes \(other) and \(node.id) would be restarted by the same line; tell them apart with {id}: \(line)")
+                throw .invalid(
+                    "nodes \(other) and \(node.id) would be restarted by the same command; use {id} to distinguish them: \(line)")
             }
             lines[node.id] = line
         }

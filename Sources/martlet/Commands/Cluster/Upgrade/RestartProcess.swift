@@ -46,11 +46,11 @@ struct RestartProcess {
         case 0: break
         case -1: last = .failed("cannot be waited for: \(FileProblem.system(errno))")
         case _ where status == 0: last = .succeeded
-        default: last = .failed(status & 0x7F == 0 ? "has ended with status \(status >> 8)" : "was ended by signal \(status & 0x7F)")
+        default: last = .failed(status & 0x7F == 0 ? "exited with status \(status >> 8)" : "was killed by signal \(status & 0x7F)")
         }
         return last
     }
 
     /// For an operator who may have to end it; nil if it has ended.
-    var reminder: String? { last == .running ? "its command goes on; to end it: kill -- -\(id)" : nil }
+    var reminder: String? { last == .running ? "its restart command is still running; to stop it: kill -- -\(id)" : nil }
 }

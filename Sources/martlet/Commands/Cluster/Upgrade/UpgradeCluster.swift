@@ -3,15 +3,17 @@ import KafkaClient
 
 struct UpgradeCluster: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "upgrade", abstract: "Restart one node after the other, into another release or other settings, while clients go on.",
+        commandName: "upgrade",
+        abstract: "Run a rolling upgrade or rolling restart: restart one node at a time while clients keep working.",
         discussion: """
-            Each node is drained, restarted, waited for until the cluster is whole, activated and watched. At the first doubt it stops, says why, \
-            and ends with status 1. It may be ended at any time: the same command goes on where it was.
+            The command drains each node, restarts it, waits until the cluster is healthy, activates the node and watches it. At the \
+            first problem it stops, prints the reason and exits with status 1. You can interrupt it at any time: the same command \
+            resumes the upgrade.
 
-            {id} stands for a node's id, {host} for the host that it advertises.
+            {id} is replaced by a node's id, and {host} by the host that it advertises.
 
-            When the last node has a new release, the feature level rises and there is no way back. To keep it, leave a node out with --node, or \
-            start the nodes with MARTLET_FEATURE_LEVEL_MAX.
+            When the last node runs a new release, the feature level rises and you can no longer downgrade. To keep the current \
+            level, leave a node out with --node, or start the nodes with MARTLET_FEATURE_LEVEL_MAX.
 
             EXAMPLES
               martlet cluster upgrade --ssh 'root@{host}' --install 'apt-get install -y /tmp/martlet.deb'
@@ -25,21 +27,21 @@ struct UpgradeCluster: AsyncParsableCommand {
     @OptionGroup var restart: RestartOptions
 
     @Option(
-        name: .customLong("node"), help: ArgumentHelp("Only this node; may stand more than once, and gives the order.", valueName: "id"))
+        name: .customLong("node"), help: ArgumentHelp("Only this node; may be repeated, and sets the order.", valueName: "id"))
     var nodes: [Int32] = []
 
-    @Option(help: ArgumentHelp("How long a node may take to be drained, and to restart and catch up.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How long a node may take to drain, and to restart and catch up.", valueName: "seconds"))
     var patience = 300
 
-    @Option(help: ArgumentHelp("How long a node is watched before the next one's turn.", valueName: "seconds")) var settle = 10
+    @Option(help: ArgumentHelp("How long to watch a node before restarting the next one.", valueName: "seconds")) var settle = 10
 
-    @Flag(help: "Go on although clients must wait: with fewer than three nodes, or topics with fewer than three replicas.")
+    @Flag(help: "Continue even if clients will see an outage: with fewer than three nodes, or a replication factor below three.")
     var allowOutage = false
 
-    @Option(help: ArgumentHelp("Where the progress is kept until all is done.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("The file that records progress until the upgrade is complete.", valueName: "file"), completion: .file())
     var stateFile = "martlet-upgrade.state"
 
-    @Flag(help: "Restart also the nodes that an unfinished upgrade has done.") var fromStart = false
+    @Flag(help: "Also restart the nodes that an unfinished upgrade has already restarted.") var fromStart = false
 
     @Flag(help: "Check the cluster and print the commands; change nothing.") var dryRun = false
 
@@ -63,7 +65,7 @@ struct UpgradeCluster: AsyncParsableCommand {
             var entry = UpgradeFile.Entry(clusterID: view.clusterID, command: restart.template)
             if let earlier = try UpgradeFile.read(stateFile) {
                 try entry.resume(earlier, chosen: chosen, all: all, fromStart: fromStart)
-                Console.line("going on with the upgrade in \(stateFile); nodes done: \(UpgradeRun.list(entry.progress.done))")
+                Console.line("resuming the upgrade in \(stateFile); nodes done: \(UpgradeRun.list(entry.progress.done))")
             }
             let rules = UpgradeCourse.Rules(patience: .seconds(patience), settleTime: .seconds(settle), allowsOutage: allowOutage)
             var run = UpgradeRun(

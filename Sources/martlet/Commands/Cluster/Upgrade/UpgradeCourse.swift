@@ -78,7 +78,7 @@ struct UpgradeCourse {
         switch phase {
         case .choosing:
             guard let node = left.first else { return .finish }
-            if let lack = sight.lacks.first { return wait("the cluster is not whole: \(lack.text)") }
+            if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
             return begin(.init(node: node, activates: sight.active.contains(node)), isResumed: false, sight)
         case .resuming(let turn):
             return begin(.init(node: turn.node, activates: turn.activates || sight.active.contains(turn.node)), isResumed: true, sight)
@@ -87,7 +87,7 @@ struct UpgradeCourse {
             return awaitReturn(turn, wasAway: wasAway || sight.silent[turn.node] != nil, command, sight)
         case .settling(let node):
             if now - phaseBegan < rules.settleTime { return .wait("watching node \(node) for \(Self.text(rules.settleTime))") }
-            if let lack = sight.lacks.first { return wait("the cluster is not whole: \(lack.text)", after: rules.settleTime) }
+            if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)", after: rules.settleTime) }
             progress = UpgradeProgress(done: progress.done + [node])
             enter(.choosing)
             return .done(node)
@@ -105,7 +105,7 @@ struct UpgradeCourse {
         // Of two nodes, the one that is left is without a majority and may hang up.
         let mayHangUp = excused != nil && sight.nodeCount < 3
         if !mayHangUp, let (node, why) = sight.silent.filter({ $0.key != excused }).min(by: { $0.key < $1.key }) {
-            return "node \(node) does not answer, and is not being restarted: \(why)"
+            return "node \(node) does not respond, and is not being restarted: \(why)"
         }
         switch phase {
         case .restarting, .settling: return nil
@@ -125,7 +125,7 @@ struct UpgradeCourse {
         // A node that an earlier run left broken may need this very restart, for instance into the release before.
         let isAloneAtFault = isResumed && Set(sight.lacks.compactMap(\.node)) == [turn.node]
         if !isAloneAtFault {
-            if let lack = sight.lacks.first { return wait("the cluster is not whole: \(lack.text)") }
+            if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
             if let count = sight.leaderships[turn.node], count > 0 { return wait("node \(turn.node) still leads \(count) partitions") }
         }
         enter(.restarting(turn, wasAway: sight.silent[turn.node] != nil))
@@ -136,13 +136,13 @@ struct UpgradeCourse {
         let node = turn.node
         phase = .restarting(turn, wasAway: wasAway)
         switch command {
-        case .running: return wait("the command for node \(node) still runs")
+        case .running: return wait("the command for node \(node) is still running")
         case .failed(let how): return .stop(doubt: "the command for node \(node) \(how)")
         case .succeeded: break
         }
         guard wasAway else { return wait("node \(node) has not restarted, though its command has succeeded") }
         if let why = sight.silent[node] { return wait("node \(node) has not come back: \(why)") }
-        if let lack = sight.lacks.first { return wait("node \(node) is back, and the cluster is not whole: \(lack.text)") }
+        if let lack = sight.lacks.first { return wait("node \(node) is back, and the cluster is not healthy: \(lack.text)") }
         enter(.settling(node))
         return turn.activates ? .activate(node) : .wait("node \(node) is back, and stays drained as it was before")
     }

@@ -16,7 +16,8 @@ struct UpgradeFile {
         ///   - all: those of the cluster.
         mutating func resume(_ earlier: Entry, chosen: [Int32], all: [Int32], fromStart: Bool) throws(KafkaClientError) {
             guard earlier.clusterID == clusterID else {
-                throw .invalid("the state file is of another cluster, \(earlier.clusterID ?? "-"): name another with --state-file")
+                throw .invalid(
+                    "the state file belongs to another cluster, \(earlier.clusterID ?? "-"): choose a different file with --state-file")
             }
             // Another command may bring another release, which no node has yet.
             if earlier.command == command, !fromStart { progress.done = earlier.progress.done }
@@ -38,11 +39,11 @@ struct UpgradeFile {
         handle = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
         var facts = stat()
         guard fstat(descriptor, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else {
-            throw .invalid("\(path) (--state-file) is no regular file")
+            throw .invalid("\(path) (--state-file) is not a regular file")
         }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
             guard errno == EWOULDBLOCK else { throw .invalid("cannot lock \(path) (--state-file): \(FileProblem.system(errno))") }
-            throw .invalid("\(path) is in use: another upgrade still runs, or the restart command that one has begun")
+            throw .invalid("\(path) is in use: another upgrade, or a restart command that it started, is still running")
         }
     }
 

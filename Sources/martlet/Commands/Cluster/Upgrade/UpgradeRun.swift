@@ -20,7 +20,7 @@ struct UpgradeRun {
         for node in course.left { Console.line("node \(node): \(lines[node, default: ""])") }
         let sight = await watch.look()
         guard let obstacle = course.doubt(sight) ?? sight.lacks.first?.text else { return true }
-        Console.note("in the way: \(obstacle)")
+        Console.note("blocked: \(obstacle)")
         return false
     }
 
@@ -36,7 +36,7 @@ struct UpgradeRun {
             return false
         }
         try file.remove()
-        Console.line("restarted nodes \(Self.list(course.progress.done)); the cluster is whole")
+        Console.line("restarted nodes \(Self.list(course.progress.done)); the cluster is healthy")
         // Its connections are to processes that have ended.
         await client.close()
         let report = try await client.report()
@@ -46,7 +46,8 @@ struct UpgradeRun {
             Console.line(
                 level == before
                     ? "the feature level is \(level), as before"
-                    : "the feature level has risen from \(before) to \(level): no node can go back to a release that does not know it")
+                    : "the feature level has risen from \(before) to \(level): nodes can no longer be downgraded to a release that does not support it"
+            )
         }
         return true
     }
@@ -88,7 +89,7 @@ struct UpgradeRun {
         Console.note("stopped: \(doubt)")
         Console.note("nodes done: \(Self.list(course.progress.done)); not touched: \(Self.list(course.left.filter { $0 != turn?.node }))")
         guard let turn else { return }
-        Console.note("node \(turn.node) is unfinished: when the cause is mended, the same command restarts it and goes on")
+        Console.note("node \(turn.node) is unfinished: after you fix the cause, the same command restarts it and continues")
         if let reminder = process?.reminder { Console.note(reminder) }
         Console.note("to give up instead: \(turn.activates ? "martlet cluster activate \(turn.node), and " : "")remove \(file.path)")
     }

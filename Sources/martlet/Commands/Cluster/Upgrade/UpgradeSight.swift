@@ -46,25 +46,25 @@ extension UpgradeSight {
                 if answer.state == .active { active.insert(node) }
             case .failure(let error):
                 silent[node] = "\(error)"
-                lack(node, "node \(node) does not answer")
+                lack(node, "node \(node) does not respond")
             }
         }
         for (node, answer) in told {
             noteChange(answer, of: node, among: nodes, clusterID)
             for other in nodes where other != node && answer.account.hears?.contains(other) != true {
-                lack(other, "node \(node) does not hear node \(other)")
+                lack(other, "node \(node) has no contact with node \(other)")
             }
             notePartitions(answer.view)
-            if answer.view.controller == nil { lack(nil, "node \(node) knows no controller") }
-            if answer.account.shardsLacking > 0 { lack(nil, "coordinator shards have replicas that are behind") }
+            if answer.view.controller == nil { lack(nil, "node \(node) knows of no controller") }
+            if answer.account.shardsLacking > 0 { lack(nil, "coordinator shards are under-replicated") }
         }
     }
 
     private mutating func noteChange(_ answer: Answer, of node: Int32, among nodes: [Int32], _ clusterID: String?) {
         if answer.account.node == nil {
-            change = "node \(node) does not tell of itself: it is no Martlet, or this user lacks Describe on the cluster"
+            change = "node \(node) does not report its status: it is not a Martlet node, or this user lacks Describe on the cluster"
         } else if answer.account.node != node || answer.view.clusterID != clusterID {
-            change = "at the address of node \(node) another node answers, or one of another cluster"
+            change = "a different node, or a node of another cluster, responds at the address of node \(node)"
         } else if answer.state == .leaving {
             change = "node \(node) is leaving the cluster"
         } else if let newcomer = answer.view.brokers.first(where: { !nodes.contains($0.id) }) {
@@ -85,7 +85,7 @@ extension UpgradeSight {
                     continue
                 }
                 for replica in partition.replicas where !partition.inSync.contains(replica) {
-                    lack(replica, "\(place) is behind on node \(replica)")
+                    lack(replica, "\(place) is out of sync on node \(replica)")
                 }
                 if partition.replicas.contains(where: { $0 != partition.leader && active.contains($0) }) {
                     led[partition.leader, default: 0] += 1
