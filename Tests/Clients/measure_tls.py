@@ -170,7 +170,7 @@ def reload(node: Node, certificates: Certificates) -> None:
     stopping.set()
     for thread in threads:
         thread.join()
-    tell("reload under 1,000 connections", changes=node.log.read_text().count("read anew"), dropped=len(dropped), calls=calls[0])
+    tell("reload under 1,000 connections", changes=node.log.read_text().count(" reloaded: "), dropped=len(dropped), calls=calls[0])
 
 
 def flood(node: Node, certificates: Certificates) -> None:

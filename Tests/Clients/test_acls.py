@@ -88,7 +88,7 @@ def test_who_lacks_a_right_is_told_so(node):
     assert isinstance(error, ClientError) and "Authorization" in str(error), error
     assert topic not in java.topics()
     assert "mallory" in acls(node, "refused") and topic in acls(node, "refused")
-    assert node.says("User:mallory at 127.0.0.1 is refused"), node.log_tail()
+    assert node.says("User:mallory at 127.0.0.1 is denied"), node.log_tail()
 
 
 def test_other_clients_administer_the_same_rules(node):
@@ -111,7 +111,7 @@ def test_other_clients_administer_the_same_rules(node):
     listed = json.loads(acls(node, "list", "--topic", f"{topic}-1", "--output", "json"))
     assert {"permission": "allow", "operation": "Write", "resource": topic, "isPrefix": True, "principal": "User:bob"}.items() <= listed[0].items()
     assert "allowed: Write" in acls(node, "explain", "bob", "write", "--topic", f"{topic}-1", "--host", "10.1.2.3")
-    assert "no rule allows it" in acls(node, "explain", "bob", "write", "--topic", f"{topic}-1", "--host", "11.1.2.3")
+    assert "no ACL allows it" in acls(node, "explain", "bob", "write", "--topic", f"{topic}-1", "--host", "11.1.2.3")
     assert admin.delete_acls([anything])[anything].result(20) == [binding]
     assert json.loads(acls(node, "list", "--topic", topic, "--output", "json")) == []
 
@@ -121,8 +121,8 @@ def test_rules_are_named_as_they_were_made(node):
     made = acls(node, "add", "carol", "--consumer", "--topic", "orders", "--group", group)
     assert "allow Read on topic orders to User:carol" in made and f"allow Read on group {group} to User:carol" in made
     assert "removed: allow Read" in acls(node, "remove", "carol", "--consumer", "--topic", "orders", "--group", group)
-    assert "there is no such rule" in acls(node, "remove", "carol", "--consumer", "--topic", "orders", "--group", group, status=64)
-    assert "reed is no operation" in acls(node, "add", "carol", "--allow", "reed", "--topic", "orders", status=64)
+    assert "there is no such ACL" in acls(node, "remove", "carol", "--consumer", "--topic", "orders", "--group", group, status=64)
+    assert "reed is not an operation" in acls(node, "add", "carol", "--allow", "reed", "--topic", "orders", status=64)
     assert "no resource is named" in acls(node, "add", "carol", "--allow", "read", status=64)
     assert "super.users" in acls(node, "explain", "root", "alter", "--cluster")
 

@@ -259,7 +259,7 @@ def test_an_exposed_admin_port_wants_a_token_and_tells_health_without(new_node):
     assert [ask(node, "/metrics", token=token)[0] for token in ("first", "second")] == [401, 200]
     file.write_text("")
     assert ask(node, "/metrics", token="second")[0] == 200
-    assert "the token in use stays" in node.log_tail()
+    assert "keeping the current token" in node.log_tail()
     health = [binary(), "health", "--admin", f"0.0.0.0:{node.admin_port}"]
     assert subprocess.run(health, capture_output=True, text=True, timeout=20).stdout == "ready\n"
 
@@ -310,7 +310,7 @@ def test_raft_groups_that_are_not_well_are_named(new_cluster):
     victim = next(node for node in cluster.nodes if node is not leader)
     number = cluster.nodes.index(victim) + 1
     victim.kill()
-    while f"node {number} is not heard from" != {g["name"]: g for g in read(leader, "/debug/raft")["groups"]}.get(f"{topic}-0", {}).get("problem"):
+    while f"node {number} is unresponsive" != {g["name"]: g for g in read(leader, "/debug/raft")["groups"]}.get(f"{topic}-0", {}).get("problem"):
         assert time.monotonic() < end, read(leader, "/debug/raft")
         time.sleep(0.1)
     metrics = Metrics(leader)

@@ -136,7 +136,7 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
     (topic, end), client = next(iter(ends.items())), AioKafka(cluster.nodes[1].address)
     assert offsets(client.produce(topic, 0, [Record(b"more")])) == [end]
     assert [r.value for r in client.consume(topic, 0, end - 1, 2)][1] == b"more"
-    assert cluster.nodes[0].martlet(*restore, **VARIABLES).count("is there already") == len(loads)
+    assert cluster.nodes[0].martlet(*restore, **VARIABLES).count("already exists") == len(loads)
 
 
 def test_without_an_archive_topics_are_refused_as_in_kafka(martlet):

@@ -79,7 +79,7 @@ def test_every_fault_of_a_store_is_outlasted(store: FaultyStore, start: Start) -
     store.faults["GET"].append("NoSuchKey")
     assert "is missing: the store lists it" in archive(store, "verify", status=1)
     store.faults["GET"].append("was deleted")
-    assert "has gone since it was listed" in archive(store, "verify")
+    assert "was deleted after the listing" in archive(store, "verify")
 
 
 def test_new_records_do_not_wait_for_old_ones_in_the_same_fetch(store: FaultyStore, start: Start) -> None:
@@ -115,7 +115,7 @@ def test_a_full_store_is_told_with_the_room_that_is_left(store: FaultyStore, sta
     until(lambda: "failing" in node.martlet("archive", "status", status=None), "the failure is not told")
     for command, status in ((["archive", "status"], 1), (["cluster", "status"], 0), (["doctor"], None)):
         said = node.martlet(*command, status=status)
-        assert "507, StorageFull" in said and "producers are refused when its disk has taken" in said and "all is well" not in said, said
+        assert "507, StorageFull" in said and "produce requests will be rejected after" in said and "all is well" not in said, said
     assert [r.value for r in Java(node.address).consume("t", 0, 3, 3)] == values, "what is not archived stays"
     store.refusal = None
     wait_until_archived([node], "t")
@@ -128,7 +128,7 @@ def test_a_full_store_is_told_with_the_room_that_is_left(store: FaultyStore, sta
 def test_a_store_without_conditional_writes_is_found_out_and_used(store: FaultyStore, start: Start, conditions: str) -> None:
     store.conditions = conditions
     node = start()
-    assert node.says("does not know If-None-Match")
+    assert node.says("does not support If-None-Match")
     values = fill(node, "t")
     assert [r.value for r in Java(node.address).consume("t", 0, 0, 3)] == values
 
@@ -140,13 +140,13 @@ def test_a_restore_gives_nothing_up_unasked(store: FaultyStore, start: Start) ->
     bucket = s3.client(store.endpoint)
     _, middle, _ = bucket.list_objects_v2(Bucket="records", Prefix="test/topics/")["Contents"]
     bucket.delete_object(Bucket="records", Key=middle["Key"])
-    assert "t-0: the archive lacks the offsets 1 to 1" in archive(store, "verify", status=1)
+    assert "t-0: offsets 1 to 1 are missing from the archive" in archive(store, "verify", status=1)
     node = start()
     restore = ["restore", "--bootstrap", node.address]
     assert "--skip-gaps" in archive(store, *restore, status=1)
     # A client came too early.
     node.martlet("topics", "create", "t")
-    assert "another topic of that name" in archive(store, *restore, "--skip-gaps", status=1)
+    assert "a different topic with that name" in archive(store, *restore, "--skip-gaps", status=1)
     Confluent(node.address).delete_topic("t")
     assert "1 records restored" in archive(store, *restore, "--skip-gaps")
     assert [r.value for r in Java(node.address).consume("t", 0, 2, 1)] == values[2:]

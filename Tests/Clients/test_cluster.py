@@ -159,10 +159,10 @@ def test_a_new_ca_takes_over_while_nodes_restart_and_clients_go_on(new_cluster, 
 
     def change_cas(how: str) -> None:
         """Until every node has read them, for its clients and for the other nodes."""
-        before = [node.log.read_text().count("read anew") for node in cluster.nodes]
+        before = [node.log.read_text().count(" reloaded: ") for node in cluster.nodes]
         certificates.make(how)
         end = time.monotonic() + 30
-        while not all(node.log.read_text().count("read anew") >= count + 2 for node, count in zip(cluster.nodes, before)):
+        while not all(node.log.read_text().count(" reloaded: ") >= count + 2 for node, count in zip(cluster.nodes, before)):
             assert time.monotonic() < end, "a node does not take up the change"
             time.sleep(0.05)
 
@@ -187,7 +187,7 @@ def test_a_new_ca_takes_over_while_nodes_restart_and_clients_go_on(new_cluster, 
     finish(cluster, loads)
     failed = [line for node in cluster.nodes for line in node.log.read_text().splitlines() if "no TLS connection" in line]
     # Who is killed breaks off, and that is no news.
-    assert not [line for line in failed if " info " not in line or "it left during the handshake" not in line]
+    assert not [line for line in failed if " info " not in line or "it disconnected during the handshake" not in line]
 
 
 @pytest.mark.timeout(180)
@@ -210,7 +210,7 @@ def test_nodes_know_each_other_by_their_certificates(new_cluster, tmp_path):
         return ["--tls-certificate", made.certificate(name), "--tls-key", made.key(name), "--tls-ca", ca]
 
     strangers = {
-        "no CA accepted here": stranger(*tls(foreign, "node-4", certificates.ca)),
+        "not a trusted CA": stranger(*tls(foreign, "node-4", certificates.ca)),
         "does not name node-4": stranger(*tls(certificates, "node-5", certificates.ca)),
         "no TLS connection": stranger(),
     }

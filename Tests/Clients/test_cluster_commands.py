@@ -37,7 +37,7 @@ def test_leaderships_go_where_they_are_sent_and_stay(new_cluster):
     told = json.loads(run(cluster, "transfer", "--to", "3", "--topic", "ConfluentLoad", "--output", "json").stdout)
     assert told["node"] == 3 and told["withoutReplica"] == []
     assert leaders(cluster, "ConfluentLoad") == [3, 3, 3]
-    assert "leads 0 partitions more" in run(cluster, "transfer", "--to", "3", "--topic", "ConfluentLoad").stdout
+    assert "leads 0 more partitions" in run(cluster, "transfer", "--to", "3", "--topic", "ConfluentLoad").stdout
     # It is where they belong now: a second or two later they are still there.
     time.sleep(2.5)
     assert leaders(cluster, "ConfluentLoad") == [3, 3, 3]
@@ -70,7 +70,7 @@ def test_a_new_node_is_told_how_to_start_and_gets_its_share(new_cluster):
         stderr=subprocess.PIPE,
         text=True,
     )
-    assert "node 4 is not there yet" in waiting.stderr.readline()
+    assert "node 4 has not joined yet" in waiting.stderr.readline()
     cluster.add()
     out, err = waiting.communicate(timeout=120)
     assert waiting.returncode == 0, err

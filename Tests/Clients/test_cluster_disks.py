@@ -86,7 +86,7 @@ def test_a_copied_or_foreign_disk_is_refused(new_cluster, tmp_path: pathlib.Path
     ends(third, "the data directory belongs to node 2, but this is node 3")
     # Its own of some time ago: what it has acknowledged since is not there.
     put(third, tmp_path / "node-3")
-    ends(third, "the node stops")
+    ends(third, "the node is stopping: ")
     # Of the same node in another cluster. The others do not speak to it, and without them it lets no client in.
     put(third, foreign.nodes[2].directory / "data")
     third.launch()
@@ -115,7 +115,7 @@ def test_a_full_disk_of_one_node_stops_only_what_it_leads(new_cluster, small_dis
     count = SIZE_MB * 256
     acknowledged, errors = produce(cluster, "full", count, 60, partition)
     assert sorted(acknowledged) == list(range(count)) and not errors
-    assert "below its reserve" in small.log.read_text()
+    assert "below the reserve" in small.log.read_text()
     assert len(read_all(cluster, "full", count - 1, partition)) == count
     # A restart of the full node changes nothing.
     small.kill()

@@ -137,7 +137,7 @@ def test_the_picture_shows_what_members_own_and_follows_them(page: Page, cluster
     commit(cluster, "billing", {partition: ORDERS - lag for partition, lag in lags.items()})
     visit(page, cluster, "group", name="billing")
     lanes = page.get_by_role("list", name="Members and their partitions").get_by_role("listitem")
-    expect(lanes).to_contain_text(["Nobody reads these"])
+    expect(lanes).to_contain_text(["Unassigned partitions"])
     with member(cluster, "billing", "anna") as anna:
         with member(cluster, "billing", "bert") as bert:
             share(anna, bert)
@@ -175,7 +175,7 @@ def test_offsets_are_reset_to_what_the_preview_has_shown(page: Page, cluster: Cl
     press(page, "Reset 2 offsets")
     expect(page.get_by_text("Reset 2 offsets of group replay.")).to_be_visible()
     assert cluster.committed("replay", "orders", [0, 1]) == {0: 30, 1: 30}
-    assert cluster.nodes[0].says("console: somebody with the admin token reset 2 offsets of group replay")
+    assert cluster.nodes[0].says("console: a user with the admin token reset 2 offsets of group replay")
     press(page, "Delete group")
     press(page, "Delete")
     expect(page.get_by_role("heading", name="Groups")).to_be_visible()
@@ -301,10 +301,10 @@ def test_the_keyboard_keeps_its_place_while_the_page_changes(page: Page, cluster
 def test_a_transaction_that_holds_readers_back_is_shown_and_aborted(page: Page, cluster: Cluster) -> None:
     commit(cluster, "accounts", {0: 0}, "ledger")
     visit(page, cluster, "group", name="accounts")
-    expect(rows(page, "Readers held back")).to_contain_text([HOSTILE])
+    expect(rows(page, "Blocked consumers")).to_contain_text([HOSTILE])
     visit(page, cluster, "transactions")
     expect(rows(page, "Open transactions")).to_contain_text(["ledger-0"])
-    expect(rows(page, "Readers held back")).to_contain_text([HOSTILE])
+    expect(rows(page, "Blocked consumers")).to_contain_text([HOSTILE])
     photograph(page, "transactions")
     press(page, f"Abort {HOSTILE}")
     press(page, "Abort")
@@ -338,8 +338,8 @@ def test_users_see_and_do_what_their_rules_allow(page: Page, new_node: Callable[
     press(page, "Log out")
     log_in(page, {"User": "root", "Password": "secret"})
     expect(rows(page, "Users")).to_contain_text(["alice", "root"])
-    page.get_by_role("link", name="Rules").click()
-    expect(rows(page, "Rules")).to_contain_text(["User:aliceAllowReadtopic news", "User:aliceAllowDescribetopic salaries"])
+    page.get_by_role("link", name="ACLs").click()
+    expect(rows(page, "ACLs")).to_contain_text(["User:aliceAllowReadtopic news", "User:aliceAllowDescribetopic salaries"])
     photograph(page, "rules")
 
 
@@ -354,17 +354,17 @@ def test_open_pages_follow_the_death_and_return_of_nodes(page: Page, cluster: Cl
     victim.kill()
     commit(cluster, "audit", {0: 101})
     expect(page.get_by_text(f"Node {number} is down")).to_be_visible()
-    expect(rows(page, "Partitions that lack something").filter(has_text="orders")).to_contain_text([f"{number} behind"] * 6)
+    expect(rows(page, "Unhealthy partitions").filter(has_text="orders")).to_contain_text([f"{number} behind"] * 6)
     expect(group.get_by_role("link", name="orders partition 0, lag 499")).to_be_visible()
     photograph(page, "node-down")
     cluster.start()
     expect(page.get_by_text("All is well.")).to_be_visible()
     assert serving.stop() == 0
-    expect(page.get_by_text("What follows is the last that was known.")).to_be_visible()
+    expect(page.get_by_text("The data below is the last that was received.")).to_be_visible()
     # The module of that page cannot be loaded now.
     page.get_by_role("link", name="Topics").click()
     expect(page.get_by_role("heading", name="Topics")).to_be_visible()
-    expect(page.get_by_text("This node does not answer")).to_be_visible()
+    expect(page.get_by_text("This node does not respond")).to_be_visible()
     cluster.start()
     expect(group.get_by_role("heading", name="Log in")).to_be_visible()
     expect(page.get_by_role("heading", name="Log in")).to_be_visible()

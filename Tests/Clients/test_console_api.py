@@ -97,7 +97,7 @@ def test_bad_requests_are_told_their_cause(new_node: NewNode) -> None:
         ("produce", {"topic": "t", "partition": "x"}, 400, "partition cannot be read"),
         ("produce", {"topic": "t", "value": "x" * 2**20}, 413, "at most 1048576 bytes"),
         ("reset-offsets", {"group": "g", "plan": [{"topic": "t", "partition": 0, "committed": 4, "new": 0}]}, 400, "since the preview"),
-        ("abort-transaction", {"id": "none", "startedAtMs": 1}, 400, "ended already"),
+        ("abort-transaction", {"id": "none", "startedAtMs": 1}, 400, "already ended"),
     ]:
         assert cause in api.call(path, body, status=status)
 
@@ -152,7 +152,7 @@ def test_the_console_never_shows_the_nodes_certificate(new_node: NewNode, tmp_pa
     only_certificates = {**RIGHTS, "super.users": "User:certified", "ssl.principal.mapping.rules": "RULE:^.*$/certified/"}
     api = Api(new_node({**only_certificates, "console.listener": "ssl", "admin.token": TOKEN}, certificates=certificates), token=TOKEN)
     assert "AUTHORIZATION_FAILED" in api.call("create-topic", {"topic": "t"}, status=403)
-    with pytest.raises(NodeDied, match="clients need a certificate there, and the console has none"):
+    with pytest.raises(NodeDied, match="that listener requires a client certificate, and the console has none"):
         new_node({"console.listener": "mutual"}, certificates=certificates)
     distrustful = new_node({"console.listener": "ssl", "console.ca": Certificates(tmp_path / "other").ca}, certificates=certificates)
     assert "console.ca" in Api(distrustful).call("topics", status=503)
@@ -163,7 +163,7 @@ def test_a_listener_for_the_machine_alone_is_not_opened_to_others(new_node: NewN
     node.admin_host = "0.0.0.0"
     node.start()
     assert "console.listener" in Api(node).call("login", {"token": TOKEN}, status=403)
-    assert "switched off" in Api(new_node({"console.listener": "off"})).call("topics", status=404)
+    assert "is disabled" in Api(new_node({"console.listener": "off"})).call("topics", status=404)
 
 
 def test_of_two_listeners_the_one_is_taken_that_nodes_reach(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:

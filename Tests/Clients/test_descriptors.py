@@ -29,7 +29,7 @@ def test_connections_leave_a_node_what_its_files_need(new_node):
         topic = fresh("files")
         assert known.create_topic(topic, partitions) == 0
         assert all(known.produce(topic, p, batch([b"x"])) == (0, 0) for p in range(partitions))
-        assert "may have 400 files and sockets open" in node.log_tail()
+        assert "may open 400 files and sockets" in node.log_tail()
     node.check_alive()
     # They are gone: everybody is let in again.
     assert node.answers(10)
@@ -46,7 +46,7 @@ def test_a_listener_that_gets_no_connection_rests(new_node):
         time.sleep(2)
         # One that tries all the time uses a processor of its own.
         assert used(node) - before < 0.5
-        assert "no connection can be accepted: too many open files" in node.log_tail()
+        assert "cannot accept connections: too many open files" in node.log_tail()
     allow(node, most)
     assert node.answers(10)
 

@@ -38,7 +38,7 @@ def test_a_full_disk_refuses_records_and_loses_none(new_node, small_disk):
     while not again and time.monotonic() < deadline:
         again, _ = produce(node, "again", 10, 3)
     assert again, "no record was taken after the topic was deleted"
-    assert "below its reserve" in node.log.read_text()
+    assert "below the reserve" in node.log.read_text()
 
 
 def test_compaction_waits_for_room(new_node, small_disk):
@@ -66,7 +66,7 @@ def test_compaction_waits_for_room(new_node, small_disk):
     assert {record.key for record in left} == {b"key-%d" % n for n in range(10)}
     # More records are taken all the same.
     offsets(client.produce("states", 0, [Record(b"last", b"key-%d" % n) for n in range(10)]))
-    assert node.log.read_text().count("is not compacted") == 1
+    assert node.log.read_text().count("cannot be compacted") == 1
     filler.unlink()
     while len(client.replay("states", 0)) >= len(left):
         assert time.monotonic() < deadline, node.log.read_text()

@@ -151,7 +151,7 @@ def test_a_group_with_members_is_neither_reset_nor_deleted_and_they_are_named(ma
     member.close()
     run(martlet, "groups", "delete", group, "--yes")
     assert "no such group" in run(martlet, "groups", "describe", group, ok=False)
-    assert "there was no" in run(martlet, "groups", "delete", group, "--if-exists")
+    assert f"{group} does not exist" in run(martlet, "groups", "delete", group, "--if-exists")
 
 
 def test_offsets_are_carried_to_another_group(martlet, topic):

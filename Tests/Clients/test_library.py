@@ -153,7 +153,7 @@ def test_only_committed_transactions_are_read_and_a_successor_fences(martlet: No
 
     lines(*words).feed("a", "b").finish()
     assert "nothing is imported" in lines(*words).feed("a", "aborted", "").finish(1).said[-1]
-    assert "beyond batchBytesMax" in lines(*words).feed("b", "x" * 600_000).finish(1).said[-1]
+    assert "exceeds batchBytesMax" in lines(*words).feed("b", "x" * 600_000).finish(1).said[-1]
     ended = lines(*words).feed("ended").wait("wrote")
     ended.process.terminate()
     assert ended.process.wait(30) == 1

@@ -63,7 +63,7 @@ def test_librdkafka_says_why(node):
 
 def test_users_are_made_changed_and_deleted(node):
     address = f"127.0.0.1:{node.login_port}"
-    assert "bob logs in" in users(node, "set", "bob", password="first\n")
+    assert "password set for bob" in users(node, "set", "bob", password="first\n")
     listed = {user["user"]: user["mechanisms"] for user in json.loads(users(node, "list", "--output", "json"))}
     assert listed["bob"] == [SCRAM_256, SCRAM_512]
     # Through the door with logins, as bob himself.
@@ -71,7 +71,7 @@ def test_users_are_made_changed_and_deleted(node):
     assert "bob" in users(node, "list", **own)
     users(node, "set", "bob", password="second\n", **own)
     assert "invalid credentials" in users(node, "list", status=1, **own)
-    assert "not by PLAIN, but" not in users(node, "list", "--mechanism", "PLAIN", status=1, **own)
+    assert "does not offer PLAIN, only" not in users(node, "list", "--mechanism", "PLAIN", status=1, **own)
     assert "--user" in users(node, "list", "--timeout", "2", status=1, MARTLET_BOOTSTRAP=address)
     users(node, "delete", "bob")
     assert "there is no user bob" in users(node, "delete", "bob", status=64)

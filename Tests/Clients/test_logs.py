@@ -55,11 +55,11 @@ def test_rebalances_and_elections_are_told_once_with_cause_and_duration(new_clus
     for node in cluster.nodes:
         if node is coordinator:
             continue
-        while not (told := said(node, f"others lead what node {number} led")):
+        while not (told := said(node, f"the Raft groups that node {number} led have new leaders")):
             assert time.monotonic() < end, node.log_tail()
             time.sleep(0.05)
-        assert len(told) == 1 and re.search(r"led, \d+ groups, after \d+ ms$", told[0]), told
-        assert len(said(node, f"node {number} is not heard from any more")) == 1
+        assert len(told) == 1 and re.search(r"leaders: \d+ groups, after \d+ ms$", told[0]), told
+        assert len(said(node, f"node {number} is unresponsive: the Raft groups that it led")) == 1
 
 
 def test_the_shell_completes_commands():

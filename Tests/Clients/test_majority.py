@@ -106,7 +106,7 @@ def test_the_last_node_is_read_and_nobody_writes_until_others_are_back(new_clust
         python.send("t", b"lost", partition=0).get(20)
     python.close(timeout=5)
     log = survivor.log_tail(1 << 20)
-    lacks = [line for line in log.splitlines() if "lack the majority of their nodes" in line]
+    lacks = [line for line in log.splitlines() if "lack a majority of their nodes" in line]
     assert len(lacks) == 1 and "nodes 2, 3" in lacks[0] and "t-0" in lacks[0], lacks
 
     # A restart of the last one changes nothing. (One that is killed knows only of its last checkpoint that all in it is committed.)
@@ -151,7 +151,7 @@ def go_on_with(survivor: Node, cluster: Cluster) -> None:
     for node in others:
         node.launch()
     end = time.monotonic() + 30
-    while not all("node 1 is heard from" in node.log_tail().rsplit("--- ", 1)[-1] for node in others):
+    while not all("node 1 is reachable" in node.log_tail().rsplit("--- ", 1)[-1] for node in others):
         assert time.monotonic() < end, "the nodes do not find each other"
         time.sleep(0.1)
     command(survivor, "recover", "--execute")
@@ -176,11 +176,11 @@ def test_a_partition_whose_only_disk_is_lost_begins_anew_when_told_to(new_cluste
     victim.kill()
     # While its disk may come back nothing is given up.
     said = json.loads(command(first, "recover", "--execute", "--topic", f"single:{lost}", "--output", "json", status=1))
-    assert [p["name"] for p in said] == [f"single-{lost}"] and "node 2 may have what is missing" in said[0]["problem"]
+    assert [p["name"] for p in said] == [f"single-{lost}"] and "node 2 may have the missing records" in said[0]["problem"]
     lose_disk(victim)
     victim.start()
     assert f"single-{lost}" in command(first, "recover", status=1)
-    assert f"single-{lost}: goes on" in command(first, "recover", "--execute")
+    assert f"single-{lost}: recovered" in command(first, "recover", "--execute")
     cluster.wait_whole()
     assert "everything has a leader" in command(first, "recover")
 

@@ -124,23 +124,23 @@ def test_what_the_provider_does_not_vouch_for_is_refused(node, provider, tmp_pat
     """Each client is told, and the log has the cause."""
     address = f"127.0.0.1:{node.login_port}"
     wrong = {
-        "it has ended": provider.token("alice", lasts=-60),
-        "it is made for cinema": provider.token("alice", aud="cinema"),
+        "it expired": provider.token("alice", lasts=-60),
+        "its audience is cinema": provider.token("alice", aud="cinema"),
         "it was issued by 'https://elsewhere": provider.token("alice", iss="https://elsewhere.example.com"),
-        "and not all that are needed": provider.token("alice", scope="films"),
-        "its signature is wrong": provider.token("alice")[:-8] + "AAAAAAAA",
+        "but lacks a required scope": provider.token("alice", scope="films"),
+        "its signature is invalid": provider.token("alice")[:-8] + "AAAAAAAA",
     }
     for cause, token in wrong.items():
         said = node.martlet("topics", "list", "--mechanism", "OAUTHBEARER", bootstrap=address, status=1, MARTLET_PASSWORD=token)
-        assert "insufficient_scope" in said if "needed" in cause else "invalid_token" in said, said
+        assert "insufficient_scope" in said if "required scope" in cause else "invalid_token" in said, said
         assert node.says(cause), node.log_tail()
         assert token not in node.log.read_text()
     asking = Java(address)
-    asking.settings = java_settings(wrong["it has ended"], tmp_path)
+    asking.settings = java_settings(wrong["it expired"], tmp_path)
     with pytest.raises(ClientError, match="invalid_token"):
         asking.topics()
     errors: list[KafkaError] = []
-    late = {**LIBRDKAFKA, "oauth_cb": lambda _: (wrong["it has ended"], time.time() + 60)}
+    late = {**LIBRDKAFKA, "oauth_cb": lambda _: (wrong["it expired"], time.time() + 60)}
     admin = AdminClient({"bootstrap.servers": address, **late, "error_cb": errors.append})
     with pytest.raises(KafkaException):
         admin.list_topics(timeout=3)
@@ -176,7 +176,7 @@ def test_keys_change_and_the_provider_may_be_away(new_node):
 
     try:
         assert not logs_in(provider.token("alice"))
-        assert node.says("answers with status 503"), node.log_tail()
+        assert node.says("returned status 503"), node.log_tail()
         provider.is_well = True
         wait_for_login(5)
         old = provider.token("alice")

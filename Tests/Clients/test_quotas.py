@@ -113,7 +113,7 @@ def test_quotas_are_written_as_people_write_them(node):
     )
     assert "consumer_byte_rate" in node.martlet("quotas", "set", "--principal", user, "consumer_rate=5", status=64)
     assert "must be greater than 0" in node.martlet("quotas", "set", "--principal", user, "consumer_byte_rate=0", status=1)
-    assert "name somebody" in node.martlet("quotas", "set", "consumer_byte_rate=5", status=64)
+    assert "name an entity" in node.martlet("quotas", "set", "consumer_byte_rate=5", status=64)
     assert "there" not in node.martlet("quotas", "remove", "--principal", user, "--client-id", "report")
     assert "has no such quota" in node.martlet("quotas", "remove", "--principal", user, status=64)
     assert "is not a valid IP" in node.martlet("quotas", "set", "--ip", "300.1.1.1", "connection_creation_rate=5", status=1)

@@ -79,5 +79,5 @@ def test_a_topic_says_where_it_goes_and_a_node_that_knows_no_queue_says_so(new_n
     said = node.martlet("topics", "create", "orders", "--config", "seaweedmq.topic=orders", status=None)
     assert "NAMESPACE/NAME" in said, said
     node.martlet("topics", "create", "orders", "--config", "seaweedmq.topic=kafka/orders")
-    assert node.says("orders-0 is not published", timeout=20), node.log_tail()
+    assert node.says("publishing orders-0 failed", timeout=20), node.log_tail()
     assert node.says("set seaweedmq.broker")

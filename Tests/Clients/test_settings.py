@@ -54,8 +54,8 @@ def test_a_setting_of_a_node_changes_while_it_runs(new_node, kind):
 @pytest.mark.parametrize(
     "name, value, words",
     [
-        ("log.dirs", "/elsewhere", "start the nodes anew"),
-        ("num.partitions", "many", "allowed is a number, at least 1"),
+        ("log.dirs", "/elsewhere", "do a rolling restart"),
+        ("num.partitions", "many", "expected a number, at least 1"),
         ("num.partition", "3", "Unknown broker config name"),
         ("max.connections.per.ip", "0", "only together with max.connections.per.ip.overrides"),
     ],

@@ -71,7 +71,7 @@ def test_every_client_produces_and_consumes(node, certificates, speak, client):
     value = f"by {speak.__name__}".encode()
     assert speak(f"localhost:{port}", topic, value, certificates, client) == value
     # Who is done may leave while another of its connections is being made.
-    assert [x for x in lines(node) if "it broke off the handshake" not in x] == []
+    assert [x for x in lines(node) if "it aborted the handshake" not in x] == []
 
 
 def test_clients_are_told_the_addresses_of_the_listener_they_came_by(node, certificates):
@@ -122,9 +122,9 @@ def test_each_library_is_refused_for_the_cause_that_is_named(node, certificates,
     distrust = "it rejects our certificate: the client must trust" if ask in (ask_sarama, ask_java) else "it does not trust our certificate"
     causes = {
         (foreign, None, node.tls_port): distrust,
-        (certificates, "past", node.tls_port): "its certificate (CN=past) has expired",
-        (certificates, "stranger", node.tls_port): "which is no CA accepted here",
-        (certificates, None, node.mutual_port): "it shows no certificate, and one is required",
+        (certificates, "past", node.tls_port): "its certificate (CN=past) expired",
+        (certificates, "stranger", node.tls_port): "which is not a trusted CA",
+        (certificates, None, node.mutual_port): "it presented no certificate, but one is required",
     }
 
     def refused(whom: Certificates, client: str | None, port: int) -> None:
@@ -138,12 +138,12 @@ def test_each_library_is_refused_for_the_cause_that_is_named(node, certificates,
 
 
 def test_a_plaintext_client_is_named_as_such(node):
-    assert "it speaks without TLS: set security.protocol=SSL" in the_line(node, attempt(node.tls_port, None))
+    assert "it does not use TLS: set security.protocol=SSL" in the_line(node, attempt(node.tls_port, None))
 
 
 def test_a_missing_certificate_is_named(node, certificates):
     line = the_line(node, attempt(node.mutual_port, certificates.context()))
-    assert "on MUTUAL: no TLS connection: it shows no certificate, and one is required" in line
+    assert "on MUTUAL: no TLS connection: it presented no certificate, but one is required" in line
 
 
 def test_an_expired_certificate_is_named(node, certificates):
@@ -151,7 +151,7 @@ def test_an_expired_certificate_is_named(node, certificates):
     time.sleep(1.1)
     for port in (node.mutual_port, node.tls_port):
         line = the_line(node, attempt(port, certificates.context("former")))
-        assert "its certificate (CN=former) has expired on " in line
+        assert "its certificate (CN=former) expired on " in line
 
 
 def test_a_foreign_certificate_is_named(node, certificates, tmp_path):
@@ -160,7 +160,7 @@ def test_a_foreign_certificate_is_named(node, certificates, tmp_path):
     context.load_cert_chain(foreign.certificate(), foreign.key())
     line = the_line(node, attempt(node.tls_port, context))
     assert "its certificate (CN=client) was issued by CN=Martlet CA" in line
-    assert "which is no CA accepted here" in line
+    assert "which is not a trusted CA" in line
 
 
 def test_a_client_that_does_not_trust_the_node_is_named(node, tmp_path):
@@ -175,7 +175,7 @@ def test_a_client_that_does_not_trust_the_node_is_named(node, tmp_path):
 def test_a_wrong_host_name_is_named(node, certificates):
     line = the_line(node, attempt(node.tls_port, certificates.context(), host="elsewhere.example.com"))
     assert "it rejects our certificate" in line
-    assert "connect by a name the certificate has: localhost, 127.0.0.1" in line
+    assert "connect by a name in the certificate: localhost, 127.0.0.1" in line
 
 
 def test_a_principal_that_no_rule_knows_is_refused(node, certificates):
@@ -196,7 +196,7 @@ def test_tls_1_1_is_refused_with_its_cause(node, certificates):
     end = time.monotonic() + 5
     while not lines(node) and time.monotonic() < end:
         time.sleep(0.02)
-    assert [x for x in lines(node) if "it speaks no TLS version that is allowed here" in x]
+    assert [x for x in lines(node) if "it offers no TLS version that is allowed here" in x]
 
 
 def test_a_handshake_that_does_not_end_is_ended(new_node, certificates):
@@ -266,7 +266,7 @@ def test_a_renewed_certificate_is_shown_at_once_and_no_connection_ends(node, cer
         caller.stopping.set()
         caller.join(10)
     assert lines(node) == []
-    assert node.log.read_text().count("read anew") >= 6, "each change, and the signal"
+    assert node.log.read_text().count(" reloaded: ") >= 6, "each change, and the signal"
 
 
 def test_two_cas_are_accepted_while_one_takes_over(new_node, tmp_path):
@@ -299,7 +299,7 @@ def test_certificates_that_cannot_be_used_change_nothing(node, certificates):
     good = path.read_bytes()
     path.write_text("rubbish")
     try:
-        within_a_second(lambda: "the certificates in use stay" in node.log.read_text())
+        within_a_second(lambda: "the current ones stay in use" in node.log.read_text())
         with Wire("127.0.0.1", node.tls_port, security=certificates.context()) as wire:
             assert wire.metadata([])["brokers"]
     finally:

@@ -70,7 +70,7 @@ def test_what_holds_back_readers_is_found_and_ended(martlet, opened):
     assert "no open transaction" in run(martlet, "transactions", "abort", name)
     with pytest.raises(KafkaException, match="fenced"):
         producer.commit_transaction()
-    assert "nobody has used it" in run(martlet, "transactions", "describe", fresh("none"), ok=False)
+    assert "it has not been used recently" in run(martlet, "transactions", "describe", fresh("none"), ok=False)
 
 
 def test_a_group_is_told_what_it_waits_for(martlet, opened):

@@ -57,7 +57,7 @@ def test_no_transaction_fails_in_an_upgrade_that_is_ended_and_meets_a_node_that_
 
         said = upgrade.run(*ssh, "--patience", "3", how=lambda node: None, status=1)
         assert upgrade.asked == [2] and "node 2 has not come back" in said and "nodes done: 1; not touched: 3" in said, said
-        assert "node 2 does not answer" in upgrade.run("--state-file", "other", status=1) and not upgrade.asked
+        assert "node 2 does not respond" in upgrade.run("--state-file", "other", status=1) and not upgrade.asked
         wait_for_transactions(transformations)
 
         assert "restarted nodes 1, 2, 3" in upgrade.run(*ssh)
@@ -74,7 +74,7 @@ def test_what_cannot_be_done_unnoticed_or_was_not_done_is_said(new_cluster: Call
     upgrade = Upgrade(new_cluster(1))
     assert "fewer than three nodes" in upgrade.run(status=1) and not upgrade.asked
     assert "node 1: restart-node 1" in upgrade.run("--allow-outage", "--dry-run") and not upgrade.asked
-    assert "has ended with status 7" in upgrade.run("--allow-outage", "--command", "exit 7", status=1)
+    assert "exited with status 7" in upgrade.run("--allow-outage", "--command", "exit 7", status=1)
     assert "has not restarted" in upgrade.run("--allow-outage", "--command", "true", "--patience", "2", status=1)
     (upgrade.directory / "my compose.yaml").touch()
     upgrade.program("docker", '[ "$1 $2 $4" = "compose --file up" ] && [ -f "$3" ] && restart-node "${8#martlet-}"')

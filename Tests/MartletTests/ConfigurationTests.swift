@@ -64,7 +64,7 @@ struct ConfigurationTests {
     }
 
     @Test(arguments: [
-        ("num.partitions: zero", "m.yaml: num.partitions=zero is not valid: allowed is a number, at least 1"),
+        ("num.partitions: zero", "m.yaml: num.partitions=zero is not valid: expected a number, at least 1"),
         ("nun.partitions: 1", "m.yaml: nun.partitions is not a known setting; did you mean num.partitions?"),
         ("nonsense: 1", "m.yaml: nonsense is not a known setting"),
         ("num_partitions: 1", "m.yaml: num_partitions is not a known setting; did you mean num.partitions?"),
@@ -72,25 +72,25 @@ struct ConfigurationTests {
             "listen: 0.0.0.0",
             "m.yaml: listen=0.0.0.0 is not valid: expected HOST:PORT, for instance 0.0.0.0:9092, or NAME://HOST:PORT for each of several listeners"
         ),
-        ("log.retention.ms: 7d", "m.yaml: log.retention.ms=7d is not valid: allowed is milliseconds, at least -1"),
+        ("log.retention.ms: 7d", "m.yaml: log.retention.ms=7d is not valid: expected milliseconds, at least -1"),
         (
             "log.segment.bytes: 64MB",
-            "m.yaml: log.segment.bytes=64MB is not valid: allowed is bytes, at least 1048576; sizes such as 64KiB, 64MiB or 1GiB are also accepted"
+            "m.yaml: log.segment.bytes=64MB is not valid: expected bytes, at least 1048576; sizes such as 64KiB, 64MiB or 1GiB are also accepted"
         ),
         (
             "log.segment.bytes: 4GiB",
-            "m.yaml: log.segment.bytes=4294967296 is not valid: allowed is at most 2147483647; sizes such as 64KiB, 64MiB or 1GiB are also accepted"
+            "m.yaml: log.segment.bytes=4294967296 is not valid: expected at most 2147483647; sizes such as 64KiB, 64MiB or 1GiB are also accepted"
         ),
-        ("auto.create.topics.enable: perhaps", "m.yaml: auto.create.topics.enable=perhaps is not valid: allowed is true or false"),
+        ("auto.create.topics.enable: perhaps", "m.yaml: auto.create.topics.enable=perhaps is not valid: expected true or false"),
         (
             "group.min.session.timeout.ms: 9\ngroup.max.session.timeout.ms: 8",
-            "m.yaml: group.min.session.timeout.ms=9 is not valid: allowed is at most group.max.session.timeout.ms, 8"
+            "m.yaml: group.min.session.timeout.ms=9 is not valid: expected at most group.max.session.timeout.ms (8)"
         ),
         (
             "max.connections.per.ip: 0",
-            "m.yaml: max.connections.per.ip=0 is not valid: allowed is 0 only together with max.connections.per.ip.overrides: else nobody could connect"
+            "m.yaml: max.connections.per.ip=0 is not valid: expected 0 only together with max.connections.per.ip.overrides: otherwise no client could connect"
         ),
-        ("connections.max.idle.ms: 0", "m.yaml: connections.max.idle.ms=0 is not valid: allowed is milliseconds, -1, or at least 1"),
+        ("connections.max.idle.ms: 0", "m.yaml: connections.max.idle.ms=0 is not valid: expected milliseconds, -1, or at least 1"),
         ("limits.connections.max: 9", "m.yaml: limits.connections.max is not a known setting; did you mean max.connections?"),
         (
             "node.state: drained",

@@ -32,7 +32,7 @@ struct HealthTests {
             _ = try await HTTPAnswer.get("/ready", host: "127.0.0.1", port: server.port, patience: .seconds(10))
             Issue.record("nobody is there, and an answer came")
         } catch {
-            #expect(error.description.contains("nobody listens"))
+            #expect(error.description.contains("connection refused"))
         }
     }
 }

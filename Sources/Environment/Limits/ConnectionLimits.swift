@@ -2,28 +2,28 @@
 public struct ConnectionLimits: Sendable {
     /// Bytes of one request frame (Kafka: `socket.request.max.bytes`). A longer one closes the connection before anything is allocated.
     public var frameBytesMax = 100 << 20
-    /// Requests read and not yet answered, per connection. At the limit reading stops.
+    /// In-flight requests per connection. At the limit the node stops reading from the connection.
     public var requestsInFlightMax = 256
-    /// Bytes of requests read and not yet answered, per connection. At the limit reading stops.
+    /// Bytes of in-flight requests per connection. At the limit the node stops reading from the connection.
     public var requestBytesInFlightMax = 128 << 20
-    /// Bytes of requests read and not yet answered, all connections of a node. At the limit reading stops on every connection.
+    /// Bytes of in-flight requests on all connections of a node. At the limit the node stops reading from every connection.
     public var nodeRequestBytesInFlightMax = 512 << 20
-    /// What one request may make a core do, in names looked up: topics, partitions, groups, settings. What is beyond is refused (`POLICY_VIOLATION`).
+    /// Names that one request may look up: topics, partitions, groups and settings. Further names are rejected (`POLICY_VIOLATION`).
     public var requestWorkMax = 100_000
-    /// Bytes of the answer to one request that tells much of each name asked for: settings, groups' members, offsets' metadata, producers. What does not
-    /// fit is refused (`POLICY_VIOLATION`).
+    /// Bytes of one response that returns much data for each requested name: settings, group members, offset metadata or producers. Entries
+    /// that do not fit are rejected (`POLICY_VIOLATION`).
     public var requestAnswerBytesMax = 64 << 20
-    /// Bytes of answers written and not yet taken by the socket, per connection. At the limit no further request is started.
+    /// Bytes of responses waiting to be written to the socket, per connection. At the limit no further request is started.
     public var answerBytesMax = 64 << 20
     /// Bytes of answers in memory that clients have not taken yet, all connections of a node. At the limit records are sent from the disk.
     public var nodeAnswerBytesMax = 512 << 20
     /// A connection without any request for this long is closed (Kafka: `connections.max.idle.ms`). Nil: none is.
     public var idleMax: Duration? = .seconds(600)
-    /// A request begun and incomplete, without another byte for this long, closes its connection: its memory is taken from others.
+    /// A connection is closed if an incomplete request receives no further byte for this long, because it holds memory that others need.
     public var stalledFrameMax: Duration = .seconds(30)
     /// A connection whose TLS handshake takes longer than this is closed.
     public var handshakeMax: Duration = .seconds(10)
-    /// A connection that we close waits this long for the peer to take the last answers; then they are dropped.
+    /// How long a connection that the node closes waits for the client to read the last responses. Then they are dropped.
     public var lingerMax: Duration = .seconds(10)
     /// Connections of a node. At the limit a new one is closed at once (Kafka: `max.connections`).
     public var connectionsMax = 100_000

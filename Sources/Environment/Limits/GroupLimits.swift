@@ -1,51 +1,54 @@
 public struct GroupLimits: Sendable {
-    /// Coordinator shards of a new cluster; then it stands in the metadata.
+    /// Coordinator shards of a new cluster. After bootstrap the number is stored in the metadata.
     public var shards = 48
     /// How long a rebalance of an empty group waits for further members after each one that joins.
     public var joinQuiet: Duration = .milliseconds(5)
-    /// The longest that a rebalance of an empty group waits for further members. Kafka's `group.initial.rebalance.delay.ms` is 3 s, whoever comes.
+    /// The longest that a rebalance of an empty group waits for further members. Kafka's `group.initial.rebalance.delay.ms` always waits 3
+    /// s.
     public var joinWaitMax: Duration = .milliseconds(100)
-    /// The longest that a heartbeat is held open; and never longer than three tenths of the session timeout.
+    /// The longest that a heartbeat response is delayed. The delay never exceeds three tenths of the session timeout.
     public var heartbeatHoldMax: Duration = .milliseconds(2900)
-    /// The interval of a member's heartbeats until two have been seen: clients' common default.
+    /// The heartbeat interval assumed for a member until it has sent two heartbeats. This is the usual client default.
     public var heartbeatIntervalAssumed: Duration = .seconds(3)
-    /// What a dynamic member has at least to come back when its connection is closed without LeaveGroup. It has longer if its next heartbeat is due later.
+    /// The minimum time that a dynamic member has to reconnect after its connection closes without LeaveGroup. It has longer if its next
+    /// heartbeat is due later.
     public var disconnectGrace: Duration = .seconds(3)
-    /// How long after its next heartbeat was due a member is taken for dead whose connection was closed without LeaveGroup: it may have to find its
-    /// coordinator and connect first.
+    /// How long after its next heartbeat was due a member is considered dead, if its connection closed without LeaveGroup. The member may
+    /// first have to find its coordinator and reconnect.
     public var disconnectReturn: Duration = .seconds(1)
-    /// This long after a member's connection was closed without LeaveGroup it is looked whether its client has gone with all its connections. Then a
-    /// group whose members hear of a rebalance only at their next heartbeat begins one, while the grace lasts.
+    /// How long after a member's connection closes without LeaveGroup the coordinator checks whether all connections of that client are
+    /// gone. If so, a group whose members learn of a rebalance only at their next heartbeat starts one during the grace period.
     public var disconnectNotice: Duration = .milliseconds(900)
-    /// When more than a fifth of the connections that speak for members, and more than this many, close within a second, closing says nothing about
-    /// clients.
+    /// If more than a fifth of the members' connections, and more than this many, close within a second, the disconnects are not treated as
+    /// client failures.
     public var disconnectStormMin = 16
-    /// Bytes of a member's protocols' metadata together. Larger: INVALID_REQUEST.
+    /// Total bytes of one member's protocol metadata. A larger request gets INVALID_REQUEST.
     public var memberMetadataBytesMax = 1 << 20
-    /// Bytes of metadata of a group's members together, and of the assignments that its leader sends: each is one entry of the log. A member that
-    /// would exceed it: GROUP_MAX_SIZE_REACHED; assignments: INVALID_REQUEST.
+    /// Total bytes of the metadata of a group's members, and of the assignments that its leader sends. Each is one log entry. A member that
+    /// would exceed the limit gets GROUP_MAX_SIZE_REACHED; assignments get INVALID_REQUEST.
     public var groupMetadataBytesMax = 16 << 20
-    /// Member ids given out and not yet used, per group (KIP-394). Further ones: COORDINATOR_NOT_AVAILABLE.
+    /// Member ids issued and not yet used, per group (KIP-394). Further requests get COORDINATOR_NOT_AVAILABLE.
     public var pendingMembersMax = 10_000
-    /// A join phase waits this long for a member id given out to be used; the id itself is good for the session timeout.
+    /// How long the join phase waits for an issued member id to be used. The id itself stays valid for the session timeout.
     public var pendingAwaitMax: Duration = .seconds(1)
-    /// A new member's JoinGroup is parked at most this long: its client is taken for gone, and the member is removed.
+    /// The longest that a new member's JoinGroup waits. Then its client is considered gone and the member is removed.
     public var newMemberJoinMax: Duration = .seconds(300)
-    /// Deadlines looked at in one turn of a shard; the rest wait for the next.
+    /// Deadlines that a shard processes in one turn. The rest wait for the next turn.
     public var deadlinesPerTurn = 1000
-    /// Groups of a shard. Further ones are refused (COORDINATOR_NOT_AVAILABLE, and a log line).
+    /// Groups per shard. Further groups are rejected with COORDINATOR_NOT_AVAILABLE and a log line.
     public var groupsMax = 100_000
-    /// Offsets removed by one decision.
+    /// Offsets removed in one operation.
     public var offsetsRemovedMax = 1000
-    /// Joins parked in one group, and so its members, whatever `group.max.size` says. Further ones: GROUP_MAX_SIZE_REACHED.
+    /// Waiting JoinGroup requests per group, which also limits its members regardless of `group.max.size`. Further requests get
+    /// GROUP_MAX_SIZE_REACHED.
     public var parkedMax = 50_000
 
-    /// The longest that a group request or FindCoordinator waits for a coordinator to be elected. Then it is answered with a retriable error.
+    /// The longest that a group request or FindCoordinator waits for a coordinator to be elected. Then it gets a retriable error.
     public var electionWaitMax: Duration = .seconds(1)
-    /// Who takes over from a coordinator that fell silent waits at least this long for members that it has not heard yet, unless the group rebalances
-    /// meanwhile: many clients ask no other node before one or two requests to the silent one have timed out, each after 30 s.
+    /// After a coordinator becomes unresponsive, its successor waits at least this long for members that have not contacted it yet, unless
+    /// the group rebalances first. Many clients try no other node until one or two requests have timed out, each after 30 s.
     public var unheardMin: Duration = .seconds(65)
-    /// Members whose connection a node remembers, per connection: news of its end goes to the last ones that spoke over it.
+    /// Members that a node tracks per connection. When the connection closes, only the members that used it last count as disconnected.
     public var membersPerConnectionMax = 16
 
     public init() {}

@@ -1,7 +1,7 @@
 /// Limits of what a node keeps of records in memory: one budget, divided among all that keeps any.
 public struct MemoryLimits: Sendable {
-    /// Bytes of records in memory, of all kinds together. Each kind has a share, and an answer of its own when that is used up. What can be read from
-    /// the disk again goes, the oldest first; what cannot waits where it comes from: with the client, or with the other node.
+    /// Total bytes of records in memory. Each kind of use has its own share. When a share is full, data that can be read from disk again is
+    /// evicted, oldest first. Other data waits at its source: the client or the other node.
     public var bytesMax = 1 << 30
 
     /// Requests of clients that are not answered yet. At the limit nothing more is read from clients.
