@@ -1,0 +1,91 @@
+"""The command reference matches the program's help, and scripts/check-links finds broken links."""
+
+import os
+import re
+import sys
+from pathlib import Path
+
+import pytest
+
+from harness.node import ROOT, binary
+from harness.roots import run
+
+GENERATOR = "packaging/command_reference.py"
+
+
+def command_reference(*wrapper: str) -> str:
+    return run(*wrapper, sys.executable, ROOT / GENERATOR, binary())
+
+
+def test_the_command_reference_is_up_to_date() -> None:
+    if (ROOT / "docs/commands.md").read_text() != command_reference():
+        pytest.fail(f"docs/commands.md is out of date. Regenerate it with: {GENERATOR} {os.path.relpath(binary(), ROOT)} >docs/commands.md")
+
+
+def test_the_command_reference_does_not_depend_on_the_machine_or_the_version() -> None:
+    page = command_reference()
+    one_core = ("taskset", "--cpu-list", str(min(os.sched_getaffinity(0))))
+    assert command_reference("env", "COLUMNS=40", "LC_ALL=C", "TZ=Asia/Tokyo", "MARTLET_USER=alice", "PYTHONHASHSEED=1", *one_core) == page
+    assert run(binary(), "--version").strip() not in page and binary() not in page
+
+
+def test_the_command_reference_lists_the_options_that_help_prints() -> None:
+    sections = dict(re.findall(r"^##+ ([^\n]+)\n(.*?)(?=^##|\Z)", command_reference(), re.MULTILINE | re.DOTALL))
+    for command in ("serve", "topics create", "groups reset-offsets"):
+        section = sections[f"martlet {command}"]
+        if "(#connection-options)" in section:
+            section += sections["Connection options"]
+        printed = set(re.findall(r"^  (?:-\w, )?(--[\w-]+)", run(binary(), *command.split(), "--help").partition("OPTIONS:")[2], re.MULTILINE))
+        assert len(printed) > 5
+        assert set(re.findall(r"^\| `(?:-\w, )?(--[\w-]+)", section, re.MULTILINE)) == printed - {"--help", "--version"}
+
+
+GUIDE = """\
+# A guide
+## `acks=all` & the *leader's* [epoch](#a-guide), v1.2
+## Limits
+## Limits
+## `max_wait_ms <ms>` is _optional_
+Underlined
+----------
+<a id="by-hand"></a>
+```sh
+# Not a heading
+```
+"""
+
+
+def check_links(tree: Path, name: str, text: str, status: int) -> list[str]:
+    """Checks a checkout that holds the guide and one more file. PAGE stands for the guide's directory, to keep this file free of broken mentions."""
+    run("git", "init", "--quiet", tree)
+    files = {"PAGE/guide.md": GUIDE, ".gitignore": "ignored.md\n", "ignored.md": "[unchecked](nowhere.md)\n", name: text}
+    for path, contents in files.items():
+        file = tree / path.replace("PAGE", "docs")
+        file.parent.mkdir(exist_ok=True)
+        file.write_text(contents.replace("PAGE", "docs"))
+    return run(ROOT / "scripts/check-links", tree, status=status).replace("docs/", "PAGE/").splitlines()
+
+
+def test_valid_links_pass(tmp_path: Path) -> None:
+    anchors = ["a-guide", "acksall--the-leaders-epoch-v12", "limits", "limits-1", "max_wait_ms-ms-is-optional", "underlined", "by-hand"]
+    text = "".join(f"[link](guide.md#{anchor})\n" for anchor in anchors)
+    text += "[directory](../PAGE) [line](../.gitignore#L1) [site](https://example.com/PAGE/other.md) `[code](none.md)`\n\n```\n[code](none.md)\n```\n"
+    assert check_links(tmp_path, "PAGE/index.md", text, status=0) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "problem"),
+    [
+        ("README.md", "[a label on\n`two` lines](missing.md)", "3: missing.md does not exist"),
+        ("README.md", "[![image](missing.png)](PAGE/guide.md)", "2: missing.png does not exist"),
+        ("README.md", "[reference]: missing.md", "2: missing.md does not exist"),
+        ("README.md", "[ignored by Git](ignored.md)", "2: ignored.md does not exist"),
+        ("README.md", "[same page](#limits)", "2: README.md has no anchor #limits"),
+        ("README.md", "[third of two](PAGE/guide.md#limits-2)", "2: PAGE/guide.md has no anchor #limits-2"),
+        ("PAGE/index.md", "[comment in code](guide.md#not-a-heading)", "2: PAGE/guide.md has no anchor #not-a-heading"),
+        ("Help.swift", 'let help = "See PAGE/guide.md#quotas."', "2: PAGE/guide.md has no anchor #quotas"),
+        ("script", "# See PAGE/missing.md.", "2: PAGE/missing.md does not exist"),
+    ],
+)
+def test_a_broken_link_or_anchor_is_reported_with_its_line(tmp_path: Path, name: str, text: str, problem: str) -> None:
+    assert check_links(tmp_path, name, f"\n{text}\n", status=1) == [f"{name}:{problem}"]
