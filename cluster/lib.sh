@@ -1,35 +1,35 @@
-# Sourced by the scripts beside it: where a local cluster's nodes are and how they are spoken to.
+# Shared by the scripts in this directory and scripts/quickstart: the directories, ports and processes of a local cluster.
 # shellcheck shell=bash
 
 # shellcheck source=../scripts/lib/common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../scripts/lib/common.sh"
 
-# The cluster's directory: data, logs and process ids of its nodes, and how it was started.
+# The cluster's directory. It holds each node's data, log and process id, and the options that the cluster was started with.
 DIR=${MARTLET_CLUSTER_DIR:-$ROOT/.build/cluster}
 
-# Ports of node $1: ten a node, from the base port on.
+# The ports of node $1. Each node has a range of ten, starting at the base port.
 client_port() { echo $((BASE_PORT + 10 * ($1 - 1))); }
 tls_port() { echo $((BASE_PORT + 1 + 10 * ($1 - 1))); }
 peer_port() { echo $((BASE_PORT + 2 + 10 * ($1 - 1))); }
-# Where commands and clients come in.
+# The port that commands and clients connect to.
 door_port() { if [ "${TLS:-no}" = only ]; then tls_port "$1"; else client_port "$1"; fi; }
 admin_port() { echo $((BASE_PORT + 3 + 10 * ($1 - 1))); }
 
 node_dir() { echo "$DIR/node-$1"; }
 
-# Reads how the cluster was started, or says that there is none.
+# Loads the options that the cluster was started with. Fails if there is no cluster.
 load_cluster() {
     [ -f "$DIR/cluster.env" ] || die "there is no cluster in $DIR: start one with cluster/up"
     # shellcheck disable=SC1091
     source "$DIR/cluster.env"
-    # For our own commands: there is no door without TLS.
+    # With no plaintext listener, martlet's commands need the CA.
     [ "${TLS:-no}" != only ] || export MARTLET_TLS_CA="$DIR/tls/ca.pem"
 }
 
 # Whether $1 is a number from $2 to $3.
 in_range() { [[ "$1" =~ ^[0-9]{1,6}$ ]] && [ "$1" -ge "$2" ] && [ "$1" -le "$3" ]; }
 
-# Of the command line: --dir D, then what is left goes into REST.
+# Parses --dir D, and leaves the other arguments in REST.
 take_dir() {
     REST=()
     while [ $# -gt 0 ]; do
@@ -47,7 +47,7 @@ take_dir() {
     done
 }
 
-# Of the command line: [--dir D] N, a node of the cluster, into NODE.
+# Parses [--dir D] NODE, and sets NODE.
 take_node() {
     take_dir "$@"
     [ "${#REST[@]}" -eq 1 ] || die "usage: cluster/$(basename "$0") [--dir D] NODE"
@@ -56,7 +56,7 @@ take_node() {
     in_range "$NODE" 1 "$NODES" || die "node $NODE: expected 1 to $NODES"
 }
 
-# The process of node $1, if it runs: a process id that was given to somebody else meanwhile is not taken for it.
+# Prints the process id of node $1 if it is running. Checks the command line, because process ids are reused.
 process_of() {
     local file pid
     file=$(node_dir "$1")/pid
@@ -67,10 +67,10 @@ process_of() {
     echo "$pid"
 }
 
-# The state of process $1 as the kernel has it: R, S, T, Z, ...; nothing if there is none.
+# Prints the kernel's state of process $1 (R, S, T, Z, ...), or nothing if there is no such process.
 kernel_state() { sed -n 's/^State:\t\(.\).*/\1/p' "/proc/$1/status" 2>/dev/null; }
 
-# Whether process $1 has not ended. One that nobody has waited for yet has.
+# Whether process $1 is alive. A zombie is not.
 lives() { case "$(kernel_state "$1")" in '' | Z | X) return 1 ;; esac; }
 
 # running, paused or stopped
@@ -83,7 +83,7 @@ state_of() {
     esac
 }
 
-# Where clients find the cluster: every node.
+# Prints the bootstrap list, which names every node.
 bootstrap() {
     local node list=() security=
     [ "${TLS:-no}" != only ] || security=SSL://
@@ -91,7 +91,7 @@ bootstrap() {
     (IFS=, && echo "${list[*]}")
 }
 
-# Starts node $1, whatever its data.
+# Starts node $1, with or without existing data.
 start_node() {
     local node=$1 dir voters=() n listen security=()
     dir=$(node_dir "$node")
@@ -108,31 +108,69 @@ start_node() {
         --peer-listen "127.0.0.1:$(peer_port "$node")" --peers "$(IFS=, && echo "${voters[*]}")" \
         --admin-listen "127.0.0.1:$(admin_port "$node")" >>"$dir/log" 2>&1 </dev/null &
     echo $! >"$dir/pid"
-    # A moment after its birth it still bears the shell's name.
+    # Until it calls exec, the new process still has the shell's command line.
     for _ in $(seq 100); do
         process_of "$node" >/dev/null && break
         sleep 0.01
     done
 }
 
-# Waits until node $1 serves clients; shows its log if it ends instead.
+# Waits until node $1 serves clients; prints its log if it exits instead.
 await_node() {
     local node=$1 dir
     dir=$(node_dir "$node")
     for _ in $(seq 300); do
-        process_of "$node" >/dev/null || { tail -20 "$dir/log" >&2; die "node $node did not start (its log: $dir/log)"; }
+        process_of "$node" >/dev/null || { tail -20 "$dir/log" >&2; die "node $node did not start; see $dir/log"; }
         (exec 3<>"/dev/tcp/127.0.0.1/$(door_port "$node")") 2>/dev/null && return 0
         sleep 0.1
     done
     tail -5 "$dir/log" >&2
-    die "node $node does not serve clients after 30 s (its log: $dir/log)"
+    die "node $node is not serving clients after 30 s; see $dir/log"
 }
 
-# Waits until the process $1 has ended, for at most $2 tenths of a second.
+# Waits until process $1 has exited, for at most $2 tenths of a second.
 await_end() {
     for _ in $(seq "$2"); do
         lives "$1" || return 0
         sleep 0.1
     done
     return 1
+}
+
+# Prints path $1 in a form that can be pasted into the caller's shell: quoted, and relative if it is below the working directory.
+shell_path() {
+    local path=${1#"$PWD"/}
+    [[ $1 != */* || $path == */* ]] || path=./$path
+    printf '%q' "$path"
+}
+
+# Prints the cluster's addresses and commands to try, ending with the stop command $1. Tests/Clients/test_next_steps.py runs the commands in order.
+print_next_steps() {
+    local martlet ca options
+    martlet=$(shell_path "$MARTLET") ca=$(shell_path "$DIR/tls/ca.pem") options="--dir $(shell_path "$DIR")"
+    cat <<END
+
+Martlet is running. Kafka clients can connect to $(bootstrap)
+Web console: http://127.0.0.1:$(admin_port 1)/console/
+
+Next steps, in this order:
+  export MARTLET_BOOTSTRAP=$(bootstrap)$([ "$TLS" != only ] || echo " MARTLET_TLS_CA=$ca")
+  $martlet topics create orders --partitions 6 --if-not-exists
+  echo 'first order' | $martlet produce orders
+  $martlet consume orders
+END
+    if [ "$TLS" != no ] && command -v kcat >/dev/null; then
+        echo "  kcat -b localhost:$(tls_port 1) -X security.protocol=SSL -X ssl.ca.location=$ca -L   # another client, over TLS"
+    fi
+    # A smaller cluster has no majority without one of its nodes.
+    [ "$NODES" -lt 3 ] || cat <<END
+  $(shell_path "$ROOT/cluster/kill") 2 $options   # simulate a crash
+  echo 'second order' | $martlet produce orders   # the other nodes keep serving
+  $martlet consume orders
+  $(shell_path "$ROOT/cluster/start") 2 $options
+END
+    cat <<END
+  until $martlet cluster status; do sleep 1; done   # wait until the cluster is healthy
+  $1
+END
 }

@@ -78,13 +78,13 @@ def test_nodes_are_started_killed_paused_and_stopped_one_by_one(local):
     local.run("start", 2)
     local.run("stop", 3)
     local.write_and_read(by=1, told=2, count=4)
-    assert "node 3 does not run" in local.run("kill", 3, status=1)
+    assert "node 3 is not running" in local.run("kill", 3, status=1)
     assert "expected 1 to 3" in local.run("start", 4, status=1)
 
     # A second `up` starts what is missing, and one after `down` goes on with the data.
     assert "all is well" in local.up()
     local.run("down")
-    assert "no node runs" in local.run("status", status=1)
+    assert "no node is running" in local.run("status", status=1)
     assert "all is well" in local.up()
     local.write_and_read(by=2, told=3, count=5)
 
