@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -62,10 +63,46 @@ def write_and_read(node: InstalledNode, rounds_before: int = 0) -> None:
     assert [record.value for record in client.consume("orders", 0, 0, len(expected))] == expected
 
 
+def assert_documented_files_are_shipped(share: Path) -> None:
+    """The scripts run, the Compose files need nothing from the sources, and every link in the docs resolves."""
+    shipped = share / "martlet"
+    assert os.access(shipped / "scripts/copy-records", os.X_OK)
+    assert "--follow" in run(sys.executable, shipped / "scripts/copy-records", "--help")
+    assert "drop-old-ca" in run(shipped / "scripts/certs", "--help")
+
+    pages = "".join(page.read_text() for page in (ROOT / "docs").glob("*.md"))
+    mentioned = set(re.findall(r"\bdocker/[\w./-]+\.(?:yaml|json)", pages))
+    assert {"docker/compose.yaml", "docker/grafana/dashboards/martlet.json"} <= mentioned
+    assert [name for name in mentioned if not (shipped / name).is_file()] == []
+
+    compose = (shipped / "docker/compose.yaml").read_text()
+    mounted = [file for source in re.findall(r'"\./([^:"]+):', compose) for file in (ROOT / "docker" / source, *(ROOT / "docker" / source).rglob("*"))]
+    assert mounted and [file for file in mounted if not (shipped / file.relative_to(ROOT)).exists()] == []
+    # The nodes run the packaged image. Compose still builds the image for certificates, with the shipped directory as its context.
+    [(context, dockerfile, target)] = re.findall(r"context: (\S+), dockerfile: (\S+), target: (\w+)", compose)
+    context = shipped / "docker" / context
+    stage = (context / dockerfile).read_text().partition(f" AS {target}\n")[2].partition("\nFROM ")[0]
+    copied = [source for line in re.findall(r"^COPY (.*)", stage, re.MULTILINE) for source in line.split()[:-1]]
+    assert copied and [source for source in copied if not (context / source).exists()] == []
+
+    assert (share / "doc/martlet/docs/install.md").is_file()
+    run(ROOT / "scripts/check-links", "--links-only", share)
+
+
+def test_the_tarball_ships_the_files_that_its_docs_refer_to(packages: Path, root: Path) -> None:
+    run("tar", "-xf", *packages.glob("*-linux-*.tar.gz"), "-C", root)
+    assert_documented_files_are_shipped(root / "martlet/share")
+
+
+def test_the_deb_ships_the_files_that_its_docs_refer_to(packages: Path, root: Path) -> None:
+    run("dpkg-deb", "--extract", *packages.glob("*.deb"), root)
+    assert_documented_files_are_shipped(root / "usr/share")
+
+
 def test_the_version_names_the_commit(packages: Path) -> None:
     said = run(packages / "martlet/bin/martlet", "--version")
     assert said == run(BUILT, "--version")
-    match = re.fullmatch(r"\d+\.\d+\.\d+ \(commit ([0-9a-f]{12,})(-modified)?\)\n", said)
+    match = re.fullmatch(r"\d+\.\d+\.\d+(?:-dev)? \(commit ([0-9a-f]{12,})(-modified)?\)\n", said)
     assert match, f"{said}: was it built by scripts/build?"
     assert run("git", "-C", ROOT, "cat-file", "-t", match[1]) == "commit\n"
 
@@ -187,6 +224,7 @@ def test_a_clone_installs_and_quickstart_takes_what_is_there(root: Path) -> None
 
 def test_removing_leaves_the_folders_of_others(root: Path) -> None:
     files = ["bin/martlet", "share/doc/martlet/README.md", "share/doc/martlet/docs/install.md", "share/martlet/files"]
+    files.append("share/doc/martlet/Sources/Raft/README.md")  # Sources holds only directories
     for file in files:
         (root / file).parent.mkdir(parents=True, exist_ok=True)
         (root / file).write_text("\n".join(files) + "\n")
