@@ -1,6 +1,8 @@
-# The cluster of compose.yaml without TLS, on the same ports: for a look around on one's own machine.
+# The cluster of compose.yaml without TLS, on the same ports. Use it only to try Martlet on your own machine.
 #
 #   docker compose -f docker/compose.yaml -f docker/compose.plaintext.yaml up --build --wait
+#
+# In a package, leave out --build: see compose.yaml.
 
 x-settings: &settings
   MARTLET_SET_listener_security_protocol_map: HOST:PLAINTEXT,DOCKER:PLAINTEXT
@@ -11,7 +13,7 @@ x-settings: &settings
   MARTLET_TLS_CA: ""
 
 services:
-  # Not started: nobody needs it.
+  # The profile keeps this service from starting: no certificates are needed.
   certs: { profiles: [tls] }
   martlet-1: { depends_on: !reset {}, environment: *settings }
   martlet-2: { depends_on: !reset {}, environment: *settings }

@@ -1,10 +1,10 @@
-# Three nodes with a SeaweedFS beside them, which can hold the records of topics (docs/storage.md):
+# Adds SeaweedFS to the cluster of compose.yaml, as the object store for tiered storage (docs/storage.md):
 #
 #   docker compose -f docker/compose.yaml -f docker/compose.seaweedfs.yaml up --build --wait
 #   docker compose -f docker/compose.yaml -f docker/compose.seaweedfs.yaml exec martlet-1 \
 #     martlet topics create clicks --config remote.storage.enable=true --config local.retention.ms=3600000
 #
-# Name both files in every command. Only the containers of this network reach the store.
+# Pass both files to every command. Only containers on this network can reach the store. In a package, leave out --build: see compose.yaml.
 
 x-archive: &archive
   MARTLET_ARCHIVE: s3://records/martlet
@@ -23,19 +23,19 @@ services:
         {"identities": [{"name": "martlet", "actions": ["Admin", "Read", "List", "Write"],
           "credentials": [{"accessKey": "$$ARCHIVE_KEY", "secretKey": "$$ARCHIVE_SECRET"}]}]}
         END
-        # The filer is asked whether the bucket is there: the status of weed shell does not say it.
+        # Check for the bucket through the filer, because the exit status of weed shell does not report failure.
         until wget -qO /dev/null http://127.0.0.1:8888/buckets/records/ 2>/dev/null; do
           sleep 1
           echo "s3.bucket.create -name records" | weed shell -master 127.0.0.1:9333 -filer 127.0.0.1:8888 || true
         done &
-        # As many volumes as the disk holds, not eight.
+        # Allow as many volumes as fit on the disk. The default is eight.
         exec weed server -dir=/data -ip=seaweedfs -ip.bind=0.0.0.0 -master.telemetry=false -filer -s3 -s3.config=/tmp/s3.json \
           -volume.max=0 -master.volumeSizeLimitMB=1024
     environment:
       ARCHIVE_KEY: ${ARCHIVE_KEY:-martlet}
       ARCHIVE_SECRET: ${ARCHIVE_SECRET:-martlet-secret}
     volumes: ["archive:/data"]
-    # Healthy when the bucket exists and the S3 port answers. Nodes do not wait for that: they work while the store is away.
+    # Healthy when the bucket exists and the S3 port responds. Nodes do not wait for this: they keep working while the store is unavailable.
     healthcheck:
       test: wget -qO /dev/null http://127.0.0.1:8888/buckets/records/ && wget -qO /dev/null http://127.0.0.1:8333/healthz
       interval: 3s

@@ -1,26 +1,33 @@
-# Three nodes that speak TLS, for clients on this machine and for containers of the same network.
+# A cluster of three nodes with TLS, for clients on this machine and for containers on the same network.
 #
 #   docker compose -f docker/compose.yaml up --build --wait
 #   docker compose -f docker/compose.yaml cp martlet-1:/etc/martlet/tls/ca.pem .
 #   kcat -b 127.0.0.1:9093 -X security.protocol=SSL -X ssl.ca.location=ca.pem -L
 #
-# Any published port (9093, 9103, 9113) leads to the whole cluster. Containers connect to martlet-1:9092, martlet-2:9092, martlet-3:9092.
+# Packages ship this file in share/martlet, without the sources. There, load the image that scripts/package makes and leave out --build. Compose
+# then builds only the small image that creates the certificates, for which it downloads Debian's base image and openssl:
+#
+#   docker load -i martlet-*-image-*.tar.gz
+#   cp -r /usr/share/martlet . && cd martlet      # the tarball has it in /usr/local/share
+#   docker compose -f docker/compose.yaml up --wait
+#
+# Clients can bootstrap from any published port (9093, 9103, 9113). Containers connect to martlet-1:9092, martlet-2:9092 or martlet-3:9092.
 # Without TLS: docker compose -f docker/compose.yaml -f docker/compose.plaintext.yaml up
 # With Prometheus and Grafana (http://127.0.0.1:3000): docker compose -f docker/compose.yaml --profile observe up
 #
-# Variables, all with defaults. Write them into docker/.env, which every command reads: what stands in front of one command is forgotten by the next.
-#   MARTLET_IMAGE                 an image to run instead of the one built here
-#   MARTLET_BIND                  the address of this machine where ports are published: 127.0.0.1; 0.0.0.0 lets others in
-#   MARTLET_HOST                  the name or address by which clients outside of Docker reach this machine: 127.0.0.1
-#   MARTLET_PORT_1, _2, _3        the published ports; clients are told the same numbers
-#   PROMETHEUS_PORT, GRAFANA_PORT 9090 and 3000
+# All variables are optional. Set them in docker/.env, which every command reads. A variable set for one command does not apply to the next.
+#   MARTLET_IMAGE                  the image to run (default: martlet)
+#   MARTLET_BIND                   the address on which ports are published (default: 127.0.0.1; use 0.0.0.0 to accept remote clients)
+#   MARTLET_HOST                   the name or address advertised to clients outside Docker (default: 127.0.0.1)
+#   MARTLET_PORT_1, _2, _3         the published ports, which are also advertised to clients
+#   PROMETHEUS_PORT, GRAFANA_PORT  default: 9090 and 3000
 
 name: martlet
 
 x-node: &node
   image: ${MARTLET_IMAGE:-martlet}
   restart: unless-stopped
-  # Leaders are handed over and connections drained, which takes a second; a node that is cut off waits longer.
+  # Transferring leaderships and draining connections takes about a second, or longer if the node cannot reach its peers.
   stop_grace_period: 30s
   read_only: true
   cap_drop: [ALL]
@@ -31,13 +38,13 @@ x-node: &node
 x-settings: &settings
   MARTLET_PEERS: 1@martlet-1:9094,2@martlet-2:9094,3@martlet-3:9094
   MARTLET_PEER_LISTEN: 0.0.0.0:9094
-  # Two doors, since each kind of client reaches a node by another address, and is told that one.
+  # Two listeners, because clients on the host and clients in containers need different advertised addresses.
   MARTLET_LISTEN: HOST://0.0.0.0:9093,DOCKER://0.0.0.0:9092
   MARTLET_SET_listener_security_protocol_map: HOST:SSL,DOCKER:SSL
   MARTLET_TLS_CA: /etc/martlet/tls/ca.pem
   # For commands in the container: docker compose exec martlet-1 martlet cluster status
   MARTLET_BOOTSTRAP: SSL://localhost:9092
-  # For Prometheus. Not published: only the containers of this network reach it, and none of them needs a token.
+  # For Prometheus. The port is not published. Containers on this network can use it without a token.
   MARTLET_ADMIN_LISTEN: 0.0.0.0:9095
   MARTLET_ADMIN_SECURITY: open
 
@@ -114,6 +121,6 @@ volumes:
   data-2:
   data-3:
   tls:
-  # The CA's own key: nodes never see it.
+  # Holds the CA's private key. The nodes do not mount it.
   ca:
   prometheus:

@@ -1,7 +1,7 @@
-# A node in a container. Environment variables (MARTLET_LISTEN, MARTLET_SET_num_partitions, ...) and flags win over this file; mount one of your own over
-# it to say more.
+# The configuration of a node in a container. Flags and environment variables (MARTLET_LISTEN, MARTLET_SET_num_partitions, ...) override this file.
+# You can also mount your own file over it.
 
 listen: 0.0.0.0:9092
 
-# Where clients are told to connect: right for clients on this machine and a port published under its own number (docker run -p 9092:9092).
+# The address advertised to clients. It works for clients on the Docker host if the port is published under the same number (docker run -p 9092:9092).
 advertised: 127.0.0.1

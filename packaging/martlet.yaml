@@ -1,40 +1,41 @@
-# The settings of this node. After a change: systemctl restart martlet
+# The configuration of this node. To apply a change, run: systemctl restart martlet
 #
-# `martlet settings` lists all that there are, `martlet settings WORD` explains some. Everybody on this machine can read this file: put secrets
-# into /etc/default/martlet (mode 600), as environment variables.
+# `martlet settings` lists every setting, and `martlet settings WORD` searches them. Every user on this machine can read this file, so put secrets
+# in /etc/default/martlet (mode 600), as environment variables.
 
-# Records, journal and metadata. The service may write nowhere else, unless `systemctl edit martlet` adds ReadWritePaths=.
+# Holds records, the journal and metadata. The service cannot write anywhere else unless you add ReadWritePaths= with `systemctl edit martlet`.
 data-dir: /var/lib/martlet
 
-# Where clients connect: only from this machine. Whoever reaches this port may do everything, so read security.md before you say 0.0.0.0:9092.
+# The client listener, reachable only from this machine. Any client that can connect has full access, so read
+# docs/security.md before you change it to 0.0.0.0:9092.
 listen: 127.0.0.1:9092
 
-# HTTP for health, metrics, status and the web console, which shows records. An address that other machines reach needs admin.token-file.
+# HTTP for health checks, metrics, status and the web console, which shows records. To listen on a non-loopback address, also set admin.token-file.
 admin-listen: 127.0.0.1:9095
 
 # ---- Defaults. Remove the # to change one.
 
-# Whether a topic is made when a client asks for one that does not exist, and with how many partitions.
+# Whether a topic is created automatically when a client first requests it, and the default number of partitions.
 #auto.create.topics.enable: true
 #num.partitions: 1
 
-# Records are removed after this time, or when a partition has more than this many bytes (-1: no limit).
+# Records are deleted after this time, or when a partition exceeds this many bytes (-1: no limit).
 #log.retention.hours: 168
 #log.retention.bytes: -1
 
-# What `journalctl -u martlet` shows: debug, info, warning or error; text or json.
+# The log level (debug, info, warning or error) and format (text or json). Read the log with `journalctl -u martlet`.
 #log-level: info
 #log-format: text
 
-# ---- An example for the first of three machines. A node that has run alone needs an empty data-dir for it: see deploy.md.
+# ---- An example for the first node of three. A node that has run on its own needs an empty data-dir first: see docs/deploy.md.
 
-# This node's number, and all nodes: the same list on every machine.
+# This node's id, and the list of all nodes. The list must be the same on every machine.
 #node.id: 1
 #peers: 1@broker1.example.com:9094,2@broker2.example.com:9094,3@broker3.example.com:9094
 #peer-listen: 0.0.0.0:9094
 
-# The name by which clients reach this machine.
+# The host name advertised to clients.
 #advertised: broker1.example.com
 
-# For the other nodes, and for clients if listen says SSL://0.0.0.0:9093. The user martlet must be able to read the files.
+# TLS between nodes, and for clients if listen is SSL://0.0.0.0:9093. The user martlet must be able to read the files.
 #tls: { certificate: /etc/martlet/node-1.pem, key: /etc/martlet/node-1.key, ca: /etc/martlet/ca.pem }

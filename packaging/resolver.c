@@ -1,7 +1,7 @@
 // Linked into the static program only.
 //
-// A static glibc still loads the modules that /etc/nsswitch.conf names (mdns4, resolve, myhostname). They belong to the machine's own glibc, and can
-// crash a program that has another. So host names are looked up only in the two ways that are built in: /etc/hosts and DNS.
+// A static glibc still loads the modules that /etc/nsswitch.conf names (mdns4, resolve, myhostname). They are built for the machine's own glibc, and can
+// crash a program linked with another version. The program therefore uses only the two built-in resolvers: /etc/hosts and DNS.
 
 #include <nss.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 
 __attribute__((constructor)) static void use_built_in_resolvers(void) {
     if (__nss_configure_lookup("hosts", "files dns") != 0) {
-        perror("martlet: name resolution cannot be set up");
+        perror("martlet: cannot set up name resolution");
         exit(EXIT_FAILURE);
     }
 }
