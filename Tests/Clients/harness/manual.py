@@ -1,0 +1,85 @@
+"""Extracts the shell blocks of a page of the manual and runs them as a reader would: in order, in one shell.
+
+A comment on the line before a block exempts it, or one of its commands, and gives the reason:
+
+    <!-- not run: needs three machines -->
+    <!-- run without `scripts/test`: it would run this test again -->
+"""
+
+import dataclasses
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import textwrap
+
+from harness.node import ROOT, binary
+
+FENCED = re.compile(r"^(?P<indent> *)```(?P<language>\w*)\n(?P<text>.*?)^(?P=indent)```$", re.MULTILINE | re.DOTALL)
+NOT_RUN = re.compile(r"<!-- not run: \S.* -->")
+RUN_WITHOUT = re.compile(r"<!-- run without `(?P<command>[^`]+)`: \S.* -->")
+SHELL_LANGUAGES = ("sh", "bash", "shell", "console")
+
+# scripts/build and scripts/test are absent, so a block that calls them fails.
+CHECKOUT = ("cluster", "scripts/lib", "scripts/certs", "scripts/quickstart")
+
+
+@dataclasses.dataclass(frozen=True)
+class Block:
+    line: int
+    """The line number of the opening fence."""
+    commands: str
+
+
+def runnable_blocks(markdown: str) -> list[Block]:
+    """The shell blocks that are not exempt. Raises ValueError for a block that could escape the check unnoticed."""
+    blocks = []
+    for fenced in FENCED.finditer(markdown):
+        preceding = markdown[: fenced.start()].splitlines()
+        line, comment = len(preceding) + 1, "".join(preceding[-1:]).strip()
+        if not fenced["language"]:
+            raise ValueError(f"line {line}: the block names no language")
+        if fenced["language"] not in SHELL_LANGUAGES or NOT_RUN.fullmatch(comment):
+            continue
+        commands = textwrap.dedent(fenced["text"])
+        if partial := RUN_WITHOUT.fullmatch(comment):
+            commands, removed = re.subn(rf"^{re.escape(partial['command'])}(?: .*)?\n", "", commands, flags=re.MULTILINE)
+            if not removed:
+                raise ValueError(f"line {line}: the block has no command {partial['command']}")
+        elif comment.startswith("<!--"):
+            raise ValueError(f"line {line}: expected `not run: REASON` or `run without `COMMAND`: REASON`, found {comment}")
+        blocks.append(Block(line, commands))
+    return blocks
+
+
+@dataclasses.dataclass(frozen=True)
+class Transcript:
+    status: int
+    stdout: str
+    trace: str
+    """Standard error, with each command before its messages."""
+
+
+def run_blocks(blocks: list[Block], directory: pathlib.Path, timeout: int = 240) -> Transcript:
+    """Runs the blocks in a minimal checkout under `directory` and stops at the first command that fails.
+
+    The shell has a network namespace of its own, so default ports are free and no other host is reachable. It is also the first process of a PID
+    namespace, so the nodes that it starts end with it.
+    """
+    checkout, programs = directory / "checkout", directory / "bin"
+    for name in CHECKOUT:
+        (checkout / name).parent.mkdir(parents=True, exist_ok=True)
+        (shutil.copytree if (ROOT / name).is_dir() else shutil.copy)(ROOT / name, checkout / name)
+    programs.mkdir()
+    (programs / "martlet").symlink_to(pathlib.Path(binary()).resolve())
+
+    script = directory / "blocks.sh"
+    steps = "".join(f"PS4='+ block at line {block.line}, ${{SECONDS}} s: '\n{block.commands}" for block in blocks)
+    script.write_text(f"set -euxo pipefail\nip link set lo up\n{steps}")
+
+    namespaces = ["unshare", *(["--map-root-user"] if os.getuid() else []), "--net", "--pid", "--mount-proc", "--kill-child"]
+    command = ["timeout", "--signal=KILL", str(timeout), *namespaces, "bash", str(script)]
+    environment = {"PATH": f"{programs}:{os.environ['PATH']}:/usr/sbin", "HOME": str(directory), "LANG": "C.UTF-8"}
+    done = subprocess.run(command, cwd=checkout, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    return Transcript(done.returncode, done.stdout, done.stderr)

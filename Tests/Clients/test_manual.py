@@ -1,0 +1,47 @@
+"""The shell blocks of the README, operate.md and security.md work as written, in the order of the page."""
+
+import pathlib
+
+import pytest
+
+from harness.manual import Block, run_blocks, runnable_blocks
+from harness.node import ROOT
+
+
+def run_page(page: str, directory: pathlib.Path) -> list[str]:
+    """The lines that the page's commands print."""
+    transcript = run_blocks(runnable_blocks((ROOT / page).read_text()), directory)
+    assert transcript.status == 0, f"{page}:\n{transcript.trace[-4000:]}\nstandard output:\n{transcript.stdout[-2000:]}"
+    return transcript.stdout.splitlines()
+
+
+@pytest.mark.timeout(300)
+def test_the_readme_produces_and_consumes_a_record(tmp_path: pathlib.Path) -> None:
+    assert "first order" in run_page("README.md", tmp_path)
+
+
+@pytest.mark.timeout(300)
+def test_the_operating_procedures_keep_the_data_and_a_restore_returns_to_the_backup(tmp_path: pathlib.Path) -> None:
+    lines = run_page("docs/operate.md", tmp_path)
+    assert lines.count("first order") == 2, "consumed after a node was replaced, and after the restore"
+    assert "order after the backup" not in lines
+
+
+@pytest.mark.timeout(300)
+def test_the_security_procedures_let_authorized_users_produce_and_consume(tmp_path: pathlib.Path) -> None:
+    assert run_page("docs/security.md", tmp_path).count("order from alice") == 2, "consumed before and after the CA was replaced"
+
+
+def test_a_failing_command_stops_the_page(tmp_path: pathlib.Path) -> None:
+    transcript = run_blocks([Block(3, "echo before\nmartlet health | cat\n"), Block(9, "echo after\n")], tmp_path)
+    assert transcript.status == 1
+    assert "before" in transcript.stdout and "after" not in transcript.stdout.splitlines()
+    assert "block at line 3" in transcript.trace
+
+
+def test_only_a_comment_with_a_reason_exempts_commands() -> None:
+    page = "<!-- not run: needs systemd -->\n```sh\na\n```\n<!-- run without `b`: slow -->\n```sh\nb  # slow\nbb\n```\n1. Step\n   ```sh\n   c\n   ```\n"
+    assert runnable_blocks(page + "```yaml\nd: 1\n```\n") == [Block(6, "bb\n"), Block(11, "c\n")]
+    for malformed in ("<!-- not run -->\n```sh\na\n```\n", "<!-- run without `b`: slow -->\n```sh\na\n```\n", "```\na\n```\n"):
+        with pytest.raises(ValueError):
+            runnable_blocks(malformed)
