@@ -343,6 +343,13 @@ let package = Package(
     swiftLanguageModes: [.v6]
 )
 
+// Notes on a module's design are in a README.md beside its code.
+let documented = [
+    "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
+    "Replication", "Storage", "TransactionCoordinator", "martlet",
+]
+for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
+
 // The scripts choose parts of this package through the environment (docs/development.md). Without these variables it is an ordinary package.
 
 /// The name of a dependency that is a product of another package.
