@@ -8,14 +8,19 @@ import pytest
 from harness.node import ROOT, binary
 from harness.roots import run
 
-BORINGSSL = ROOT / ".build/checkouts/swift-nio-ssl/Sources/CNIOBoringSSL"
+pytestmark = pytest.mark.computes
+
+
+@pytest.fixture(scope="module")
+def boringssl() -> Path:
+    return Path(run(ROOT / "scripts/third-party").splitlines()[-1]) / ".build/checkouts/swift-nio-ssl/Sources/CNIOBoringSSL"
 
 
 @pytest.mark.parametrize("source", ["crypto/asn1/a_bool.cc", "crypto/rand/urandom.cc", "ssl/ssl_stat.cc"])
-def test_the_precompiled_header_changes_neither_code_nor_symbols(tmp_path: Path, source: str) -> None:
+def test_the_precompiled_header_changes_neither_code_nor_symbols(tmp_path: Path, boringssl: Path, source: str) -> None:
     folder = tmp_path / "CNIOBoringSSL.build"
     folder.mkdir()
-    arguments = ["-O2", "-std=c++17", "-D_GNU_SOURCE", "-I", BORINGSSL / "include", "-c", BORINGSSL / source, "-o", folder / "object.o"]
+    arguments = ["-O2", "-std=c++17", "-D_GNU_SOURCE", "-I", boringssl / "include", "-c", boringssl / source, "-o", folder / "object.o"]
 
     def code(*compiler: str | Path) -> str:
         run(*compiler, *arguments)
@@ -36,7 +41,7 @@ def test_quickstart_builds_quickly_until_there_is_an_optimised_build(tmp_path: P
     # Compiling would take many minutes: each kind of build is a link to the program under test.
     (tmp_path / "scripts/build").write_text(f"""#!/bin/sh
         echo "build $1"
-        [ "$1" = quick ] && into='{tmp_path}/.build/quick/release' || into='{tmp_path}/.build/release'
+        [ "$1" = quick ] && into='{tmp_path}/.build/quick/release' || into='{tmp_path}/.build/bin'
         mkdir -p "$into" && ln -sf '{binary()}' "$into/martlet"
         """)
 
