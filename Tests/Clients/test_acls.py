@@ -24,6 +24,8 @@ from harness.node import Node
 from harness.records import Record, fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 CONFIG = {
     "sasl.enabled.mechanisms": f"{SCRAM_256},{SCRAM_512}",
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -7,6 +7,8 @@ from adapters.confluent import Confluent
 from harness.records import Record, fresh
 from harness.select import each
 
+pytestmark = pytest.mark.computes
+
 
 @each("describe_configs")
 def test_configs_given_at_creation_are_described(martlet, kind):

@@ -21,6 +21,8 @@ from harness.node import Node, binary
 from harness.records import fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 
 @pytest.mark.timeout(60)
 def test_a_node_says_whether_it_lives_and_is_ready(new_node):

@@ -15,6 +15,8 @@ from harness.node import Node
 from harness.records import Record
 from harness.store import VARIABLES, read_object
 
+pytestmark = pytest.mark.computes
+
 QUICK = {
     "archive": "s3://records/test",
     "limits.archive.object-bytes-max": "100000",

@@ -16,6 +16,8 @@ from harness.node import Node, binary
 from harness.records import Record
 from test_archive import ARCHIVED, QUICK, archiving_node, until, wait_until_archived
 
+pytestmark = pytest.mark.sleeps
+
 Start = Callable[[], Node]
 
 

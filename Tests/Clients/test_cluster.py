@@ -14,6 +14,8 @@ from harness.node import Node, binary, free_ports
 from harness.wire import Wire
 from test_kill import verify, wait_for_progress
 
+pytestmark = pytest.mark.sleeps
+
 
 def topic(cluster: Cluster, name: str, partitions: int) -> None:
     """Made through every node, of which one is the controller."""

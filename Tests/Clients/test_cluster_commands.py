@@ -18,6 +18,8 @@ from harness.wire import Wire
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
+pytestmark = pytest.mark.sleeps
+
 
 def run(cluster: Cluster, *words: str, status: int = 0) -> subprocess.CompletedProcess:
     command = [binary(), "cluster", *words, "--bootstrap", cluster.nodes[0].address]

@@ -16,6 +16,8 @@ from harness.node import Node, binary
 from test_cluster import finish, start_loads, topic
 from test_kill import wait_for_progress
 
+pytestmark = pytest.mark.sleeps
+
 
 def leads_what_it_should(cluster: Cluster, topics: list[str]) -> bool:
     """Whether every partition is led by its first replica."""

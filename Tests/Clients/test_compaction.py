@@ -13,6 +13,8 @@ from harness.node import Node
 from harness.records import Record
 from test_cluster_commands import run
 
+pytestmark = pytest.mark.computes
+
 QUICK = {"log.cleaner.backoff.ms": 100}
 COMPACTED = {
     "cleanup.policy": "compact",

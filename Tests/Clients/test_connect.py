@@ -14,6 +14,8 @@ from harness.connect import Worker
 from harness.postgres import Database
 from test_group_commands import parsed
 
+pytestmark = pytest.mark.computes
+
 FILE = "org.apache.kafka.connect.file.FileStream"
 
 

@@ -14,6 +14,8 @@ from harness.console import TOKEN, Api, address, chromium, log_in, photograph, p
 from harness.flow import Flow
 from harness.node import NODES, Node
 
+pytestmark = pytest.mark.computes
+
 HOSTILE = "<img src=x onerror=alert(1)>\"'</script>&amp; ?#/+%41"
 ORDERS = 600
 """Records in each of the six partitions."""

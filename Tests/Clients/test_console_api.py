@@ -19,6 +19,8 @@ from harness.provider import AUDIENCE, ISSUER, Provider
 from harness.records import fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 NewNode = Callable[..., Node]
 RIGHTS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:root;User:ANONYMOUS"}
 

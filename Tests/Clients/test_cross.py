@@ -6,6 +6,8 @@ from adapters import ALL, offsets
 from adapters.confluent import Confluent
 from harness.records import expect_equal, fresh, repertoire
 
+pytestmark = pytest.mark.computes
+
 # Codecs that came later, and who reads them. Those who do not fail on a whole answer with such a batch, so each has a topic of its own.
 # sarama-0.8 asks for message format v0, where lz4 frames carry an old, wrong header checksum that Sarama does not take.
 # zstd needs Fetch v10, or a client that reads it although it asks with less, as Sarama does.

@@ -20,6 +20,8 @@ from harness.prometheus import Prometheus
 from harness.records import fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 DOCKER = ROOT / "docker"
 DASHBOARDS = sorted((DOCKER / "grafana/dashboards").glob("*.json"))
 

@@ -6,10 +6,14 @@ import resource
 import socket
 import time
 
+import pytest
+
 from harness.batches import batch
 from harness.node import Node
 from harness.records import fresh
 from harness.wire import Wire
+
+pytestmark = pytest.mark.sleeps
 
 
 def allow(node: Node, count: int) -> None:

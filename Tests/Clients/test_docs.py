@@ -10,6 +10,8 @@ import pytest
 from harness.node import ROOT, binary
 from harness.roots import run
 
+pytestmark = pytest.mark.computes
+
 GENERATOR = "packaging/command_reference.py"
 
 

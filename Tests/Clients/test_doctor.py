@@ -13,6 +13,8 @@ from harness.node import Node, binary, free_ports
 from harness.records import fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 
 def doctor(bootstrap: str, *options: str, timeout: int = 20) -> dict:
     """What it finds; its status says whether that is anything."""

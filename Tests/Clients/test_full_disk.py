@@ -4,6 +4,7 @@ import os
 import shutil
 import time
 
+import pytest
 from confluent_kafka.admin import AdminClient
 
 from adapters import Confluent, offsets
@@ -12,6 +13,8 @@ from harness.disk import SIZE_MB, produce, read_all
 from harness.records import Record
 from harness.wire import Wire
 from test_doctor import doctor, kinds
+
+pytestmark = pytest.mark.sleeps
 
 
 def test_a_full_disk_refuses_records_and_loses_none(new_node, small_disk):

@@ -11,6 +11,8 @@ from adapters.confluent import Confluent
 from harness.node import binary
 from harness.records import fresh
 
+pytestmark = pytest.mark.sleeps
+
 
 def run(node, *arguments, ok=True, stdin=""):
     """Runs a command against the node; returns what it printed, or, with ok=False, what it said had gone wrong."""

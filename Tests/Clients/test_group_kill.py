@@ -11,6 +11,8 @@ from harness.members import Group, MemberProcess, Trickle
 from harness.node import Node
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 KILLS = 3
 
 

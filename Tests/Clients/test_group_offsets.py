@@ -10,6 +10,8 @@ from harness.records import fresh
 from harness.together import together
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 
 def each(*needs: str):
     """Parametrizes over the libraries that have these operations."""

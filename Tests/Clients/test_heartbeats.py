@@ -13,6 +13,8 @@ from harness.proxy import Proxy
 from harness.together import together
 from test_groups import EAGER, STATIC
 
+pytestmark = pytest.mark.measures
+
 HELD = {"confluent", "kafka-python", "aiokafka", "java"}
 """The libraries whose heartbeats are held open. Sarama and kafka-go await their heartbeat before they leave."""
 

@@ -19,6 +19,8 @@ from harness.node import NODES, Node
 from harness.records import Record, fresh, noise
 from harness.wire import Wire, string
 
+pytestmark = pytest.mark.computes
+
 MB = 1 << 20
 
 

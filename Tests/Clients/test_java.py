@@ -16,6 +16,8 @@ from harness.records import BASE, Record, fresh
 from harness.together import together
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 both = pytest.mark.parametrize("kind", [Java, Java26], ids=["java", "java-2.6"])
 
 

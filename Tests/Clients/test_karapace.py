@@ -11,6 +11,8 @@ import pytest
 
 from harness.node import free_ports
 
+pytestmark = pytest.mark.sleeps
+
 PROGRAM = os.environ.get("KARAPACE_PROGRAM")
 
 

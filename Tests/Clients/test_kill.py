@@ -26,6 +26,8 @@ from harness.node import Node
 from harness.records import Record
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 KILLS = 4
 
 

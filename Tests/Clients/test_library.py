@@ -17,6 +17,8 @@ from harness.records import fresh
 from harness.transforming import Transformation
 from test_acls import ALICE, CONFIG, acls, add_users
 
+pytestmark = pytest.mark.computes
+
 
 class Lines:
     """One run of the example."""

@@ -9,6 +9,8 @@ from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
+pytestmark = pytest.mark.measures
+
 
 @pytest.fixture
 def links():

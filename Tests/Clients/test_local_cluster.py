@@ -14,6 +14,8 @@ from harness.ports import free_port
 from harness.records import Record
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 NODES = (1, 2, 3)
 
 

@@ -15,6 +15,8 @@ from harness.node import Node
 from harness.records import fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 MECHANISMS = (PLAIN, SCRAM_256, SCRAM_512)
 JAAS = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="wonder,land=1";'
 CONFIG = {"sasl.enabled.mechanisms": ",".join(MECHANISMS), "listener.name.login.plain.sasl.jaas.config": f"'{JAAS}'"}

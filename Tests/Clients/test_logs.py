@@ -13,6 +13,8 @@ from harness.node import Node, binary
 from harness.records import fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 
 def said(node: Node, words: str) -> list[str]:
     """Its messages with these words; every line is JSON and names the node."""

@@ -20,6 +20,8 @@ from harness.records import Record
 from harness.wire import Wire
 from test_cluster import topic
 
+pytestmark = pytest.mark.sleeps
+
 NOT_ENOUGH_REPLICAS, COORDINATOR_NOT_AVAILABLE, OFFSET_NOT_AVAILABLE_BEFORE_KIP_207 = 19, 15, 5
 PARTITIONS, COUNT = 3, 200
 
@@ -69,6 +71,7 @@ def read_on(consumer: Consumer, count: int = PARTITIONS * COUNT) -> None:
 
 
 @pytest.mark.timeout(240)
+@pytest.mark.measures
 def test_the_last_node_is_read_and_nobody_writes_until_others_are_back(new_cluster):
     cluster = new_cluster()
     topic(cluster, "t", PARTITIONS)

@@ -7,6 +7,8 @@ import pytest
 from harness.manual import Block, run_blocks, runnable_blocks
 from harness.node import ROOT
 
+pytestmark = pytest.mark.sleeps
+
 
 def run_page(page: str, directory: pathlib.Path) -> list[str]:
     """The lines that the page's commands print."""

@@ -11,6 +11,8 @@ from confluent_kafka import Consumer, Producer
 
 from harness.node import ROOT, Node, binary
 
+pytestmark = pytest.mark.sleeps
+
 COPY = [sys.executable, str(ROOT / "scripts/copy-records")]
 PARTITIONS = 3
 

@@ -10,7 +10,7 @@ import pytest
 from harness.node import ROOT, binary
 from harness.roots import run
 
-pytestmark = pytest.mark.timeout(300)
+pytestmark = [pytest.mark.sleeps, pytest.mark.timeout(300)]
 
 # $0 is Python, $1 the cluster's directory, $2 the checkout. The rest is the command that starts the cluster.
 SESSION = """

@@ -18,6 +18,8 @@ from harness.node import Node
 from harness.provider import AUDIENCE, ISSUER, Provider
 from harness.records import fresh
 
+pytestmark = pytest.mark.computes
+
 MODULE = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
 PYTHON = {"security_protocol": "SASL_PLAINTEXT", "sasl_mechanism": "OAUTHBEARER"}
 LIBRDKAFKA = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER"}

@@ -10,6 +10,8 @@ from harness.records import BASE, Record, fresh
 from harness.select import each
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 
 @pytest.fixture
 def ladder(martlet):

@@ -12,6 +12,8 @@ from harness.records import BASE, Record, fresh
 from harness.select import each
 from harness.wire import Wire, string
 
+pytestmark = pytest.mark.computes
+
 
 def test_versions_from_the_oldest_are_offered(martlet):
     with Wire("127.0.0.1", martlet.port) as wire:

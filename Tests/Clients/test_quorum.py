@@ -9,6 +9,8 @@ from kafka.errors import InvalidUpdateVersionError, KafkaConnectionError
 from harness.cluster import Cluster
 from harness.node import Node
 
+pytestmark = pytest.mark.sleeps
+
 FEATURE = "martlet.version"
 
 

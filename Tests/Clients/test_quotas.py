@@ -16,6 +16,8 @@ from harness.node import Node
 from harness.records import Record, fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.measures
+
 QUOTA = 500_000
 """Bytes a second."""
 SAVED = 10 * QUOTA

@@ -11,6 +11,8 @@ from confluent_kafka.admin import AdminClient
 from harness.cluster import Cluster
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 TOPIC = "orders"
 
@@ -88,6 +90,7 @@ def values(start: int, count: int) -> list[bytes]:
 
 
 @pytest.mark.timeout(180)
+@pytest.mark.measures
 def test_a_consumer_reads_from_the_replica_in_its_rack(new_cluster):
     cluster = in_racks(new_cluster(3, {"replica.selector.class": SELECTOR}, start=False))
     admin = AdminClient({"bootstrap.servers": cluster.address})

@@ -13,6 +13,8 @@ from harness.records import BASE, Record, expect_equal, fresh, noise, repertoire
 from harness.select import each, each_codec
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 
 @each_codec(ALL)
 def test_every_codec_carries_every_record(martlet, kind, codec):

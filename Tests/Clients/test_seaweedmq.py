@@ -12,6 +12,8 @@ from harness.load import ConfluentLoad, JavaLoad, payload
 from harness.queue import SeaweedQueue
 from harness.store import weed
 
+pytestmark = pytest.mark.sleeps
+
 
 @pytest.fixture
 def queue():

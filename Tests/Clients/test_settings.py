@@ -18,6 +18,8 @@ from harness.records import Record, fresh
 from harness.select import each
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 
 def configure(where: Node | Cluster, *arguments: str) -> dict[str, str]:
     """What is set for all nodes, or one, after changes by `martlet cluster configure`: no Python client can change what is set for all."""

@@ -9,6 +9,8 @@ from failover import gaps
 from harness.members import Group, MemberProcess
 from harness.node import Node
 
+pytestmark = pytest.mark.measures
+
 
 @dataclasses.dataclass
 class Case:

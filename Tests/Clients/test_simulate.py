@@ -2,7 +2,11 @@
 
 import subprocess
 
+import pytest
+
 from harness.node import binary
+
+pytestmark = pytest.mark.computes
 
 
 def simulate(*words: str) -> tuple[int, list[str]]:

@@ -17,7 +17,7 @@ from harness.node import ROOT, Node
 from harness.records import fresh
 from harness.roots import run
 
-pytestmark = pytest.mark.timeout(300)
+pytestmark = [pytest.mark.computes, pytest.mark.timeout(300)]
 
 PASSWORD = "correct-horse"
 PROTOCOLS = ["PLAINTEXT", "SASL_SSL"]

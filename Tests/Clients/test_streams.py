@@ -15,6 +15,8 @@ from harness.node import ROOT, binary
 from harness.records import Record, fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 WORDS = [f"word-{n}" for n in range(40)]
 
 

@@ -20,6 +20,8 @@ from harness.records import fresh, noise
 from harness.secure import CLIENTS, QUESTIONS, ask_java, ask_sarama, librdkafka
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 
 @pytest.fixture(scope="module")
 def certificates(tmp_path_factory) -> Certificates:
@@ -249,6 +251,7 @@ def within_a_second(condition) -> None:
         assert pace.late([(began, time.time())], 1) == []
 
 
+@pytest.mark.measures
 def test_a_renewed_certificate_is_shown_at_once_and_no_connection_ends(node, certificates):
     callers = [Caller(node, certificates.context()) for _ in range(50)]
     for caller in callers:
@@ -269,6 +272,7 @@ def test_a_renewed_certificate_is_shown_at_once_and_no_connection_ends(node, cer
     assert node.log.read_text().count(" reloaded: ") >= 6, "each change, and the signal"
 
 
+@pytest.mark.measures
 def test_two_cas_are_accepted_while_one_takes_over(new_node, tmp_path):
     certificates = Certificates(tmp_path / "own")
     certificates.make("client", "carol")
@@ -294,6 +298,7 @@ def test_two_cas_are_accepted_while_one_takes_over(new_node, tmp_path):
     within_a_second(lambda: is_served("carol"))
 
 
+@pytest.mark.measures
 def test_certificates_that_cannot_be_used_change_nothing(node, certificates):
     path = certificates.directory / "node-1.pem"
     good = path.read_bytes()

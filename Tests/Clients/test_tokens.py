@@ -9,6 +9,8 @@ from harness.logins import SCRAM_256, SCRAM_512, Login
 from harness.records import Record, fresh
 from harness.wire import Wire
 
+pytestmark = pytest.mark.sleeps
+
 CONFIG = {
     "sasl.enabled.mechanisms": f"{SCRAM_256},{SCRAM_512}",
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -11,6 +11,8 @@ from harness.records import Record, fresh
 from harness.select import each
 from harness.wire import Wire
 
+pytestmark = pytest.mark.computes
+
 
 def topic_of(node, name) -> dict:
     with Wire("127.0.0.1", node.port) as wire:

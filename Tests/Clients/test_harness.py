@@ -1,0 +1,118 @@
+"""The test machinery can fail: it forgives no stall of a node, no unlisted skip, no unlisted flake and no step that breaks off."""
+
+import os
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+import behaviour
+from harness.node import ROOT, Node
+from harness.pace import Pace
+
+pytestmark = pytest.mark.sleeps
+
+STALL = 2.0
+
+
+def stall(pid: int) -> tuple[float, float]:
+    began = time.time()
+    os.kill(pid, signal.SIGSTOP)
+    time.sleep(STALL)
+    os.kill(pid, signal.SIGCONT)
+    return began, time.time()
+
+
+@pytest.mark.measures
+def test_a_stall_of_the_node_is_late_and_a_stall_of_the_machine_is_not(new_node: Callable[[], Node]) -> None:
+    node = new_node()
+    with Pace() as pace:
+        assert pace.late([stall(node.pid)], STALL / 2, steps=1)
+        assert not pace.late([stall(pace.server.pid)], STALL / 2, steps=1)
+
+
+def run_pytest(folder: Path, source: str, *arguments: str, ci: str = "") -> tuple[int, str]:
+    (folder / "test_sample.py").write_text(f"import pytest\n{source}\n")
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", "-v", "-p", "harness.kinds", "-p", "harness.skips", *arguments],
+        cwd=folder,
+        env={**os.environ, "CI": ci, "PYTHONPATH": str(Path(__file__).parent), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
+        capture_output=True,
+        text=True,
+    )
+    return done.returncode, done.stdout + done.stderr
+
+
+SKIPS = {
+    "in the test": "def test_it(): pytest.skip({reason!r})",
+    "by a mark": "@pytest.mark.skipif(True, reason={reason!r})\ndef test_it(): pass",
+    "in a fixture": "@pytest.fixture\ndef tool(): pytest.skip({reason!r})\ndef test_it(tool): pass",
+    "the whole file": "pytest.skip({reason!r}, allow_module_level=True)",
+}
+
+
+@pytest.mark.parametrize("way", SKIPS)
+def test_a_skip_fails_in_ci_unless_its_reason_is_listed(tmp_path: Path, way: str) -> None:
+    def run(reason: str, ci: str) -> tuple[int, str]:
+        return run_pytest(tmp_path, "pytestmark = pytest.mark.sleeps\n" + SKIPS[way].format(reason=reason), ci=ci)
+
+    status, output = run("a tool is missing", ci="true")
+    assert status in (1, 2) and "does not list: a tool is missing" in output
+    assert " 1 skipped in " in run("a tool is missing", ci="")[1]
+    assert " 1 skipped in " in run("KARAPACE_PROGRAM does not name a karapace program", ci="true")[1]
+
+
+def test_every_test_is_of_exactly_one_kind(tmp_path: Path) -> None:
+    status, output = run_pytest(tmp_path, "def test_it(): pass", "--kind=sleeps")
+    assert status == 4 and "test_it needs one of the marks" in output
+
+    source = "pytestmark = pytest.mark.sleeps\ndef test_waits(): pass\n@pytest.mark.measures\ndef test_is_timed(): pass"
+    for kind, runs, left in (("sleeps", "test_waits", "test_is_timed"), ("measures", "test_is_timed", "test_waits")):
+        status, output = run_pytest(tmp_path, source, f"--kind={kind}")
+        assert status == 0 and runs in output and left not in output
+
+
+def test_only_a_scenario_listed_as_racy_is_replayed_again() -> None:
+    family = "groups_classic"
+    racy = behaviour.listed(behaviour.RACY, family)
+    known = behaviour.listed(behaviour.DIFFERENCES, family)
+    repeated = []
+
+    def differs_once(only: str | None) -> behaviour.Replayed:
+        if only is None:
+            return dict.fromkeys([*racy, *known, "an ordinary one"], False), {}
+        repeated.append(only)
+        return {only: True}, {}
+
+    verdict = behaviour.judge(family, differs_once)
+    assert racy and repeated == sorted(racy)
+    assert [failure.strip() for failure in verdict.failures] == [f"{family} | an ordinary one"]
+
+
+@pytest.mark.parametrize("ci, status, count", [("true", 1, "0 passed, 13 failed, 0 skipped"), ("", 0, "0 passed, 0 failed, 13 skipped")])
+def test_missing_recordings_fail_in_ci(tmp_path: Path, ci: str, status: int, count: str) -> None:
+    done = subprocess.run([ROOT / "scripts/behaviour"], env={**os.environ, "CI": ci, "MARTLET_SHARED": str(tmp_path)}, capture_output=True, text=True)
+    assert (done.returncode, done.stdout.splitlines()[-1]) == (status, count)
+
+
+@pytest.mark.parametrize(
+    "command, status, count",
+    [
+        ("echo 2 passed, 0 failed, 1 skipped", 0, "5 passed, 0 failed, 1 skipped"),
+        ("echo 2 passed, 4 failed; exit 1", 1, "5 passed, 4 failed"),
+        ("echo 2 passed, 0 failed; exit 1", 1, "5 passed, 1 failed"),
+        ("echo no count", 1, "3 passed, 1 failed"),
+        ("python3 $ROOT/scripts/lib/junit.py count no-such-report", 1, "3 passed, 1 failed"),
+    ],
+)
+def test_a_run_adds_up_its_steps_and_lists_their_times(tmp_path: Path, command: str, status: int, count: str) -> None:
+    script = """source "$0/scripts/lib/common.sh"; source "$0/scripts/lib/steps.sh"; RESULTS=$1; start_run
+        echo '<testsuite><testcase classname="c" name="quick" time="1"/><testcase classname="c" name="slow" time="70"/></testsuite>' >"$1/a.xml"
+        step first echo 3 passed, 0 failed; step second bash -c "$2"; finish_run"""
+    done = subprocess.run(["bash", "-c", script, ROOT, tmp_path / "results", command], capture_output=True, text=True)
+    assert (done.returncode, done.stdout.splitlines()[-1]) == (status, count)
+    assert "70 s  c slow\n      1 s  c quick" in done.stdout and " s  first\n" in done.stdout and " s  second" in done.stdout

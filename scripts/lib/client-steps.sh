@@ -1,0 +1,20 @@
+# The steps with real clients. Sourced after steps.sh.
+# shellcheck shell=bash
+
+# pytest REPORT ARGUMENT...: counts by the report, so that a run that ended early cannot pass for a whole one.
+pytest() (
+    report=$RESULTS/$1.xml status=0
+    cd "$ROOT/Tests/Clients" || exit
+    timeout --foreground --kill-after=20 2700 "$ROOT/.build/clients-venv/bin/python" -m pytest -q --junit-xml="$report" "${@:2}" || status=$?
+    junit count "$report"
+    return $status
+)
+
+# Each kind of test gets as many workers as two cores can bear without disturbing it (Tests/Clients/harness/kinds.py).
+client_steps() {
+    local by_file=(--dist=loadfile --no-loadscope-reorder)
+    step "client tests that compute" pytest computes --kind=computes --numprocesses=3 "${by_file[@]}"
+    step "client tests that sleep" pytest sleeps --kind=sleeps --numprocesses=6 "${by_file[@]}"
+    step "client tests that measure" pytest measures --kind=measures --numprocesses=2 "${by_file[@]}"
+    [ -n "${NO_BEHAVIOUR:-}" ] || step "replay of Kafka's recorded behaviour" "$ROOT/scripts/behaviour"
+}
