@@ -5,7 +5,7 @@ public import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
-import Platform
+import NetworkErrors
 import Synchronization
 
 /// A store that speaks S3: SeaweedFS, MinIO, Amazon's own. Each call blocks its thread until the answer is there.
@@ -84,7 +84,7 @@ public final class S3Store: ObjectStore {
         // A page may be empty though more follow, as where many objects were deleted from a bucket with versions.
         var tokens: Set<String> = []
         while page.names.isEmpty, let token = page.next {
-            guard tokens.insert(token).inserted else { throw .unavailable("its list of objects goes in a circle") }
+            guard tokens.insert(token).inserted else { throw .unavailable("its object listing repeats a continuation token") }
             page = try ask(.GET, nil, query: "continuation-token=\(Self.escaped(token))&\(query)").page()
         }
         return page.names.compactMap { name in

@@ -3,7 +3,7 @@ import ArgumentParser
 /// The one binary.
 @main
 struct Martlet: AsyncParsableCommand {
-    static let version = "0.1.0"
+    static let version = "0.3.0-dev"
 
     /// `packaging/stamp` overwrites the 32 bytes after the colon in the linked program, so that a new commit compiles nothing. They are read
     /// at run time because this target is not optimised.
@@ -17,7 +17,7 @@ struct Martlet: AsyncParsableCommand {
         abstract: "A clustered Kafka-protocol gateway: no JVM, no ZooKeeper, one binary.",
         discussion: """
             Start a node:          martlet serve
-            Make a topic:          martlet topics create orders --partitions 6
+            Create a topic:        martlet topics create orders --partitions 6
             Any Kafka client can then connect to 127.0.0.1:9092.
             """,
         version: "\(version) (commit \(commit))",

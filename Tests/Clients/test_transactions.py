@@ -13,6 +13,8 @@ from harness.records import Record, fresh
 from harness.transforming import Transformation
 from test_group_commands import described, parsed, run
 
+pytestmark = pytest.mark.sleeps
+
 PROGRAMS = {"java": 2, "java-2.6": 2, "confluent": 2, "kafka-python": 2, "aiokafka": 1}
 """How many share a topic. aiokafka commits without its generation, so that two of them might commit the same records."""
 
@@ -70,7 +72,7 @@ def test_what_holds_back_readers_is_found_and_ended(martlet, opened):
     assert "no open transaction" in run(martlet, "transactions", "abort", name)
     with pytest.raises(KafkaException, match="fenced"):
         producer.commit_transaction()
-    assert "nobody has used it" in run(martlet, "transactions", "describe", fresh("none"), ok=False)
+    assert "it has not been used recently" in run(martlet, "transactions", "describe", fresh("none"), ok=False)
 
 
 def test_a_group_is_told_what_it_waits_for(martlet, opened):

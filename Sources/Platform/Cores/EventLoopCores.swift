@@ -14,7 +14,7 @@ public final class EventLoopCores: CoreHost {
     /// Starts the threads; the bodies come with ``start(_:)``.
     /// - Parameter count: at least 1.
     public init(count: Int, clock: any Environment.Clock = MachineClock()) {
-        invariant(count > 0, "a node has a core")
+        invariant(count > 0, "a node must have at least one core")
         group = MultiThreadedEventLoopGroup(numberOfThreads: count)
         cores = group.makeIterator().enumerated().map { Core(index: $0, loop: $1, clock: clock) }
     }
@@ -31,7 +31,7 @@ public final class EventLoopCores: CoreHost {
     public func wake(core: Int) { cores[core].wake() }
 
     /// A socket of the core has been read. Only on that core's loop.
-    func hasRead(core: Int) { cores[core].hasRead() }
+    public func hasRead(core: Int) { cores[core].hasRead() }
 
     /// The body of a core; nil before ``start(_:)``. Only on that core's loop.
     public func body(of core: Int) -> (any CoreBody)? { cores[core].body }

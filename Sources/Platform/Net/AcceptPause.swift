@@ -1,4 +1,5 @@
 public import NIOCore
+import NetworkErrors
 
 /// Has a listener rest for a moment when the system gives it no more connections, for want of descriptors or of memory; and, if asked to, after each one that it
 /// accepts.
@@ -31,7 +32,7 @@ public final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler {
         guard !isResting else { return }
         if told.map({ $0 + Self.silence < .now() }) ?? true {
             told = .now()
-            tell("no connection can be accepted: \(NetworkErrorText.cause(error))")
+            tell("cannot accept connections: \(NetworkErrorText.cause(error))")
         }
         rest(for: Self.rest, context)
     }

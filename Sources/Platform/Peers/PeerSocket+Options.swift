@@ -5,7 +5,7 @@ import NIOCore
 extension PeerSocket {
     /// Sets the options of a new connection.
     static func prepare(_ channel: any Channel, _ limits: PeerLimits) throws {
-        guard let options = channel.syncOptions else { violated("a socket's options can be set on its loop") }
+        guard let options = channel.syncOptions else { violated("setting a socket's options on its event loop must not fail") }
         func set(_ name: Int32, _ value: Int) throws {
             try options.setOption(.tcpOption(NIOBSDSocket.Option(rawValue: name)), value: value)
         }
@@ -16,7 +16,7 @@ extension PeerSocket {
         try options.setOption(.socketOption(.so_keepalive), value: 1)
         try set(TCP_KEEPIDLE, max(1, milliseconds / 1000))
         try set(TCP_KEEPINTVL, 1)
-        // Few buffers, large ones for a busy socket: see ``ClientListener``.
+        // Few buffers, large ones for a busy socket: see `ClientListener`.
         try options.setOption(.maxMessagesPerRead, value: 4)
         try options.setOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 4096, maximum: 256 << 10))
         let high = max(1, limits.socketBytesMax)
