@@ -9,6 +9,8 @@ import pytest
 
 from harness.node import ROOT
 
+pytestmark = pytest.mark.computes
+
 SOURCES = {
     "Base": """
         public struct Code { public var raw: Int }

@@ -1,8 +1,12 @@
 """Scripts, settings, dashboards and clients that were written for a release keep working. This test needs no files from outside the repository."""
 
+import pytest
+
 from harness.node import Node
 from harness.released import RELEASES
 from harness.surface import surface
+
+pytestmark = pytest.mark.computes
 
 
 def test_everything_that_users_write_against_the_release_is_there(martlet: Node) -> None:
