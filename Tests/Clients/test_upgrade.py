@@ -16,6 +16,8 @@ from harness.transforming import Transformation
 from harness.upgrading import Upgrade, restart
 from test_acls import ALICE, CONFIG, acls, add_users
 
+pytestmark = pytest.mark.sleeps(seconds=90)
+
 
 def wait_for_transactions(transformations: list[Transformation]) -> None:
     before = [each.done() for each in transformations]
