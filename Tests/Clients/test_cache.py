@@ -77,6 +77,6 @@ def test_concurrent_builds_share_one_entry(tmp_path: Path) -> None:
 def test_only_entries_unused_for_a_month_are_deleted(tmp_path: Path) -> None:
     unused, recent, wanted = (entry_of(start(tmp_path, name=f"third-party-{number}")) for number in range(3))
     for entry, days in ((unused, 40), (recent, 20), (wanted, 40)):
-        os.utime(entry.with_suffix(".checksums"), (time.time() - days * 86400,) * 2)
+        os.utime(entry.with_suffix(".lock"), (time.time() - days * 86400,) * 2)
     entry_of(start(tmp_path, name=wanted.name))
     assert [entry.exists() for entry in (unused, recent, wanted)] == [False, True, True] and builds(tmp_path) == 3

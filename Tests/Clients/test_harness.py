@@ -116,3 +116,11 @@ def test_a_run_adds_up_its_steps_and_lists_their_times(tmp_path: Path, command: 
     done = subprocess.run(["bash", "-c", script, ROOT, tmp_path / "results", command], capture_output=True, text=True)
     assert (done.returncode, done.stdout.splitlines()[-1]) == (status, count)
     assert "70 s  c slow\n      1 s  c quick" in done.stdout and " s  first\n" in done.stdout and " s  second" in done.stdout
+
+
+def test_a_second_run_leaves_the_results_of_the_first_alone(tmp_path: Path) -> None:
+    start = """source "$0/scripts/lib/common.sh"; source "$0/scripts/lib/steps.sh"; RESULTS=$1; start_run"""
+    script = f"""{start}; step first echo 0 passed, 3 failed; bash -c "$2" "$0" "$1" || true; step second echo 6 passed, 0 failed; finish_run"""
+    done = subprocess.run(["bash", "-c", script, ROOT, tmp_path / "results", start], capture_output=True, text=True)
+    assert "another test run" in done.stderr and done.stdout.splitlines()[-1] == "6 passed, 3 failed"
+    assert subprocess.run(["bash", "-c", start, ROOT, tmp_path / "results"]).returncode == 0

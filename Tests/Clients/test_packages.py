@@ -201,10 +201,9 @@ def test_the_image_serves_as_its_configuration_says(packages: Path, root: Path, 
 def test_a_clone_installs_and_quickstart_takes_what_is_there(root: Path) -> None:
     clone, prefix = root / "clone", root / "my programs"
     run("git", "clone", "--quiet", f"file://{ROOT}", clone)
-    # Compiling again would take twenty minutes: the clone borrows this checkout's objects.
+    # Compiling again would take many minutes: the clone borrows this checkout's program.
     (clone / ".build").mkdir()
-    for name in ("release", "checkouts"):
-        (clone / ".build" / name).symlink_to(ROOT / ".build" / name)
+    (clone / ".build/bin").symlink_to(ROOT / ".build/bin")
 
     def quickstart() -> str:
         """In a network of its own, where the default ports are free."""

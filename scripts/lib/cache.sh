@@ -19,7 +19,8 @@ checksums() (
 cached_directory() {
     local entry=$CACHE/$1 fill=$2 unused
     (
-        flock 9
+        flock --nonblock 9 || { say "waiting for another build that uses $entry" && flock 9; }
+        touch "$entry.lock"
         if [ ! -f "$entry.checksums" ] || ! checksums "$entry" 2>/dev/null | cmp -s - "$entry.checksums"; then
             [ ! -f "$entry.checksums" ] || say "$entry is damaged, and is built again"
             rm -rf "$entry" "$entry.checksums"
@@ -28,10 +29,9 @@ cached_directory() {
             checksums "$entry" >"$entry.checksums.new"
             mv "$entry.checksums.new" "$entry.checksums"
         fi
-        touch "$entry.checksums"
     ) 9>"$entry.lock" >&2
     while read -r unused; do
-        rm -rf "$unused" "${unused%.checksums}" "${unused%.checksums}.lock"
-    done < <(find "$CACHE" -maxdepth 1 -name 'third-party-*.checksums' -mtime +30)
+        rm -rf "${unused%.lock}.checksums" "${unused%.lock}" "$unused"
+    done < <(find "$CACHE" -maxdepth 1 -name 'third-party-*.lock' -mtime +30)
     echo "$entry"
 }

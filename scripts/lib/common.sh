@@ -47,6 +47,10 @@ need_packages() {
     fi
 }
 
+# The system packages whose code is linked into the static program.
+# shellcheck disable=SC2034
+STATIC_LIBRARIES=(libc6-dev libstdc++6 liblz4-dev libpcre2-dev libsnappy-dev libssl-dev libzstd-dev zlib1g-dev)
+
 # SwiftPM's options for a release build without optimisation, as settingsUnoptimised in Package.swift. Asserts stay off, as in the optimised program.
 # shellcheck disable=SC2034
 UNOPTIMISED=(-debug-info-format none -Xswiftc -Onone -Xswiftc -no-emit-module-separately-wmo -Xswiftc -assert-config -Xswiftc Release)

@@ -6,6 +6,10 @@
 RESULTS=$ROOT/.build/test-results
 
 start_run() {
+    mkdir -p "$(dirname "$RESULTS")"
+    # A second run would delete the results of the first.
+    exec 8>"$RESULTS.lock"
+    flock --nonblock 8 || die "another test run is using $RESULTS: wait for it, or use another worktree"
     rm -rf "$RESULTS"
     mkdir -p "$RESULTS"
     : >"$RESULTS/steps"

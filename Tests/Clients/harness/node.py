@@ -31,6 +31,9 @@ def binary() -> str:
     built = ROOT / ".build/bin/martlet"
     if not os.access(built, os.X_OK):
         raise RuntimeError("no martlet program: run scripts/build martlet, or name one in MARTLET_BIN")
+    compiled = ROOT / ".build/release/martlet"
+    if compiled.exists() and compiled.stat().st_mtime > built.with_suffix(".inputs").stat().st_mtime:
+        raise RuntimeError(f"{built} is older than the last compilation: run scripts/build martlet")
     return str(built)
 
 
