@@ -43,11 +43,15 @@ import Testing
         members[0].campaign()
         Self.settle(&members, &ready, &mail)
         let batch = Array(repeating: Self.payload, count: 100)
+        var messagesMax = 0
         try Self.measure("100 proposals in a turn among 3 voters (a turn)") {
             _ = try members[0].propose(batch)
-            Self.settle(&members, &ready, &mail)
+            messagesMax = max(messagesMax, Self.settle(&members, &ready, &mail))
             for i in members.indices { members[i].compact(to: members[i].applied) }
         }
+        #expect(members.allSatisfy { $0.commit.rawValue == UInt64(Self.rounds * batch.count + 1) })
+        // For each follower: one append with all entries, one message with the new commit index, and a response to each.
+        #expect(messagesMax == 8)
     }
 
     @Test func anIdleGroupIsSmall() throws {
@@ -85,7 +89,10 @@ import Testing
         }
     }
 
-    private static func settle(_ members: inout [RaftGroup], _ ready: inout Ready, _ mail: inout [RaftMessage]) {
+    /// - Returns: the number of messages delivered.
+    @discardableResult
+    private static func settle(_ members: inout [RaftGroup], _ ready: inout Ready, _ mail: inout [RaftMessage]) -> Int {
+        var delivered = 0
         var moved = true
         while moved {
             moved = false
@@ -101,7 +108,9 @@ import Testing
                 members[Int(message.to.node.rawValue) - 1].step(message)
                 moved = true
             }
+            delivered += mail.count
             mail.removeAll(keepingCapacity: true)
         }
+        return delivered
     }
 }
