@@ -1,9 +1,9 @@
-import Environment
+public import Environment
 import KafkaProtocol
 
 extension MetadataImage {
     /// Applies a committed command. Total: what no longer fits (a topic deleted in between) changes nothing.
-    public mutating func replay(_ command: MetadataCommand) {
+    public mutating func replay(_ command: MetadataCommand, mutant: Mutant? = nil) {
         version += 1
         switch command {
         case .formCluster(let id):
@@ -19,12 +19,12 @@ extension MetadataImage {
             nodes[id] = nil
         case .placeShards(let placement):
             guard shards == nil || shards?.count == placement.count else { return }
-            noteLeft(shards, for: placement)
+            noteLeft(shards, for: placement, mutant)
             shards = placement
         case .placeTransactionShards(var placement):
             if let known = transactionShards { placement.founders = known.founders }
             guard transactionShards == nil || transactionShards?.count == placement.count else { return }
-            noteLeft(transactionShards, for: placement)
+            noteLeft(transactionShards, for: placement, mutant)
             transactionShards = placement
         case .createTopic(let topic):
             insert(topic)
@@ -66,9 +66,9 @@ extension MetadataImage {
         }
     }
 
-    private mutating func noteLeft(_ former: ShardPlacement?, for placement: ShardPlacement) {
+    private mutating func noteLeft(_ former: ShardPlacement?, for placement: ShardPlacement, _ mutant: Mutant?) {
         // Checkpoints of lower levels do not have it: who started from one would know less than the others.
-        guard featureLevel >= FeatureLevel.users else { return }
+        guard featureLevel >= FeatureLevel.users || mutant == .formerCoordinatorsTrackedEarly else { return }
         let left = (former?.replicas ?? []).filter { !placement.replicas.contains($0) }
         if !left.isEmpty { coordinatorsLeft[placement.first, default: []].formUnion(left) }
     }

@@ -120,4 +120,43 @@ public enum Mutant: String, CaseIterable, Sendable {
     case publishedTooEarly
     /// The files of deleted partitions stay.
     case deletedFilesKept
+
+    // Bugs that the simulator once found. Each has a scripted regression test that runs with and without it.
+
+    /// A learner that missed its leader's last heartbeat before the group went to sleep never asks for the leader.
+    case learnerNeverAsksForLeader
+    /// A snapshot head that a follower is still fetching is evicted for another one.
+    case fetchedHeadEvicted
+    /// A follower requests the same snapshot head again although its records were deleted.
+    case staleHeadRequestedAgain
+    /// Snapshots are fetched in the order of their Raft groups' ids, not in the order of their waiting.
+    case snapshotsFetchedByGroupID
+    /// A follower keeps requesting snapshot records that its source has lost.
+    case lostSnapshotRecordsAwaited
+    /// A starting node truncates the journal up to a checkpoint whose directory entry may not be durable.
+    case checkpointNameNotSynced
+    /// A leader's first entry is applied, but reported as pending when the batches after it find no disk space.
+    case epochEntryNotCounted
+    /// A new leader of an empty partition accepts an unknown producer at any sequence number.
+    case emptyPartitionAcceptsAnySequence
+    /// A restarted node does not open a replica that is being reassigned to other nodes.
+    case reassignedReplicaNotOpened
+    /// A node deletes its replica before the partition's reassignment is complete.
+    case replicaDeletedDuringReassignment
+    /// The metadata image tracks former coordinators at feature levels whose checkpoints do not store them.
+    case formerCoordinatorsTrackedEarly
+    /// A restarted node accepts clients before it has the current ACLs.
+    case staleACLsServed
+    /// Transactional clients get a fatal error while a bootstrapping cluster waits for a node to register.
+    case transactionsRejectedAtBootstrap
+    /// The marker of a transaction without records in a partition ends the producer's next transaction there.
+    case markerEndsNextTransaction
+    /// A new transaction coordinator keeps a transaction in doubt although it has just allowed a write to it.
+    case transactionStaysInDoubt
+    /// In the simulator: a paused node never learns that a client has disconnected.
+    case disconnectLostWhilePaused
+    /// In the simulator: the checkers compare replicas of deleted partitions.
+    case deletedPartitionChecked
+    /// In the simulator: the final check reads archived records that the leader has already deleted.
+    case deletedArchiveChecked
 }

@@ -194,7 +194,8 @@ public final class Node: Sendable {
         }
         // By the metadata of its former life it might let in whom the cluster has shut out since. Without rules it is better to serve than to wait for a
         // majority that may not come.
-        guard hasCaughtUp || configuration.authorization == nil && (isFull || !needsLeaders) else {
+        guard hasCaughtUp || configuration.mutant == .staleACLsServed || configuration.authorization == nil && (isFull || !needsLeaders)
+        else {
             return "this node has not received the latest ACLs and settings yet: a majority of the metadata quorum must be available"
         }
         if isFull || !needsLeaders { return nil }

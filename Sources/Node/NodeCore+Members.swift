@@ -112,7 +112,8 @@ extension NodeCore {
     /// Drops replicas that shall stand elsewhere, once their groups no longer count on them.
     private func leaveGroups(_ image: MetadataImage) {
         guard hasLookedForLeftovers else { return }
-        let kept = image.groupsKept(by: node.configuration.id)
+        let id = node.configuration.id
+        let kept = node.configuration.mutant == .replicaDeletedDuringReassignment ? Set(image.groups(on: id)) : image.groupsKept(by: id)
         for group in replication.groups where group != .metadata && !kept.contains(group) && replication.isDispensable(group) {
             node.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its replica from this node")
             engine.remove(group)

@@ -98,7 +98,7 @@ extension NodeCore {
 
     /// Whether a group has a replica here: also one that shall stand elsewhere, until its group no longer counts on it.
     func isHere(_ group: GroupID, _ replicas: [NodeID]) -> Bool {
-        replicas.contains(node.configuration.id) || node.hasRecovered(group)
+        replicas.contains(node.configuration.id) || node.hasRecovered(group) && node.configuration.mutant != .reassignedReplicaNotOpened
     }
 
     /// - Parameter isNewcomer: the partition lives on other nodes already, and is only to come here.
@@ -194,7 +194,7 @@ extension NodeCore {
                     + "a backup")
         }
         let continues = journaled.term(at: mark.index) == mark.term
-        if !continues {
+        if !continues, node.configuration.mutant != .checkpointNameNotSynced {
             // The journal will begin behind the mark. A checkpoint that is there need not be durable: the process may have died before its names
             // were.
             do throws(DiskError) { try node.environment.disk.syncPath(directory) } catch { throw .disk(error) }

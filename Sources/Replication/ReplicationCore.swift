@@ -89,7 +89,7 @@ public final class ReplicationCore {
         self.inbox = inbox
         self.random = environment.random(for: "replication-\(index)")
         self.submissions = JournalSubmissions(core: index)
-        self.heads = SnapshotHeads(limits.snapshots)
+        self.heads = SnapshotHeads(limits.snapshots, mutant: mutant)
         self.entryMemory = EntryMemory(bytesMax: limits.memory.entries / environment.cores.coreCount)
     }
 

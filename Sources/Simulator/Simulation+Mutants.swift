@@ -6,6 +6,13 @@ extension Simulation {
     public static func catches(_ mutant: Mutant) -> Bool {
         switch mutant {
         case .commitOlderTerm, .newcomerVotes: false
+        // Scripted regression tests show these.
+        case .learnerNeverAsksForLeader, .fetchedHeadEvicted, .staleHeadRequestedAgain, .snapshotsFetchedByGroupID,
+            .lostSnapshotRecordsAwaited, .checkpointNameNotSynced, .epochEntryNotCounted, .emptyPartitionAcceptsAnySequence,
+            .reassignedReplicaNotOpened, .replicaDeletedDuringReassignment, .formerCoordinatorsTrackedEarly, .staleACLsServed,
+            .transactionsRejectedAtBootstrap, .markerEndsNextTransaction, .transactionStaysInDoubt, .disconnectLostWhilePaused,
+            .deletedPartitionChecked, .deletedArchiveChecked:
+            false
         default: true
         }
     }
@@ -97,15 +104,16 @@ extension Simulation {
             profile.traffic.groups.operationsMax = 1000
             profile.traffic.groups.committerPause = .milliseconds(10)
         case .beginningAtFormerLeaderForgotten:
-            // A leader that is cut off keeps the first batch, and the next one goes to its successor.
-            profile.resize(to: 3)
-            profile.misfortunes = [.isolate, .freeze]
-            profile.faultPause = .seconds(1)
+            // A frozen leader keeps a producer's first batch, and the next one goes to its successor.
+            quiet(&profile, nodes: 3)
+            profile.misfortunes = [.freeze]
+            profile.duration = .seconds(10)
+            profile.faultPause = .seconds(2)
             profile.cutMax = .seconds(2)
             profile.pauseMax = .seconds(2)
-            profile.producePause = .milliseconds(20)
-            profile.traffic.idempotentProducers = 8
-            profile.traffic.moreTopics = [2, 2]
+            profile.partitions = 6
+            profile.producePause = .milliseconds(200)
+            profile.traffic.idempotentProducers = 24
         case .refusedBeginningForgotten:
             // New producers come while leaders change.
             profile.resize(to: 3)
@@ -209,19 +217,48 @@ extension Simulation {
             profile.traffic = .none
             profile.traffic.keyedProducers = 3
         case .tombstonesGoBeforeArchive:
-            profile.traffic = .none
+            quiet(&profile, nodes: 1)
+            profile.delayMax = .milliseconds(1)
+            profile.partitions = 1
+            profile.producePause = .milliseconds(50)
             profile.traffic.isArchived = true
-            profile.traffic.keyedProducers = 3
+            profile.traffic.keyedProducers = 6
         case .newestRecordCleaned, .cleanedOffsetsMove: profile.traffic.keyedProducers = 3
         case .undecidedRead, .abortedNotTold, .markerWrittenTwice, .lateTransactionalBatchTaken, .fencedProducerHeard, .outcomeForgotten,
-            .offsetsCountEarly, .carriedForgotten, .outcomeOvertaken:
+            .offsetsCountEarly:
             profile.traffic.transactors = 3
+        case .outcomeOvertaken:
+            // Markers are lost between nodes, so the next transaction's records arrive first.
+            quiet(&profile, nodes: 3)
+            profile.duration = .seconds(8)
+            profile.loss = 0.1
+            profile.traffic.transactors = 4
+            profile.traffic.hasTransformers = false
+        case .carriedForgotten:
+            // The fault needs no failure to show. A transformer would wait for its offsets forever, and that hang would hide the lost records.
+            profile.faultPause = nil
+            profile.delayMax = .milliseconds(2)
+            profile.syncMax = .milliseconds(2)
+            profile.duration = .seconds(5)
+            profile.traffic = .none
+            profile.traffic.transactors = 4
+            profile.traffic.hasTransformers = false
         case .rightsKept, .quotasKept: profile.traffic.guests = 2
         case .publishedTooEarly:
             profile.traffic.isArchived = true
             profile.retentionBytes = nil
             profile.producePause = .milliseconds(20)
-        case .unarchivedDropped, .unsentCountsAsArchived, .leftoversRestored:
+        case .leftoversRestored:
+            // Records arrive slowly, so an upload that is repeated after a lost response covers more offsets than the first.
+            quiet(&profile, nodes: 1)
+            profile.duration = .seconds(40)
+            profile.delayMax = .milliseconds(1)
+            (profile.partitions, profile.producers) = (4, 4)
+            profile.producePause = .milliseconds(400)
+            profile.valueBytesMax = 10
+            profile.retentionBytes = nil
+            profile.traffic.isArchived = true
+        case .unarchivedDropped, .unsentCountsAsArchived:
             profile.traffic.isArchived = true
             profile.retentionBytes = nil
             profile.producePause = .milliseconds(5)
@@ -230,6 +267,20 @@ extension Simulation {
             profile.traffic.admins = 2
         default: break
         }
+    }
+
+    /// A fast cluster without node faults and with few clients. Its seeds are cheap, and the caller adds what its mutant needs.
+    private static func quiet(_ profile: inout Profile, nodes: Int) {
+        profile.resize(to: nodes)
+        profile.faultPause = nil
+        profile.syncMax = .milliseconds(2)
+        profile.delayMax = .milliseconds(2)
+        profile.loss = 0
+        profile.limits.groups.shards = 1
+        (profile.producers, profile.consumers, profile.wireClients) = (1, 1, 1)
+        profile.traffic = .none
+        (profile.traffic.groups.groups, profile.traffic.groups.committers) = (0, 0)
+        (profile.traffic.groups.admins, profile.traffic.groups.keepers) = (0, 0)
     }
 
     /// Leaders that stand still or are cut off while others are elected. They go on answering clients, who ask all nodes alike and do not wait for long.

@@ -205,13 +205,13 @@ extension SimulatedWorld {
         return applied.allSatisfy { $0 != nil && $0 == applied[0] }
     }
 
-    private func verify(_ group: GroupID) throws(SimulationFailure) {
+    func verify(_ group: GroupID) throws(SimulationFailure) {
         let replicas = replicas(of: group)
         guard replicas.count == nodes.count else {
             throw SimulationFailure(.liveness, "group \(group): only \(replicas.count) replicas are there")
         }
         // The leader removes deleted records from the archive at once, maybe before a follower has heard that they are deleted.
-        let deleted = archive == nil ? 0 : replicas.map(\.logStart).max() ?? 0
+        let deleted = archive == nil || mutant == .deletedArchiveChecked ? 0 : replicas.map(\.logStart).max() ?? 0
         for (node, partition) in replicas.enumerated() {
             if partition.logStart < partition.localStart { saw(.recordsInArchiveAlone) }
             try verify(partition, from: max(partition.logStart, deleted), on: node)

@@ -19,6 +19,8 @@ package final class NodeFixture {
     private let limits: Limits
     private let partitions: Int32
     private let features: ClosedRange<Int16>
+    /// A known fault to switch on at the next restart.
+    package var mutant: Mutant?
 
     /// - Parameter features: the feature levels that the node knows.
     package init(
@@ -71,7 +73,9 @@ package final class NodeFixture {
     /// - Parameter opened: called when the cores are there, and before any has had a turn.
     package func restart(over befall: (SimulatedDisk) throws -> SimulatedDisk = { $0 }, opened: () throws -> Void = {}) throws {
         environment = NodeFixtureEnvironment(disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now)
-        node = try Node(Self.configuration(limits, features), environment: environment)
+        var configuration = Self.configuration(limits, features)
+        configuration.mutant = mutant
+        node = try Node(configuration, environment: environment)
         try begin(opened)
     }
 

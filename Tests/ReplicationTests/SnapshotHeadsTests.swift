@@ -12,10 +12,10 @@ import Testing
         return SnapshotMark(index: LogIndex(index), term: Term(1), configuration: members)
     }
 
-    private static func heads(max: Int) -> SnapshotHeads {
+    private static func heads(max: Int, mutant: Mutant? = nil) -> SnapshotHeads {
         var limits = SnapshotLimits()
         (limits.headsMax, limits.pieceBytesMax) = (max, 4)
-        return SnapshotHeads(limits)
+        return SnapshotHeads(limits, mutant: mutant)
     }
 
     /// What a member does that gets the head of a group: asks for its next part, or for the first again when it is gone.
@@ -45,9 +45,10 @@ import Testing
         }
     }
 
-    @Test(arguments: 1...4)
-    func whoeverFetchesGetsAWholeHeadHoweverFewAreKept(max: Int) {
-        var heads = Self.heads(max: max)
+    /// With the mutant the followers evict each other's heads, and none ever finishes.
+    @Test(arguments: 1...4, [nil, Mutant.fetchedHeadEvicted])
+    func everyFollowerGetsACompleteHeadHoweverFewAreKept(max: Int, mutant: Mutant?) {
+        var heads = Self.heads(max: max, mutant: mutant)
         var fetchers = (1...6 as ClosedRange<UInt64>).map { Fetcher(group: GroupID($0)) }
         var now = Instant.origin
         for _ in 0..<100 {
@@ -57,7 +58,7 @@ import Testing
             }
         }
         let unfinished = fetchers.filter { !$0.isDone }.map(\.group)
-        #expect(unfinished == [])
+        #expect(unfinished == (mutant == nil ? [] : fetchers.map(\.group)))
     }
 
     @Test func aHeadWhoseFetcherIsGoneMakesPlace() {

@@ -3,25 +3,42 @@ import Foundation
 import Simulator
 import Testing
 
-/// Whole clusters, each from a seed. `MARTLET_SEEDS=A..B` chooses others.
+/// Whole clusters, each from a seed: seeds 1 to 100, each run once. `MARTLET_SEEDS=A..B` replaces those after the first forty.
 @Suite struct SimulationTests {
     static var seeds: [UInt64] {
-        let text = ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? "1..100"
+        let text = ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? "41..100"
         let bounds = text.split(separator: ".").compactMap { UInt64($0) }
         guard let first = bounds.first, let last = bounds.last, first <= last else { return [] }
         return Array(first...last)
     }
 
-    @Test(arguments: seeds)
-    func nothingAcknowledgedIsLostAndEverythingRecovers(seed: UInt64) {
+    /// Runs a seed, and records an issue if a check fails or the clients got nothing done.
+    /// - Returns: what happened in the run.
+    @discardableResult private func check(seed: UInt64) -> Set<Coverage> {
+        let command = "martlet simulate --seeds \(seed) --trace"
         do throws(Simulation.Failed) {
             let report = try Simulation(seed: seed).run()
-            #expect(report.acknowledged > 0)
-            #expect(report.answers > 0)
+            #expect(report.acknowledged > 0, "\(command)")
+            #expect(report.answers > 0, "\(command)")
+            return Set(report.coverage.keys)
         } catch {
-            Issue.record("\(error.failure)\nmartlet simulate --seeds \(seed) --trace")
+            Issue.record("\(error.failure)\n\(command)")
+            return []
         }
     }
+
+    /// A simulation whose clients do nothing, or whose faults never occur, proves nothing.
+    @Test func theFirstFortySeedsPassAndReachEveryCoverageMark() {
+        let reached = Set((1...40).flatMap { check(seed: $0) })
+        // Too rare for forty seeds: a disk that fills up to the last byte during a journal write, and a sequence gap that is not retriable.
+        // `PartitionRegressionTests` scripts the second.
+        let rare: Set<Coverage> = [.journalStoppedByFullDisk, .sequenceOutOfOrder]
+        let missing = Coverage.allCases.filter { !rare.contains($0) && !reached.contains($0) }
+        #expect(missing.isEmpty)
+    }
+
+    @Test(arguments: seeds)
+    func nothingAcknowledgedIsLostAndEverythingRecovers(seed: UInt64) { check(seed: seed) }
 
     @Test(arguments: [UInt64(1), 2, 3])
     func aSeedHasOneTrace(seed: UInt64) throws {

@@ -58,6 +58,18 @@ import Testing
         }
     }
 
+    /// The store's response for offsets 5 to 11 was lost, so the leader never logged that object. Records below 10 were deleted before its next upload.
+    @Test(arguments: [nil, Mutant.leftoversRestored])
+    func anObjectThatWasNeverLoggedCostsNoRecords(mutant: Mutant?) throws {
+        let store = MemoryStore()
+        for offsets in [5..<12, 10..<15, 15..<20] as [Range<Int64>] {
+            try archive(offsets.map { try batch($0, by: -1, epoch: 1) }, epoch: 1, in: store)
+        }
+        let restored = try RestoredPartition(place, in: store, epoch: 2, at: 5000, mutant: mutant)
+        let ranges = restored.snapshot.image.archive.segments.map { $0.baseOffset..<$0.endOffset }
+        #expect(ranges == (mutant == nil ? [10..<15, 15..<20] : [5..<12]))
+    }
+
     @Test func ofNothingItBeginsAnew() throws {
         let restored = try RestoredPartition(place, in: MemoryStore(), epoch: 1, at: 0)
         #expect(restored.snapshot.endOffset == 0 && restored.snapshot.image.archive.isRestored && restored.markers.readableBytes == 0)

@@ -9,7 +9,7 @@ import Testing
 /// Hosts the logic of one shard as a node does, without Raft: what is decided is committed at once, written and read, replayed on a second image, and must leave both
 /// equal.
 final class TestTransactions {
-    private(set) var logic = Transactions(settings: TransactionSettings())
+    private(set) var logic: Transactions
     private(set) var committed = TransactionsImage()
     private(set) var now = Instant(nanoseconds: 1_000_000_000)
     /// Outcomes that participants were told, in order.
@@ -23,7 +23,8 @@ final class TestTransactions {
     private let level: Int16
 
     /// - Parameter level: the cluster's.
-    init(level: Int16 = TransactionRecord.carryingLevel) {
+    init(level: Int16 = TransactionRecord.carryingLevel, mutant: Mutant? = nil) {
+        logic = Transactions(settings: TransactionSettings(), mutant: mutant)
         self.level = level
         begin()
     }
@@ -77,7 +78,7 @@ final class TestTransactions {
     /// Another node takes over, with what a checkpoint holds.
     func changeLeader() {
         logic.resign(.outcomeUnknown)
-        logic = Transactions(settings: logic.settings)
+        logic = Transactions(settings: logic.settings, mutant: logic.mutant)
         var writer = EntryWriter(featureLevel: level)
         committed.encode(into: &writer)
         var reader = EntryReader(writer.buffer)

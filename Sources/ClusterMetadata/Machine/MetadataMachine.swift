@@ -99,7 +99,7 @@ public final class MetadataMachine: StateMachine {
                 let command = try MetadataCommand(decoding: entry.payload)
                 delta.note(command, before: image)
                 delegation.sees(entry.payload, at: image.version)
-                image.replay(command)
+                image.replay(command, mutant: mutant)
             } catch {
                 environment.crash("metadata entry \(entry.index): \(error)")
                 return 0

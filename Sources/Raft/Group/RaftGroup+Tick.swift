@@ -11,7 +11,7 @@ extension RaftGroup {
             if mayCampaign { return startCampaign() }
             leader = nil
             restartElectionTimer()
-            askForLeader()
+            if mutant != .learnerNeverAsksForLeader { askForLeader() }
         }
     }
 

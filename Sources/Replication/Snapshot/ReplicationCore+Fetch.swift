@@ -83,7 +83,8 @@ extension ReplicationCore {
         wantsFetchRound = false
         // Places are given in the order in which they were waited for: groups that need one snapshot after the other would else keep all others
         // from ever getting theirs.
-        for replica in fetching.values.sorted(by: { $0.fetch?.turn ?? 0 < $1.fetch?.turn ?? 0 }) {
+        func rank(_ replica: Replica) -> UInt64 { mutant == .snapshotsFetchedByGroupID ? replica.group.rawValue : replica.fetch?.turn ?? 0 }
+        for replica in fetching.values.sorted(by: { rank($0) < rank($1) }) {
             guard let fetch = replica.fetch else { continue }
             if let due = fetch.due, due <= now { overdue(replica, at: now) } else if !fetch.isActive { proceed(replica, at: now) }
         }
@@ -179,12 +180,14 @@ extension ReplicationCore {
             takeRecords(bytes, from: from, into: intake, of: replica, at: now)
         case (.gone, _):
             // Its records were deleted since: the same head again would lead here again, and be kept for being asked for.
-            if case .records(let intake) = fetch.phase { replica.fetch?.wanted = max(fetch.wanted, intake.mark.index.next) }
+            if case .records(let intake) = fetch.phase, mutant != .staleHeadRequestedAgain {
+                replica.fetch?.wanted = max(fetch.wanted, intake.mark.index.next)
+            }
             replica.fetch?.previous = fetch.intake
             replica.fetch?.phase = .head(nil)
             again(replica, at: now)
         case (.behind, .records):
-            replica.fetch?.isSourceBehind = true
+            replica.fetch?.isSourceBehind = mutant != .lostSnapshotRecordsAwaited
             again(replica, at: now)
         default: again(replica, at: now)
         }

@@ -21,8 +21,10 @@ struct SnapshotHeads {
     private let partBytesMax: Int
     /// One that nobody asked for so long is not being fetched any more.
     private let idleMax: Duration
+    private let mutant: Mutant?
 
-    init(_ limits: SnapshotLimits) {
+    init(_ limits: SnapshotLimits, mutant: Mutant? = nil) {
+        self.mutant = mutant
         countMax = max(1, limits.headsMax)
         partBytesMax = max(1, limits.pieceBytesMax)
         idleMax = limits.answerMax * Double(max(1, limits.attemptsMax))
@@ -56,7 +58,7 @@ struct SnapshotHeads {
     /// Whether another can be kept. At the limit the least recently used goes, of those that nobody is fetching.
     mutating func makePlace() -> Bool {
         guard heads.count >= countMax else { return true }
-        let free = heads.indices.filter { !heads[$0].isBeingFetched }
+        let free = heads.indices.filter { !heads[$0].isBeingFetched || mutant == .fetchedHeadEvicted }
         guard let oldest = free.min(by: { heads[$0].used < heads[$1].used }) else { return false }
         heads.remove(at: oldest)
         return true

@@ -48,6 +48,9 @@ struct Profile: Sendable {
     /// How much a node's clock may be too fast or too slow, in millionths.
     var driftMax = 0
 
+    /// No random faults and the default limits: for scripted tests.
+    init() {}
+
     init(using random: inout SeededRandom) {
         switch Double.random(in: 0..<1, using: &random) {
         case ..<0.35: nodes = 1

@@ -134,7 +134,7 @@ extension SimulatedWorld {
                 add { TransactionalProducer(index: $0, groups: groups, transactionsMax: Self.transactionsMax, random: $1) }
             }
             let loop = transactionHistory.addLoop()
-            for _ in 0..<profile.traffic.transactors {
+            for _ in 0..<profile.traffic.transactors where profile.traffic.hasTransformers {
                 add {
                     Transformer(
                         index: $0, loop: loop, topic: transactional, operationsMax: Int(Self.transactionsMax), nodes: nodes, random: $1)

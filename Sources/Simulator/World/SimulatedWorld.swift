@@ -10,6 +10,7 @@ import Storage
 final class SimulatedWorld {
     let seed: UInt64
     let profile: Profile
+    let mutant: Mutant?
     let queue = EventQueue()
     let trace: Trace
     let network: SimulatedNetwork
@@ -64,6 +65,7 @@ final class SimulatedWorld {
         adjust: (inout Profile) -> Void = { _ in }
     ) {
         self.seed = seed
+        self.mutant = mutant
         self.trace = trace
         isRestored = lost != nil
         var random = SeededRandom(seed: seed)
@@ -145,7 +147,9 @@ final class SimulatedWorld {
 
     /// Whether the end of a partition is committed. A node that starts from metadata of before makes it anew and empty, until it has replayed its end:
     /// that no longer follows from what the group was.
-    func isDeleted(_ group: GroupID) -> Bool { group != .metadata && committed(.metadata).deletedGroups.contains(group) }
+    func isDeleted(_ group: GroupID) -> Bool {
+        group != .metadata && committed(.metadata).deletedGroups.contains(group) && mutant != .deletedPartitionChecked
+    }
 
     /// Whether the life of a node goes on.
     func lives(_ key: NodeKey) -> Bool { nodes[key.node].key == key && nodes[key.node].alive != nil }

@@ -32,6 +32,8 @@ struct Traffic: Sendable {
     var keyedProducers = 2
     /// Clients that write transactions to a topic of their own.
     var transactors = 0
+    /// Whether as many consume-transform-produce clients run beside them.
+    var hasTransformers = true
     /// For each node, clients that may only do what a rule allows, and as many that quotas slow down.
     var guests = 0
     /// Whether the first topics' records go to an archive.

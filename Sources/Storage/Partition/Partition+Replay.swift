@@ -16,7 +16,7 @@ extension Partition: StateMachine {
                 guard flush(&batches, upTo: position, &noted) else { return noted }
                 log.beginEpoch(entry.term.leaderEpoch)
                 // Done, whatever becomes of the batches behind it.
-                noted = position + 1
+                if mutant != .epochEntryNotCounted { noted = position + 1 }
                 continue
             }
             guard let content = PartitionEntry(decoding: entry.payload) else {
@@ -206,7 +206,8 @@ extension Partition: StateMachine {
         switch role {
         case .leader(let term):
             // Each leader begins with an entry of its own, before which it takes no records.
-            let mayFollowAnother = replica.applied > LogIndex(1) && replica.configuration.voters.count > 1
+            let hadLeader = mutant == .emptyPartitionAcceptsAnySequence ? log.endOffset > 0 : replica.applied > LogIndex(1)
+            let mayFollowAnother = hadLeader && replica.configuration.voters.count > 1
             leadership = PartitionLeadership(
                 term: term, tookOver: mayFollowAnother ? now : nil, nextOffset: log.endOffset, logStart: logStart, at: now)
             archiving.mustTidy = hasArchive

@@ -52,7 +52,7 @@ extension Transactions {
         decision.confirmsLeadership = true
         let answer = find(name, producer).flatMap { known -> TransactionAnswer in
             // Whoever asks is about to write something.
-            if next[name] != nil { begin(name, known, at: decision) }
+            if next[name] != nil, mutant != .transactionStaysInDoubt { begin(name, known, at: decision) }
             return known.endedAs != nil && next[name] == nil ? .failure(.concurrentTransactions) : .success(open(name, known))
         }
         decision.answer(reply, answer)

@@ -7,8 +7,8 @@ import RecordLog
 import Simulator
 import Testing
 
-/// A node that died while a snapshot was being put in place finds it at its start, though its name may not be durable yet; and its journal knows nothing
-/// of it. Found by seed 138 of three nodes.
+/// A node that was killed while it installed a snapshot finds the checkpoint at its next start, although the file's directory entry may not be durable yet. It
+/// must sync that entry before it truncates the journal. The mutant does not, and cannot start after a power loss.
 @Suite struct CheckpointNameTests {
     private static let ahead = AppliedPosition(index: 1000, term: 7)
 
@@ -19,12 +19,22 @@ import Testing
         return (disk.kill(), isWhole)
     }
 
+    private func check(_ mutant: Mutant?, _ body: (SimulatedDisk) -> Bool) throws {
+        // The seed decides which unsynced changes survive the power loss.
+        let failures = try (1...2).flatMap { try failedStarts(seed: $0, mutant, body) }
+        #expect(failures.isEmpty == (mutant == nil))
+        #expect(failures.allSatisfy { $0.contains("journal") })
+    }
+
     /// For every place where the process can be killed: the node starts, the power goes, and the node starts again.
-    private func everyCut(seed: UInt64, _ body: (SimulatedDisk) -> Bool) throws {
+    /// - Returns: the errors of those last starts.
+    private func failedStarts(seed: UInt64, _ mutant: Mutant?, _ body: (SimulatedDisk) -> Bool) throws -> [String] {
         var limits = Limits()
         limits.groups.shards = 1
+        var failures: [String] = []
         for cut in 0..<30 {
             let fixture = try NodeFixture(partitions: 1, limits: limits, disk: SimulatedDisk(seed: seed &* 100 &+ UInt64(cut)))
+            fixture.mutant = mutant
             fixture.node.checkpointAll {}
             fixture.settle()
             var isWhole = false
@@ -33,15 +43,16 @@ import Testing
                 isWhole = whole
                 return next
             }
-            try fixture.restart()
-            if isWhole { return }
+            do { try fixture.restart() } catch { failures.append("\(error)") }
+            if isWhole { return failures }
         }
         Issue.record("nothing takes thirty changes")
+        return failures
     }
 
-    @Test(arguments: 1...2 as ClosedRange<UInt64>)
-    func theJournalBeginsBehindAnImageOnlyWhenItsNameIsDurable(seed: UInt64) throws {
-        try everyCut(seed: seed) { disk in
+    @Test(arguments: [nil, Mutant.checkpointNameNotSynced])
+    func theJournalBeginsAfterAnImageOnlyWhenItsNameIsDurable(mutant: Mutant?) throws {
+        try check(mutant) { disk in
             do {
                 guard var found = try MetadataCheckpoint.read(from: disk, directory: "metadata") else { return false }
                 found.mark.index = LogIndex(Self.ahead.index)
@@ -52,10 +63,10 @@ import Testing
         }
     }
 
-    @Test(arguments: 1...2 as ClosedRange<UInt64>)
-    func theJournalBeginsBehindAManifestOnlyWhenItsNameIsDurable(seed: UInt64) throws {
+    @Test(arguments: [nil, Mutant.checkpointNameNotSynced])
+    func theJournalBeginsAfterAManifestOnlyWhenItsNameIsDurable(mutant: Mutant?) throws {
         let directory = "partitions/\(GroupID.firstPartition)"
-        try everyCut(seed: seed) { disk in
+        try check(mutant) { disk in
             do {
                 let opened = try PartitionLog.open(disk, directory: directory, configuration: LogConfiguration())
                 let job = try opened.log.beginCheckpoint(applied: Self.ahead, ownerState: opened.ownerState)

@@ -37,22 +37,25 @@ import Testing
         return group
     }
 
-    /// The simulator's seed 321886: a node that did not vote in the metadata's group had no controller for ever.
-    @Test func aLearnerThatMissedItsLeadersSleepWakesIt() throws {
+    /// A learner cannot campaign, so it has to ask. Otherwise a node that does not vote on the metadata would never find the controller.
+    @Test(arguments: [nil, Mutant.learnerNeverAsksForLeader])
+    func aLearnerThatMissedItsLeadersSleepWakesIt(mutant: Mutant?) throws {
         let learner = VoterID(node: NodeID(4), directory: 1)
         var leader = try Self.sleepingLeader(learners: [learner])
         let mark = SnapshotMark.initial(Configuration(voters: Self.voters, learners: [learner]))
         var group = try RaftGroup(
             id: learner, recovered: Recovered(hardState: HardState(term: leader.term, vote: nil), mark: mark, entries: []),
-            limits: RaftLimits(), random: SeededRandom(seed: 1))
+            limits: RaftLimits(), random: SeededRandom(seed: 1), mutant: mutant)
         for _ in 0..<100 { group.tick() }
         var ready = Ready()
+        // The heartbeat that announces the sleep is lost.
+        leader.takeReady(into: &ready)
         group.takeReady(into: &ready)
         for message in ready.messages where message.to == leader.id { leader.step(message) }
-        #expect(!leader.isQuiescent && leader.role == .leader)
+        #expect(leader.isQuiescent == (mutant != nil) && leader.role == .leader)
         leader.takeReady(into: &ready)
         for message in ready.messages where message.to == learner { group.step(message) }
-        #expect(group.leader == leader.id)
+        #expect(group.leader == (mutant == nil ? leader.id : nil))
     }
 
     @Test func aLeaderThatIsDeposedInItsSleepAwakes() throws {

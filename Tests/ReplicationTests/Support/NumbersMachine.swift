@@ -13,6 +13,8 @@ final class NumbersMachine: StateMachine {
     var needsRecords = false
     /// Has records to give, as many as are asked for.
     var hasRecords = false
+    /// Without records to give: it has lost them, rather than deleted them.
+    var hasLostRecords = false
     /// Bytes of records that have come.
     var recordBytes: Int64 { intake?.taken ?? 0 }
     private var intake: NeedyIntake?
@@ -45,7 +47,7 @@ final class NumbersMachine: StateMachine {
     }
 
     func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords {
-        hasRecords ? .bytes(ByteBuffer(repeating: 0, count: bytesMax)) : .gone
+        hasRecords ? .bytes(ByteBuffer(repeating: 0, count: bytesMax)) : hasLostRecords ? .behind : .gone
     }
 
     func receiveSnapshot(

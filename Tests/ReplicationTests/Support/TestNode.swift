@@ -17,9 +17,11 @@ final class TestNode {
     private(set) var machine: NumbersMachine
     private var client: Client?
     private let first: Configuration
+    private let mutant: Mutant?
     static let group = GroupID(7)
 
-    init(_ node: Int32, first: Configuration, limits: Limits, seed: UInt64) throws {
+    init(_ node: Int32, first: Configuration, limits: Limits, seed: UInt64, mutant: Mutant? = nil) throws {
+        self.mutant = mutant
         id = VoterID(node: NodeID(node), directory: UInt64(node))
         self.limits = limits
         self.first = first
@@ -43,7 +45,7 @@ final class TestNode {
             disk: disk, lane: world.journal, limits: limits.journal, random: SeededRandom(seed: UInt64(id.node.rawValue)), client: client)
         let core = ReplicationCore(
             index: 0, voter: id, environment: world, inbox: inbox, journal: opened.journal, peers: world,
-            leaders: LeaderTable(cores: world), limits: limits)
+            leaders: LeaderTable(cores: world), limits: limits, mutant: mutant)
         let mark = try machine.load() ?? .initial(first)
         let journaled = opened.groups[Self.group] ?? RecoveredGroup()
         let entry = journaled.entries.first { $0.index == mark.index }
@@ -55,6 +57,13 @@ final class TestNode {
             hardState: hardState, mark: mark, entries: continues ? journaled.entries.filter { $0.index > mark.index } : [])
         machine.replica = try core.add(Self.group, machine: machine, recovered: recovered, restartsJournal: !continues)
         self.core = core
+    }
+
+    /// Adds another, empty group. A restart does not reopen it.
+    func add(_ group: GroupID) throws -> NumbersMachine {
+        let machine = NumbersMachine(disk: disk, directory: "numbers-\(group)")
+        machine.replica = try core?.add(group, machine: machine, recovered: .fresh(first), restartsJournal: true)
+        return machine
     }
 
     func stop() { core = nil }

@@ -38,7 +38,7 @@ enum FindCoordinatorHandler: RequestHandler {
     static func handle(_ message: FindCoordinatorRequest, _ request: Request, on core: GatewayCore) {
         let keys = request.version >= 4 ? message.coordinatorKeys : [message.key]
         guard let placement = placement(message.keyType, core.metadata) else {
-            let (code, text) = refusal(message.keyType, core.metadata)
+            let (code, text) = refusal(message.keyType, on: core)
             return respond(keys.map { failure($0, code, text) }, request)
         }
         guard request.context.take(work: keys.count) else {
@@ -71,11 +71,11 @@ enum FindCoordinatorHandler: RequestHandler {
         }
     }
 
-    private static func refusal(_ keyType: Int8, _ metadata: MetadataImage) -> (ErrorCode, String?) {
+    private static func refusal(_ keyType: Int8, on core: GatewayCore) -> (ErrorCode, String?) {
         let code: ErrorCode =
             switch keyType {
             case group: .coordinatorNotAvailable
-            case transaction: metadata.transactionRefusal ?? .coordinatorNotAvailable
+            case transaction: core.metadata.transactionRefusal(core.shared.mutant) ?? .coordinatorNotAvailable
             default: .invalidRequest
             }
         guard code == .transactionalIdAuthorizationFailed else { return (code, code.message) }

@@ -38,7 +38,7 @@ enum InitProducerIdHandler: RequestHandler {
 
     private static func initialize(_ name: String, _ message: InitProducerIdRequest, _ request: Request, on core: GatewayCore) {
         guard !name.isEmpty else { return fail(request, .invalidRequest) }
-        if let refusal = core.metadata.transactionRefusal { return fail(request, refusal) }
+        if let refusal = core.metadata.transactionRefusal(core.shared.mutant) { return fail(request, refusal) }
         let expected = message.producerId == -1 ? nil : ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
         core.onProducer(of: name, for: request, onFullDisk: false) { transactions, reply, decision in
             transactions.initialize(name, timeoutMilliseconds: message.transactionTimeoutMs, as: expected, reply: reply, &decision)

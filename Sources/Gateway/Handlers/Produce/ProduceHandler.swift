@@ -40,7 +40,7 @@ enum ProduceHandler: RequestHandler {
         if let id = message.transactionalId, !core.access(of: request).allows(.write, on: .transactionalID, id) {
             return PendingProduce(message, request, core).fail(.transactionalIdAuthorizationFailed)
         }
-        if message.transactionalId != nil, let refusal = core.metadata.transactionRefusal {
+        if message.transactionalId != nil, let refusal = core.metadata.transactionRefusal(core.shared.mutant) {
             return PendingProduce(message, request, core).fail(ErrorCode(transaction: refusal, toProduce: request.version))
         }
         PendingProduce(message, request, core).start()

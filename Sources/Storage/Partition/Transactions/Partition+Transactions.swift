@@ -53,7 +53,9 @@ extension Partition {
             let leading = try leading(currentLeaderEpoch: nil)
             let known = pendingProducer(end.producerID)
             if let known, end.serial > 0, known.outcomes >= end.serial, mutant != .markerWrittenTwice { return answerWritten(end, done) }
-            if let known, end.raisesEpoch, known.transactionStart != nil, known.epoch >= end.producerEpoch {
+            if let known, end.raisesEpoch, known.transactionStart != nil, known.epoch >= end.producerEpoch,
+                mutant != .markerEndsNextTransaction
+            {
                 return answerNothingToEnd(done)
             }
             if let known, known.epoch > end.producerEpoch { throw .staleProducerEpoch(current: known.epoch, got: end.producerEpoch) }
