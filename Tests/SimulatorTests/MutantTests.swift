@@ -3,31 +3,45 @@ import Simulator
 import Testing
 
 /// A checker that cannot fail proves nothing: whole nodes with a known fault are caught. (`martlet simulate --mutants` runs the rest.)
+///
+/// Any change to the nodes changes which seeds catch a mutant, so each budget follows from the share of seeds that catch it. A mutant that exceeds its budget
+/// has probably become much harder to find: improve its profile in `Simulation+Mutants.swift` before you move it to a larger budget.
 @Suite struct WholeNodeMutantTests {
-    @Test(
-        arguments: [
-            Mutant.answerBeforeSync, .conflictKept, .dedupTableForgotten, .logStartUnlogged, .segmentNotSynced, .segmentTailKept,
-            .producerIDsUnlogged, .producersNotRestored, .sessionChangeForgotten, .sessionRecordsKeptBack, .fullDiskAcknowledged,
-            .stalledEntriesDropped, .skipGenerationFence, .zombieCommitAccepted, .memberDedupedByClientID, .expiryForgotten,
-            .deletedGroupResurrects, .offsetsNotRebuilt, .leaveUnlogged, .staticNotFenced, .expiryWhileMembers, .sessionNotRebuilt,
-            .controllerUnconfirmed, .coordinatorUnconfirmed, .answerBeforeQuorum, .refusedBeginningForgotten,
-            .beginningAtFormerLeaderForgotten, .newestRecordCleaned, .cleanedOffsetsMove, .undecidedRead, .abortedNotTold,
-            .markerWrittenTwice, .lateTransactionalBatchTaken, .fencedProducerHeard, .outcomeForgotten, .offsetsCountEarly,
-            .carriedForgotten, .outcomeOvertaken, .unarchivedDropped, .unsentCountsAsArchived, .leftoversRestored, .publishedTooEarly,
-            .tombstonesGoBeforeArchive,
-        ])
-    func everyMutantIsCaught(mutant: Mutant) {
-        // The rarest is caught by one seed in 25, and any change of the nodes changes by which.
-        for seed in 1...200 as ClosedRange<UInt64> {
+    /// Nearly every seed catches these.
+    @Test(arguments: [
+        Mutant.dedupTableForgotten, .logStartUnlogged, .segmentNotSynced, .segmentTailKept, .producerIDsUnlogged, .producersNotRestored,
+        .sessionChangeForgotten, .sessionRecordsKeptBack, .fullDiskAcknowledged, .skipGenerationFence, .zombieCommitAccepted,
+        .memberDedupedByClientID, .expiryForgotten, .deletedGroupResurrects, .staticNotFenced, .expiryWhileMembers, .undecidedRead,
+        .abortedNotTold, .markerWrittenTwice, .lateTransactionalBatchTaken, .offsetsCountEarly, .publishedTooEarly,
+    ])
+    func isCaughtWithinSixSeeds(mutant: Mutant) { expectCaught(mutant, seeds: 6) }
+
+    /// About one seed in three catches these, or more.
+    @Test(arguments: [
+        Mutant.answerBeforeSync, .stalledEntriesDropped, .offsetsNotRebuilt, .leaveUnlogged, .answerBeforeQuorum, .newestRecordCleaned,
+        .cleanedOffsetsMove, .fencedProducerHeard, .outcomeForgotten, .carriedForgotten, .outcomeOvertaken, .unarchivedDropped,
+        .unsentCountsAsArchived, .leftoversRestored,
+    ])
+    func isCaughtWithinFifteenSeeds(mutant: Mutant) { expectCaught(mutant, seeds: 15) }
+
+    /// One seed in four to ten catches these.
+    @Test(arguments: [
+        Mutant.conflictKept, .sessionNotRebuilt, .controllerUnconfirmed, .coordinatorUnconfirmed, .refusedBeginningForgotten,
+        .beginningAtFormerLeaderForgotten, .tombstonesGoBeforeArchive,
+    ])
+    func isCaughtWithinFiftySeeds(mutant: Mutant) { expectCaught(mutant, seeds: 50) }
+
+    private func expectCaught(_ mutant: Mutant, seeds: UInt64) {
+        for seed in 1...seeds {
             var simulation = Simulation(seed: seed)
             simulation.mutant = mutant
             do throws(Simulation.Failed) {
                 _ = try simulation.run()
             } catch {
                 // A cluster that only hangs is no proof.
-                if error.failure.kind != .liveness { return }
+                if error.failure.kind != .liveness { return print("\(mutant) is caught by seed \(seed) of \(seeds)") }
             }
         }
-        Issue.record("\(mutant) survived 200 seeds")
+        Issue.record("\(mutant) survived \(seeds) seeds: martlet simulate --mutant \(mutant) --seeds 1..\(seeds)")
     }
 }
