@@ -45,7 +45,7 @@ extension KafkaClientError: CustomStringConvertible {
         case .timedOut(let address, let api, let milliseconds):
             "\(address) did not respond to \(api) within \(milliseconds) ms; it may still execute the request. Is it overloaded, or without a leader?"
         case .badAnswer(let address, let api, let error):
-            "\(address) sent a \(api) response that cannot be decoded (\(error)); is that port a Kafka listener without TLS? For a TLS listener, use SSL://\(address)"
+            "\(address) responded to \(api) with bytes that cannot be decoded (\(error)); is that port a Kafka listener without TLS? For a TLS listener, use SSL://\(address)"
         case .unwritable(let api, let error): "the \(api) request cannot be encoded: \(error)"
         case .unsupported(let api, let address): "\(address) supports no version of \(api) that this client supports"
         case .refused(let code, let about, let detail):

@@ -33,7 +33,7 @@ extension RecordLogError: CustomStringConvertible {
         case .corrupt(let file, let position, let offset, let reason):
             "\(file) is damaged at byte \(position) (offset \(offset)): \(reason)"
         case .segmentShort(let file, let size, let durable, let offset):
-            "\(file) (from offset \(offset)) has \(size) bytes, but \(durable) were made durable"
+            "\(file) (from offset \(offset)) has \(size) bytes, but \(durable) were synced"
         case .segmentMissing(let file, let offset): "\(file) (from offset \(offset)) is missing"
         case .manifestCorrupt(let file, let reason): "\(file) is damaged: \(reason)"
         case .notReplayable(let directory, let needs, let journalBegins):

@@ -14,7 +14,7 @@ struct Martlet: AsyncParsableCommand {
 
     static let configuration = CommandConfiguration(
         commandName: "martlet",
-        abstract: "A clustered Kafka-protocol gateway: no JVM, no ZooKeeper, one binary.",
+        abstract: "A clustered Kafka-protocol server: no JVM, no ZooKeeper, one binary.",
         discussion: """
             Start a node:          martlet serve
             Create a topic:        martlet topics create orders --partitions 6

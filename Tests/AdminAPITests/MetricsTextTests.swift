@@ -118,7 +118,7 @@ import Testing
     @Test func theDocumentSaysWhatTheCodeTells() throws {
         let file = Self.root.appendingPathComponent("docs/metrics.md")
         let document = try String(contentsOf: file, encoding: .utf8)
-        let mark = "<!-- Made from the code: MARTLET_RECORD=1 swift test --filter MetricsTextTests -->\n"
+        let mark = "<!-- Generated from the code: MARTLET_RECORD=1 swift test --filter MetricsTextTests -->\n"
         let written = try #require(document.range(of: mark))
         let tables = Metric.sections.map { section in
             let rows = section.metrics.map { metric in

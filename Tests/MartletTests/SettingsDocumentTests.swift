@@ -80,7 +80,7 @@ struct SettingsDocumentTests {
         switch changes {
         case .atStart: ""
         case .live: "yes"
-        case .ofNode: "of one node, and only so"
+        case .ofNode: "dynamic only, per node"
         }
     }
 
@@ -88,13 +88,13 @@ struct SettingsDocumentTests {
     private static func hold(_ path: String, after test: String, _ text: String) throws {
         let file = root.appendingPathComponent(path)
         let document = try String(contentsOf: file, encoding: .utf8)
-        let mark = "<!-- Made from the code: MARTLET_RECORD=1 swift test --filter \(test) -->\n"
+        let mark = "<!-- Generated from the code: MARTLET_RECORD=1 swift test --filter \(test) -->\n"
         let written = try #require(document.range(of: mark))
         let whole = document[..<written.upperBound] + text
         if isRecording {
             try whole.write(to: file, atomically: true, encoding: .utf8)
         } else {
-            #expect(document == whole, "\(path) is old: write it anew with MARTLET_RECORD=1")
+            #expect(document == whole, "\(path) is out of date: regenerate it with MARTLET_RECORD=1")
         }
     }
 }

@@ -12,7 +12,7 @@ extension Metric {
         help: "When the certificate in use expires, in seconds since the Unix epoch. The file label names the file that it was read from.")
     static let metadataAge = Metric(
         .gauge, "martlet_metadata_age_seconds",
-        help: "How stale this node's ACLs, quotas and settings may be: the time since it last heard which node leads the metadata.")
+        help: "How stale this node's ACLs, quotas and settings may be: the time since its last contact with the controller.")
     static let diskFree = Metric(.gauge, "martlet_disk_free_bytes", help: "Free bytes on the disk that holds the data directory.")
     static let recordMemory = Metric(
         .gauge, "martlet_record_memory_bytes", "kind",

@@ -39,9 +39,13 @@ struct Settings: ParsableCommand {
         for setting in section.settings {
             Console.line(setting.name + (setting.alsoCalled.isEmpty ? "" : " (Kafka: \(setting.alsoCalled.joined(separator: ", ")))"))
             Console.line("    \(setting.meaning)")
-            let facts = [
-                "default: \(setting.standard ?? "none")", setting.allowed.map { "allowed: \($0)" }, "changes \(setting.changes.rawValue)",
-            ]
+            let change =
+                switch setting.changes {
+                case .atStart: "a change needs a restart"
+                case .live: "dynamic"
+                case .ofNode: "dynamic only, per node"
+                }
+            let facts = ["default: \(setting.standard ?? "none")", setting.allowed.map { "allowed: \($0)" }, change]
             Console.line("    \(facts.compactMap { $0 }.joined(separator: "; "))")
             if setting.changes != .ofNode { Console.line("    \(setting.environment), \(setting.flag)") }
             Console.line("")

@@ -127,7 +127,7 @@ struct RestoreArchive: AsyncParsableCommand {
             try await ImportOffsets.commit(plan, lines, group, client)
             restored += 1
         }
-        Console.line("committed offsets of \(restored) groups restored")
+        Console.line("committed offsets of \(restored) group\(restored == 1 ? "" : "s") restored")
     }
 
     /// Waits until all partitions can be read.

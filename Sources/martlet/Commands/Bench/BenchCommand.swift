@@ -8,7 +8,7 @@ struct BenchCommand: ParsableCommand {
             compare different servers.
 
             EXAMPLES
-              martlet bench produce --topic load --partitions 6 --records 5000000 --server-pid $(pidof martlet)
+              martlet bench produce --topic load --partitions 6 --records 5000000 --server-pid PID
               martlet bench consume --topic load
               martlet bench commit --committers 32
               martlet bench transactions --producers 32

@@ -10,7 +10,7 @@ struct BenchCommit: AsyncParsableCommand {
             waiting for responses.
 
             EXAMPLES
-              martlet bench commit --committers 32 --commits 200000 --server-pid $(pidof martlet)
+              martlet bench commit --committers 32 --commits 200000 --server-pid PID
               martlet bench commit --committers 8 --depth 64 --commits 1000000
             """)
 

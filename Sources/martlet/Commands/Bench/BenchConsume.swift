@@ -9,7 +9,7 @@ struct BenchConsume: AsyncParsableCommand {
             Counts records from the batch headers, without decompressing the batches.
 
             EXAMPLES
-              martlet bench consume --topic load --server-pid $(pidof martlet)
+              martlet bench consume --topic load --server-pid PID
               martlet bench consume --topic load --follow --records 1000000
             """)
 

@@ -10,7 +10,7 @@ struct BenchGroups: AsyncParsableCommand {
             "generatorLagMs" is the load generator's own delay. That part of the heartbeat latency is not caused by the server.
 
             EXAMPLES
-              martlet bench groups --members 1000 --groups 100 --server-pid $(pidof martlet)
+              martlet bench groups --members 1000 --groups 100 --server-pid PID
               martlet bench groups --members 0 --offset-groups 10000 --offsets 50000
               martlet bench groups --members 300 --groups 100 --heartbeat 100 --seconds 30
             """)

@@ -11,7 +11,7 @@ struct BenchRebalance: AsyncParsableCommand {
             continuously, and the heartbeats of other groups are measured before and during this storm.
 
             EXAMPLES
-              martlet bench rebalance --rounds 100 --server-pid $(pidof martlet)
+              martlet bench rebalance --rounds 100 --server-pid PID
               martlet bench rebalance --heartbeat 3000 --rounds 10 --software librdkafka/2.6.0
               martlet bench rebalance --storm-members 1000 --neighbours 30 --heartbeat 100
             """)

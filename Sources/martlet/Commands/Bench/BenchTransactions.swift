@@ -10,7 +10,7 @@ struct BenchTransactions: AsyncParsableCommand {
             application does.
 
             EXAMPLES
-              martlet bench transactions --producers 32 --transactions 50000 --server-pid $(pidof martlet)
+              martlet bench transactions --producers 32 --transactions 50000 --server-pid PID
               martlet bench transactions --probe-dir ./martlet-data
             """)
 

@@ -131,7 +131,7 @@ extension ClusterReport {
                 "node \(node.id) uses ACLs and settings that may be \(Int(age / 1000)) s old: it has no contact with the controller")
         }
         if let featureLevel { lines.append("feature level \(featureLevel)\(waitingForUpgrade)") }
-        lines.append("\(topics) topics, \(partitions) partitions")
+        lines.append("\(topics) topic\(topics == 1 ? "" : "s"), \(partitions) partition\(partitions == 1 ? "" : "s")")
         if case let archives = nodes.compactMap(\.archive), !archives.isEmpty {
             let (bytes, waiting) = (archives.map(\.bytes).reduce(0, +), archives.map(\.waitingBytes).reduce(0, +))
             lines.append("\(ByteSize.rounded(bytes)) in the archive, \(ByteSize.rounded(waiting)) waiting for upload")
@@ -178,7 +178,7 @@ extension ClusterReport {
         guard let kinds = telling.first?.memory.map(\.kind) else { return [] }
         func text(_ bytes: Int64, of bytesMax: Int64) -> String { "\(ByteSize.rounded(bytes)) of \(ByteSize.rounded(bytesMax))" }
         return Console.lines(
-            ["NODE", "RECORDS IN MEMORY"] + kinds.map { $0.uppercased() },
+            ["NODE", "RECORDS IN MEMORY"] + kinds.map { $0 == "answers" ? "RESPONSES" : $0.uppercased() },
             telling.map { node in
                 let all = text(node.memory.reduce(0) { $0 + $1.bytes }, of: node.memory.reduce(0) { $0 + $1.bytesMax })
                 return ["\(node.id)", all]

@@ -31,7 +31,7 @@ struct DrainNode: AsyncParsableCommand {
                 Console.note("\(alone) partitions have no other replica: they stay on this node and are unavailable while it is down")
             }
             try NodeChange(node: node, state: "drained").tell(
-                output, "node \(node) leads nothing\(alone > 0 ? " else" : " any more"); you can stop it now")
+                output, "node \(node) is drained; you can stop it now")
         }
     }
 }

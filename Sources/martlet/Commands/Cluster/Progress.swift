@@ -15,11 +15,11 @@ enum Progress {
         while true {
             let left = count(try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) })
             if left == 0 { return }
-            if left != last { Console.note("\(what) left: \(left)") }
+            if left != last { Console.note("remaining \(what): \(left)") }
             last = left
             if let timeout, ContinuousClock.now - began > .seconds(timeout) {
                 throw ValidationError(
-                    "\(what) left after \(timeout) s: \(left). Is another node available for them? See martlet cluster status")
+                    "remaining \(what) after \(timeout) s: \(left). Is another node available for them? See martlet cluster status")
             }
             try await Task.sleep(for: .milliseconds(200))
         }

@@ -139,9 +139,9 @@ extension RebalanceStory.Cause {
             "members do not rejoin in time: they process records for longer than max.poll.interval.ms. Poll fewer records, or raise it",
         "notSynced": "members join but do not request their assignment: they crash or stall during the rebalance",
         "memberJoined":
-            "members join and leave often. A rolling restart causes fewer rebalances if each has a group.instance.id (static membership)",
+            "members join and leave often. Check whether they exceed max.poll.interval.ms. For restarts, give each a group.instance.id",
         "memberLeft":
-            "members join and leave often. A rolling restart causes fewer rebalances if each has a group.instance.id (static membership)",
+            "members join and leave often. Check whether they exceed max.poll.interval.ms. For restarts, give each a group.instance.id",
         "leaderRejoined": "the leader requests new assignments: its topics gain partitions, or its pattern matches new topics",
     ]
 }
