@@ -19,7 +19,8 @@ extension Transactions {
         case .failure(let error): return decision.answer(reply, .failure(error))
         case .success(let found): known = found
         }
-        if isOpen(name, known), !isRepeated {
+        // With the current epoch, an abort is for the next transaction even if that has no participants yet.
+        if isOpen(name, known) || (raisesEpoch && !commits), !isRepeated {
             guard known.endedAs == nil else {
                 return afterOutcome(of: name, reply: reply, decision) { transactions, decision in
                     transactions.end(name, producer, commits: commits, raisesEpoch: raisesEpoch, reply: reply, &decision)
@@ -36,9 +37,7 @@ extension Transactions {
             decision.answer(reply, .failure(isSame ? .concurrentTransactions : .invalidTxnState))
         case .committed where commits && isRepeated == raisesEpoch, .aborted where !commits && isRepeated == raisesEpoch:
             decision.answer(reply, .success(known.producer))
-        case .empty, .committed, .aborted:
-            guard raisesEpoch, !isRepeated, !commits else { return decision.answer(reply, .failure(.invalidTxnState)) }
-            end(known, name, commits: false, raisesEpoch: true, reply, &decision)
+        case .empty, .committed, .aborted: decision.answer(reply, .failure(.invalidTxnState))
         }
     }
 
