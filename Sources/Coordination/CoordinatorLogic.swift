@@ -53,8 +53,10 @@ public struct Decision<Record> {
     /// To be given in order once all records proposed so far, these included, are committed.
     @inlinable public var answers: [DecisionAnswer] { given }
     @usableFromInline var given: [DecisionAnswer] = []
-    /// Set by what reads state that another leader could have changed: its answers leave only when a quorum has confirmed that this node leads.
-    public var confirmsLeadership = false
+    /// Whether the answers leave only after a quorum has confirmed that this node leads. A deposed leader may not know it yet, and would answer from
+    /// stale state. A decision with records needs no confirmation: their commit is one.
+    @inlinable public var confirmsLeadership: Bool { needsCurrentState && logged.isEmpty }
+    @usableFromInline var needsCurrentState = false
 
     @inlinable
     public init(now: Instant, wallTime: WallTime, featureLevel: Int16 = 1) {
@@ -67,6 +69,13 @@ public struct Decision<Record> {
 
     @inlinable
     public mutating func answer<Value>(_ reply: @escaping Reply<Value>, _ value: Value) {
+        needsCurrentState = true
+        answerUnconfirmed(reply, value)
+    }
+
+    /// Answers without confirming leadership. Only for a frequent response that does no harm when it comes from a deposed leader.
+    @inlinable
+    public mutating func answerUnconfirmed<Value>(_ reply: @escaping Reply<Value>, _ value: Value) {
         given.append(DecisionAnswer { error in reply(error.map { .failure($0) } ?? .success(value)) })
     }
 }

@@ -71,15 +71,22 @@ public final class MetadataMachine: StateMachine {
         } catch {
             return done(.failure(.refused(error)))
         }
-        guard let last = leadership?.lastProposed, last > replica.applied else {
-            if mutant == .controllerUnconfirmed { return done(.success(decision.value)) }
-            // Nothing is on the way that a quorum would have to commit, so it must be asked: another node may lead by now, and have committed
-            // what this one has not heard of.
-            return replica.confirmLeadership { [unowned self] confirmed in
-                done(confirmed ? .success(decision.value) : .failure(.notController(leader: replica.leader?.node)))
-            }
+        let seen = leadership?.lastProposed ?? .zero
+        guard decision.commands.isEmpty, mutant != .controllerUnconfirmed else { return answer(decision.value, after: seen, done) }
+        // Another node may lead by now. The commit of an earlier proposal does not rule that out: its acknowledgements may predate this request.
+        let term = replica.term
+        replica.confirmLeadership { [unowned self] confirmed in
+            guard confirmed, isLeading, replica.term == term else { return done(.failure(.notController(leader: replica.leader?.node))) }
+            answer(decision.value, after: seen, done)
         }
-        leadership?.waiting.append((last, { result in done(result.map { decision.value }) }))
+    }
+
+    /// Answers once the entry at `index` is applied.
+    private func answer<Value>(_ value: Value, after index: LogIndex, _ done: @escaping (Result<Value, MetadataError>) -> Void) {
+        guard index > replica.applied else { return done(.success(value)) }
+        // Later operations may have been queued while leadership was being confirmed.
+        let place = leadership?.waiting.lastIndex { $0.index <= index }.map { $0 + 1 } ?? 0
+        leadership?.waiting.insert((index, { result in done(result.map { value }) }), at: place)
     }
 
     private func propose(_ command: MetadataCommand) throws(ProposalRefused) {

@@ -10,7 +10,6 @@ extension ConsumerGroups {
         _ group: String, version: Int16, reply: @escaping Reply<DescribeGroupsResponse.DescribedGroup>,
         _ decision: inout Decision<GroupRecord>
     ) {
-        decision.confirmsLeadership = true
         var description = DescribeGroupsResponse.DescribedGroup()
         description.groupId = group
         if let group = live[group] {

@@ -5,7 +5,6 @@ extension ConsumerGroups {
     /// What `martlet groups explain` looks at; nil: no such group. The phase is as clients see it; a rebalance under way stands last in the history,
     /// with the number that its generation will have.
     public func explain(_ group: String, reply: @escaping Reply<GroupImage?>, _ decision: inout Decision<GroupRecord>) {
-        decision.confirmsLeadership = true
         var explained = image.groups[group]
         if let alive = live[group], case .preparing(let preparing) = alive.phase {
             var now = explained ?? GroupImage()

@@ -35,10 +35,10 @@ extension ConsumerGroups {
         member.noteHeartbeat(of: group.generation, at: decision.now)
         switch group.phase {
         case .empty, .preparing: decision.answer(reply, HeartbeatResponse(.rebalanceInProgress))
-        case .completing: decision.answer(reply, HeartbeatResponse(.none))
+        case .completing: answerHeartbeat(reply, .none, &decision)
         case .stable:
             guard let hold = hold(for: member, atMost: holdFor) else {
-                decision.answer(reply, HeartbeatResponse(.none))
+                answerHeartbeat(reply, .none, &decision)
                 return
             }
             let until = decision.now + hold
@@ -54,7 +54,14 @@ extension ConsumerGroups {
     }
 
     func answerHeartbeat(of member: LiveMember, _ error: ErrorCode, _ decision: inout Decision<GroupRecord>) {
-        if let heartbeat = member.takeHeartbeat() { decision.answer(heartbeat.reply, HeartbeatResponse(error)) }
+        if let heartbeat = member.takeHeartbeat() { answerHeartbeat(heartbeat.reply, error, &decision) }
+    }
+
+    /// A successful heartbeat changes nothing for the member, so one from a deposed coordinator is no worse than one that the network delayed.
+    /// Confirming it would keep the Raft groups of idle consumer groups awake.
+    private func answerHeartbeat(_ reply: @escaping Reply<HeartbeatResponse>, _ error: ErrorCode, _ decision: inout Decision<GroupRecord>) {
+        let response = HeartbeatResponse(error)
+        if error.isNone { decision.answerUnconfirmed(reply, response) } else { decision.answer(reply, response) }
     }
 
     private func hold(for member: LiveMember, atMost holdFor: Duration?) -> Duration? {

@@ -118,8 +118,6 @@ extension ConsumerGroups {
             completeIfReady(group, &decision)
             return
         case .completing where !changes, .stable where !changes && member.id != group.leader:
-            // It may not have got the answer that it asks for again. Another leader could have formed a newer generation.
-            decision.confirmsLeadership = true
             deadlines.armSession(of: member, in: group)
             decision.answer(join.reply, joinResponse(to: member, of: group))
             return

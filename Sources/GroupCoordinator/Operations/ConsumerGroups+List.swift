@@ -9,7 +9,6 @@ extension ConsumerGroups {
         states: [String], types: [String], reply: @escaping Reply<[ListGroupsResponse.ListedGroup]>,
         _ decision: inout Decision<GroupRecord>
     ) {
-        decision.confirmsLeadership = true
         let (states, types) = (Set(states.map { $0.lowercased() }), Set(types.map { $0.lowercased() }))
         guard types.isEmpty || types.contains("classic") else {
             decision.answer(reply, [])

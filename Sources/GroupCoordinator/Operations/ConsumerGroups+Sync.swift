@@ -32,7 +32,6 @@ extension ConsumerGroups {
             if member.id == group.leader { assign(request, group, syncing, &decision) }
         case .stable:
             group.setAwaitsSync(false, of: member)
-            decision.confirmsLeadership = true
             let assignment = member.imageID.flatMap { image.groups[group.name]?.members[$0]?.assignment } ?? []
             decision.answer(reply, syncResponse(assignment, of: group))
         }

@@ -11,7 +11,6 @@ public struct ListedTransaction: Sendable {
 extension Transactions {
     /// DescribeTransactions; nil: nobody has used the id lately.
     public func describe(_ name: String, reply: @escaping Reply<TransactionImage?>, _ decision: inout Decision<TransactionRecord>) {
-        decision.confirmsLeadership = true
         decision.answer(reply, image.transactions[name].map { shown(name, $0) })
     }
 
@@ -36,7 +35,6 @@ extension Transactions {
         where isAsked: (TransactionImage) -> Bool, reply: @escaping Reply<[ListedTransaction]>,
         _ decision: inout Decision<TransactionRecord>
     ) {
-        decision.confirmsLeadership = true
         var found: [ListedTransaction] = []
         for (name, transaction) in image.transactions {
             let transaction = shown(name, transaction)

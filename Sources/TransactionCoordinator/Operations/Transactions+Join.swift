@@ -37,8 +37,6 @@ extension Transactions {
         if !carried.isEmpty {
             next[name, default: NextTransaction(participants: [], startedAt: decision.wallTime)].participants.formUnion(carried)
             next[name]?.isSure = true
-            // Another leader would not have let it begin any more.
-            decision.confirmsLeadership = true
         }
         if !new.isEmpty { log(.joined(new.sorted()), of: name, in: &decision) }
         decision.answer(reply, .success(open(name, image.transactions[name] ?? known)))
@@ -49,7 +47,6 @@ extension Transactions {
         _ name: String, _ producer: ProducerIdentity, reply: @escaping Reply<TransactionAnswer>,
         _ decision: inout Decision<TransactionRecord>
     ) {
-        decision.confirmsLeadership = true
         let answer = find(name, producer).flatMap { known -> TransactionAnswer in
             // Whoever asks is about to write something.
             if next[name] != nil { begin(name, known, at: decision) }

@@ -111,7 +111,6 @@ final class Registers: CoordinatorLogic {
     }
 
     func get(_ name: String, reply: @escaping Reply<Int64>, _ decision: inout Decision<Record>) {
-        decision.confirmsLeadership = true
         decision.answer(reply, image.values[name, default: 0])
     }
 

@@ -13,7 +13,6 @@ extension ConsumerGroups {
         _ request: OffsetFetchRequest.OffsetFetchRequestGroup, version: Int16, requireStable: Bool,
         reply: @escaping Reply<OffsetFetchResponse.OffsetFetchResponseGroup>, _ decision: inout Decision<GroupRecord>
     ) {
-        decision.confirmsLeadership = true
         let offsets = image.groups[request.groupId]?.offsets ?? OffsetTable()
         var response = OffsetFetchResponse.OffsetFetchResponseGroup()
         response.groupId = request.groupId

@@ -86,7 +86,6 @@ extension ConsumerGroups {
 
     /// Whether a producer has offsets here of a transaction without an outcome.
     public func hasOpenTransaction(of producer: Int64, reply: @escaping Reply<Bool>, _ decision: inout Decision<GroupRecord>) {
-        decision.confirmsLeadership = true
         decision.answer(reply, image.transactional.open(of: producer) != nil)
     }
 

@@ -1,0 +1,156 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import NIOCore
+import Node
+import NodeFixtures
+import Raft
+import Replication
+import Simulator
+import Synchronization
+import Testing
+
+/// Complete nodes on simulated disks, for scripted scenarios. The test moves the clock, and the network delivers every frame at once.
+final class ClusterFixture {
+    struct Member {
+        let environment: NodeFixtureEnvironment
+        let node: Node
+        let cores: [NodeCore]
+    }
+
+    /// The running nodes, by id.
+    private(set) var members: [Int32: Member] = [:]
+    /// Frames from and to these nodes are dropped.
+    var isolated: Set<Int32> = []
+    private var disks: [Int32: SimulatedDisk] = [:]
+    private let voters: [VoterID]
+    private let configure: (inout NodeConfiguration) -> Void
+    private let network = Network()
+    private var now = Instant.origin
+
+    init(nodes: Int32, configure: @escaping (inout NodeConfiguration) -> Void = { _ in }) throws {
+        voters = (1...nodes).map { VoterID(node: NodeID($0), directory: UInt64($0)) }
+        self.configure = configure
+        for id in 1...nodes { try start(id) }
+        try run(until: "all nodes are ready") {
+            members.values.allSatisfy { $0.node.isReady && $0.cores[0].gateway.metadata.featureLevel == FeatureLevel.known.upperBound }
+        }
+    }
+
+    deinit { for member in members.values { member.node.close() } }
+
+    func start(_ id: Int32) throws {
+        var configuration = NodeConfiguration()
+        (configuration.id, configuration.firstVoters, configuration.newDirectoryID) = (NodeID(id), voters, UInt64(id))
+        configuration.endpoints = [Endpoint(listener: "PLAINTEXT", host: "node-\(id)", port: 9092)]
+        configuration.limits.groups.shards = 1
+        configure(&configuration)
+        let environment = NodeFixtureEnvironment(disk: disks[id] ?? SimulatedDisk(seed: UInt64(id)), now: now)
+        // Each call advances the seed. Without this, all nodes would draw the same election timeouts.
+        for _ in 0..<100 * id { _ = environment.random(for: "") }
+        let node = try Node(configuration, environment: environment, peers: Links(network: network, sender: id))
+        for other in members.values {
+            node.introduced(other.node.identity.voter)
+            other.node.introduced(node.identity.voter)
+        }
+        members[id] = Member(environment: environment, node: node, cores: try (0..<2).map { try node.makeCore($0) })
+    }
+
+    /// Checkpoints all Raft groups of the node, then ends its process.
+    func stop(_ id: Int32) throws {
+        let member = try #require(members[id])
+        member.node.checkpointAll {}
+        settle()
+        member.node.close()
+        members[id] = nil
+        disks[id] = member.environment.simulatedDisk.kill()
+        for other in members.values { other.node.disconnected(from: NodeID(id)) }
+    }
+
+    /// Runs one node until it is idle. Its frames stay in the network.
+    func run(_ id: Int32) {
+        guard let member = members[id] else { return }
+        for _ in 0..<1000 {
+            let wakes = member.environment.wakes
+            for core in member.cores { _ = core.turn(at: now) }
+            if member.environment.wakes == wakes { return }
+        }
+        Issue.record("node \(id) never becomes idle")
+    }
+
+    /// Hands the frames in the network to their receivers, which do not run yet.
+    /// - Returns: whether there were any.
+    @discardableResult
+    func deliver() -> Bool {
+        let frames = network.take()
+        for (frame, sender, receiver) in frames where !isolated.contains(sender) && !isolated.contains(receiver) && members[sender] != nil {
+            members[receiver]?.node.receive(frame, from: NodeID(sender))
+        }
+        return !frames.isEmpty
+    }
+
+    func settle() {
+        for _ in 0..<1000 {
+            for id in members.keys.sorted() { run(id) }
+            if !deliver() { return }
+        }
+        Issue.record("the nodes never stop sending")
+    }
+
+    /// Advances the clock in steps of 50 ms until the condition holds, for at most 30 s.
+    func run(until goal: Comment, _ isReached: () throws -> Bool) throws {
+        for _ in 0..<600 {
+            settle()
+            if try isReached() { return }
+            now = now + .milliseconds(50)
+            for member in members.values { member.environment.advance(by: .milliseconds(50)) }
+        }
+        try #require(try isReached(), goal)
+    }
+
+    func advance(by duration: Duration) throws {
+        let end = now + duration
+        try run(until: "time passes") { now >= end }
+    }
+
+    /// Sends a request with a flexible version to node 1, and waits for the response.
+    func send<Response: ResponseMessage>(_ request: some RequestMessage, version: Int16) throws -> Response {
+        let output = ScriptedOutput(highWatermark: 1 << 20)
+        let connection = try #require(members[1]).cores[0].gateway.door.open(
+            remote: "198.51.100.7:4242", listener: ListenerName("PLAINTEXT"), output: output, at: now)
+        output.connection = connection
+        var writer = WireWriter()
+        let bytes = try request.frame(correlationId: 7, clientId: "tester", version: version, with: &writer).joined()
+        connection.received(try #require(bytes), at: now)
+        var received: ByteBuffer?
+        try run(until: "the response arrives") {
+            received = output.takeFrame()
+            return received != nil
+        }
+        var frame = try #require(received)
+        frame.moveReaderIndex(forwardBy: 5)
+        return try Response.decode(frame.slice(), version: version)
+    }
+
+    private final class Network: Sendable {
+        private let frames = Mutex<[(PeerFrame, sender: Int32, receiver: Int32)]>([])
+
+        func add(_ frame: PeerFrame, from sender: Int32, to receiver: Int32) { frames.withLock { $0.append((frame, sender, receiver)) } }
+
+        func take() -> [(PeerFrame, sender: Int32, receiver: Int32)] {
+            frames.withLock { frames in
+                defer { frames = [] }
+                return frames
+            }
+        }
+    }
+
+    private struct Links: PeerLinks {
+        let network: Network
+        let sender: Int32
+
+        func send(_ frame: PeerFrame, to node: NodeID) { network.add(frame, from: sender, to: node.rawValue) }
+    }
+}
