@@ -99,9 +99,11 @@ extension Transactions {
         guard let transaction = image.transactions[name], let (commits, producer) = transaction.outcome, let open = open[name] else {
             return nil
         }
+        // After a rotation the next transaction has another producer id, so every record under this one belongs to the transaction that ends.
+        let raisesEpoch = !transaction.carried.isEmpty && transaction.producer.id == producer.id
         return TransactionOutcome(
             name: name, serial: transaction.serial, commits: commits && (mutant != .outcomeForgotten || open.toldAt == nil),
-            producer: producer, participants: open.unwritten.sorted(), raisesEpoch: !transaction.carried.isEmpty)
+            producer: producer, participants: open.unwritten.sorted(), raisesEpoch: raisesEpoch)
     }
 
     /// How long participants have to write an outcome before they are told again.

@@ -26,9 +26,8 @@ extension Transactions {
         guard expected == nil || expected == known.producer || (expected == known.former && known.endedAs != nil) else {
             return decision.answer(reply, .failure(.producerFenced))
         }
-        if known.endedAs == nil, isOpen(name, known) {
-            let fenced = known.producer.next
-            decide(commits: false, name, endedAs: fenced, next: fenced, former: expected, &decision)
+        if known.endedAs == nil, isOpen(name, known), !fence(name, known, former: expected, &decision) {
+            return decision.answer(reply, .failure(.coordinatorLoadInProgress))
         }
         // Until the outcome is written it waits, and asks again.
         guard image.transactions[name]?.endedAs == nil else { return decision.answer(reply, .failure(.concurrentTransactions)) }
@@ -42,6 +41,16 @@ extension Transactions {
         guard let next = successor(of: producer) else { return decision.answer(reply, .failure(.coordinatorLoadInProgress)) }
         log(.initialized(next, former: former, timeoutMilliseconds: timeoutMilliseconds), of: name, in: &decision)
         decision.answer(reply, .success(next))
+    }
+
+    /// Aborts the open transaction and fences its producer. The producer id rotates if its epochs are exhausted (KAFKA-20090).
+    /// - Parameter former: the identity with which the fenced client may continue.
+    /// - Returns: false if a new producer id is needed and none is available yet. Nothing has changed then.
+    func fence(_ name: String, _ known: TransactionImage, former: ProducerIdentity?, _ decision: inout Decision<TransactionRecord>) -> Bool
+    {
+        guard let next = successor(of: known.producer) else { return false }
+        decide(commits: false, name, endedAs: known.producer.next, next: next, former: former, &decision)
+        return true
     }
 
     /// - Returns: nil if a new id is needed, and none is at hand.

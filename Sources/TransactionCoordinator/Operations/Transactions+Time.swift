@@ -40,8 +40,7 @@ extension Transactions {
 
     func abortLate(_ name: String, _ known: TransactionImage, _ decision: inout Decision<TransactionRecord>) {
         // Its client may go on as the next one, if it asks.
-        let fenced = known.producer.next
-        decide(commits: false, name, endedAs: fenced, next: fenced, former: known.producer, &decision)
+        if !fence(name, known, former: known.producer, &decision) { watch(name, for: Self.retryPause, at: decision.now) }
     }
 
     func forgetIdle(_ decision: inout Decision<TransactionRecord>) {
