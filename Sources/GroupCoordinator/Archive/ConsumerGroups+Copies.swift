@@ -7,7 +7,7 @@ extension ConsumerGroups {
         case .offsets, .offsetsRemoved, .deleted: uncopied?.note(group)
         case .transactionEnded(let transaction, let commits, _):
             if commits { for group in image.transactional.groups(of: transaction.producerID) { uncopied?.note(group) } }
-        case .generation, .assignment, .membersRemoved, .memberReplaced, .transactionalOffsets: break
+        case .generation, .assignment, .membersRemoved, .memberReplaced, .transactionalOffsets, .latestPendingOffsets: break
         }
     }
 

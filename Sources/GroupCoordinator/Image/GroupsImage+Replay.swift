@@ -22,9 +22,12 @@ extension GroupsImage {
         case .transactionalOffsets(let changes, let transaction, let time):
             featureLevel = max(featureLevel, GroupRecord.transactionLevel)
             transactional.commit(changes, of: record.group, in: transaction, at: time)
+        case .latestPendingOffsets(let partitions, let producer):
+            featureLevel = max(featureLevel, GroupRecord.offsetOrderLevel)
+            transactional.noteLatest(producer, for: partitions, of: record.group)
         case .transactionEnded(let transaction, let commits, let time):
             featureLevel = max(featureLevel, GroupRecord.transactionLevel)
-            for (group, offsets) in transactional.end(transaction, at: time) where commits {
+            for (group, offsets) in transactional.end(transaction, commits: commits, at: time) where commits {
                 groups[group, default: GroupImage(madeAt: time)].commit(offsets.changes)
             }
         }

@@ -17,6 +17,7 @@ public struct TransactionalOffsets: Equatable, Sendable {
     var producers: [Int64: Producer] = [:]
     /// By group, and by producer id.
     var offsets = NameTable<[Int64: OffsetTable]>()
+    var order = PendingOffsetOrder()
     /// When those that have nothing open were last looked through.
     var sweptAt = WallTime(milliseconds: 0)
 
@@ -41,9 +42,27 @@ public struct TransactionalOffsets: Equatable, Sendable {
         offsets[group]?.values.contains { $0[topic, partition] != nil } ?? false
     }
 
+    /// The producers with a pending offset for the partition, in no order.
+    func writers(of partition: GroupPartition, in group: String) -> [Int64] {
+        offsets[group]?.compactMap { $1[partition.topic, partition.partition] == nil ? nil : $0 } ?? []
+    }
+
+    /// Those of `changes` for which several producers have a pending offset.
+    func overlapping(_ changes: [GroupRecord.OffsetChange], in group: String) -> [GroupPartition] {
+        guard offsets[group]?.count ?? 0 > 1 else { return [] }
+        return changes.map(\.partition).filter { writers(of: $0, in: group).count > 1 }
+    }
+
+    mutating func noteLatest(_ producer: Int64, for partitions: [GroupPartition], of group: String) {
+        for partition in partitions {
+            let pending = writers(of: partition, in: group)
+            if pending.contains(producer) { order.noteWrite(by: producer, to: partition, of: group, pending: pending) }
+        }
+    }
+
     mutating func commit(_ changes: [GroupRecord.OffsetChange], of group: String, in transaction: GroupTransaction, at time: WallTime) {
         let id = transaction.producerID
-        if let open = producers[id]?.open, open != transaction.number { forget(id) }
+        if let open = producers[id]?.open, open != transaction.number { forget(id, commits: false) }
         var producer = producers.removeValue(forKey: id) ?? Producer(changedAt: time)
         producer.open = transaction.number
         producer.groups.insert(Name(group))
@@ -53,10 +72,10 @@ public struct TransactionalOffsets: Equatable, Sendable {
     }
 
     /// - Returns: what the transaction would commit, in order of the groups.
-    mutating func end(_ transaction: GroupTransaction, at time: WallTime) -> [(group: String, offsets: OffsetTable)] {
+    mutating func end(_ transaction: GroupTransaction, commits: Bool, at time: WallTime) -> [(group: String, offsets: OffsetTable)] {
         let id = transaction.producerID
         var ended: [(group: String, offsets: OffsetTable)] = []
-        if let open = producers[id]?.open, open <= transaction.number { ended = forget(id) }
+        if let open = producers[id]?.open, open <= transaction.number { ended = forget(id, commits: commits) }
         producers[id, default: Producer(changedAt: time)].ended = max(producers[id]?.ended ?? 0, transaction.number)
         producers[id]?.changedAt = time
         sweep(at: time)
@@ -68,21 +87,26 @@ public struct TransactionalOffsets: Equatable, Sendable {
         guard let producers = offsets[group]?.keys else { return }
         let partitions = partitions()
         for id in producers { offsets[group]?[id]?.remove(partitions) }
+        order.remove(partitions, of: group)
     }
 
     mutating func remove(_ group: String) {
         guard let producers = offsets[group]?.keys else { return }
         offsets[group] = nil
+        order.remove(group)
         for id in producers { self.producers[id]?.groups.remove(Name(group)) }
     }
 
     /// Those of one producer, which is none of a transaction's then.
     @discardableResult
-    private mutating func forget(_ id: Int64) -> [(group: String, offsets: OffsetTable)] {
+    private mutating func forget(_ id: Int64, commits: Bool) -> [(group: String, offsets: OffsetTable)] {
         let groups = producers[id]?.groups ?? []
         producers[id]?.groups = []
         producers[id]?.open = nil
         return groups.sorted().map(\.text).compactMap { group in
+            for (partition, superseded) in order.end(id, in: group, commits: commits) {
+                for other in superseded { offsets[group]?[other]?.remove(partition) }
+            }
             let table = offsets[group]?.removeValue(forKey: id)
             if offsets[group]?.isEmpty ?? false { offsets[group] = nil }
             return table.map { (group, $0) }

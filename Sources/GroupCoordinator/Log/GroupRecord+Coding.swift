@@ -13,13 +13,17 @@ extension GroupRecord {
         case deleted = 7
         case transactionalOffsets = 8
         case transactionEnded = 9
+        case latestPendingOffsets = 10
     }
 
     /// One number for records of all kinds and for the image: they share what they are made of.
     /// 2 added the offsets of transactions to the image.
-    static let versions = FormatVersions(since: 1, transactionLevel)
+    /// 3 added their order.
+    static let versions = FormatVersions(since: 1, transactionLevel, offsetOrderLevel)
     /// The feature level that transactions come with.
     static let transactionLevel: Int16 = 3
+    /// The feature level from which pending transactional offsets keep the order in which they were written.
+    static let offsetOrderLevel: Int16 = 10
 
     public func encode(into writer: inout EntryWriter) {
         var packed = PackedWriter(Self.versions.written(at: writer.featureLevel))
@@ -61,6 +65,10 @@ extension GroupRecord {
             packed.transaction(transaction)
             packed.flag(commits)
             packed.signed(time.milliseconds)
+        case .latestPendingOffsets(let partitions, let producer):
+            packed.begin(.latestPendingOffsets, group)
+            packed.partitions(partitions)
+            packed.signed(producer)
         }
         packed.finish(into: &writer)
     }
@@ -106,6 +114,7 @@ extension GroupRecord {
             let transaction = try packed.transaction()
             let (changes, time) = try packed.offsets()
             change = .transactionalOffsets(changes, in: transaction, at: time)
+        case .latestPendingOffsets: change = .latestPendingOffsets(try packed.partitions(), producerID: try packed.signed())
         case .transactionEnded:
             change = .transactionEnded(
                 try packed.transaction(), commits: try packed.flag(), at: WallTime(milliseconds: try packed.signed()))

@@ -31,6 +31,8 @@ public struct GroupRecord: CoordinatorRecord, Equatable {
         case transactionalOffsets([OffsetChange], in: GroupTransaction, at: WallTime)
         /// The transaction has its outcome, for all groups of the shard; the record names none.
         case transactionEnded(GroupTransaction, commits: Bool, at: WallTime)
+        /// The producer's pending offsets for these partitions were written after those of all other open transactions. Since feature level 10.
+        case latestPendingOffsets([GroupPartition], producerID: Int64)
     }
 
     public struct OffsetChange: Equatable, Sendable {

@@ -14,6 +14,7 @@ extension GroupsImage {
             packed.group(group)
         }
         if version >= 2 { packed.transactional(transactional) }
+        if version >= 3 { packed.order(transactional.order) }
         packed.finish(into: &writer)
     }
 
@@ -30,7 +31,9 @@ extension GroupsImage {
                 groups[name] = try packed.group()
                 previous = Name(name)
             }
-            return (groups, packed.version >= 2 ? try packed.transactional() : TransactionalOffsets())
+            var transactional = packed.version >= 2 ? try packed.transactional() : TransactionalOffsets()
+            if packed.version >= 3 { transactional.order = try packed.order() }
+            return (groups, transactional)
         }
         featureLevel = reader.featureLevel
     }
@@ -84,9 +87,38 @@ extension PackedWriter {
             }
         }
     }
+
+    fileprivate mutating func order(_ order: PendingOffsetOrder) {
+        count(order.writers.count)
+        for (group, writers) in order.writers.inOrder {
+            text(group)
+            let sorted = writers.sorted { ($0.key.topic, $0.key.partition) < ($1.key.topic, $1.key.partition) }
+            partitions(sorted.map(\.key))
+            for (_, producers) in sorted {
+                count(producers.count)
+                for producer in producers { signed(producer) }
+            }
+        }
+    }
 }
 
 extension PackedReader {
+    fileprivate mutating func order() throws(EntryCodingError) -> PendingOffsetOrder {
+        var order = PendingOffsetOrder()
+        var previous: Name?
+        for _ in 0..<(try count(elementBytes: 2)) {
+            let group = try text()
+            try inOrder(previous, Name(group))
+            previous = Name(group)
+            for partition in try partitions() {
+                var producers: [Int64] = []
+                for _ in 0..<(try count()) { producers.append(try signed()) }
+                order.set(producers, for: partition, of: group)
+            }
+        }
+        return order
+    }
+
     fileprivate mutating func transactional() throws(EntryCodingError) -> TransactionalOffsets {
         var transactional = TransactionalOffsets()
         transactional.sweptAt = WallTime(milliseconds: try signed())

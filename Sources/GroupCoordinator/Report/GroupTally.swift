@@ -13,7 +13,7 @@ public struct GroupTally: Sendable {
         case .generation(let generation):
             // A rebalance has a cause; should none be noted, it was under way when this node began to lead.
             rebalances[generation.fact.causes.first?.kind ?? .coordinatorMoved, default: 0] += 1
-        case .assignment, .membersRemoved, .memberReplaced, .offsetsRemoved, .deleted, .transactionEnded: break
+        case .assignment, .membersRemoved, .memberReplaced, .offsetsRemoved, .deleted, .transactionEnded, .latestPendingOffsets: break
         }
     }
 }

@@ -20,7 +20,9 @@ public final class RebalanceMeter {
             joins.note(nanoseconds: Self.nanoseconds(generation.fact.joinMilliseconds))
             if let line = news.line(group, generation.fact) { log(line) }
         case .assignment(_, _, let milliseconds): syncs.note(nanoseconds: Self.nanoseconds(milliseconds))
-        case .offsets, .membersRemoved, .memberReplaced, .offsetsRemoved, .deleted, .transactionalOffsets, .transactionEnded: break
+        case .offsets, .membersRemoved, .memberReplaced, .offsetsRemoved, .deleted, .transactionalOffsets, .transactionEnded,
+            .latestPendingOffsets:
+            break
         }
     }
 

@@ -90,4 +90,49 @@ import Testing
         try host.commit("g", [("t", 0, 10)])
         #expect(try commit(20, in: 1, generation: 3, member: "m") == .unknownMemberId)
     }
+
+    @Test(arguments: [true, false]) func theOffsetWrittenLastWinsWhicheverMarkerComesFirst(changesLeader: Bool) throws {
+        host.featureLevel = 10
+        _ = try commit(5, in: 1, by: 8)
+        _ = try commit(10, in: 1, by: 7)
+        if changesLeader { try host.changeLeader() }
+        try end(1, commits: true, by: 7)
+        try end(1, commits: true, by: 8)
+        #expect(try offset(requireStable: true) ?? (.none, 0) == (.none, 10))
+        #expect(host.differences == 0)
+    }
+
+    /// The model is Kafka's rule: a commit applies an offset only if it was written after the one that the group has.
+    @Test(arguments: 1...20 as ClosedRange<UInt64>) func overlappingTransactionsFollowTheOrderOfWrites(seed: UInt64) throws {
+        host.featureLevel = 10
+        var random = SeededRandom(seed: seed)
+        var (pending, numbers, expected): ([Int64: Int64], [Int64: UInt64], Int64) = ([:], [:], -1)
+        // Each write uses its step as the offset, so the largest offset is the latest write.
+        for step in 0..<300 as Range<Int64> {
+            let producer = Int64.random(in: 1...4, using: &random)
+            switch Int.random(in: 0..<12, using: &random) {
+            case 0: try host.changeLeader()
+            case 1:
+                try host.commit("g", [("t", 0, step)])
+                expected = step
+            case 2...7:
+                #expect(try commit(step, in: numbers[producer, default: 1], by: producer) == ErrorCode.none)
+                pending[producer] = step
+            default:
+                let commits = random.chance(0.6)
+                try end(numbers[producer, default: 1], commits: commits, by: producer)
+                numbers[producer, default: 1] += 1
+                if let written = pending.removeValue(forKey: producer), commits { expected = max(expected, written) }
+            }
+            try #require(try offset()?.1 == expected, "seed \(seed), step \(step)")
+        }
+        #expect(host.differences == 0)
+    }
+
+    @Test func olderNodesGetNoRecordThatTheyCannotRead() throws {
+        host.featureLevel = 9
+        _ = try commit(5, in: 1, by: 8)
+        _ = try commit(10, in: 1, by: 7)
+        #expect(host.log.count == 2 && host.committed.featureLevel == GroupRecord.transactionLevel)
+    }
 }

@@ -17,6 +17,8 @@ final class OffsetsHost {
     private(set) var now = Instant(nanoseconds: 5_000_000_000)
     /// Set by the last step.
     private(set) var confirmsLeadership = false
+    /// The cluster's feature level.
+    var featureLevel: Int16 = 1
     private var wallOrigin: Int64 = 1_790_000_000_000
     /// Steps after which the images differed: a fault that tests look for.
     private(set) var differences = 0
@@ -41,7 +43,7 @@ final class OffsetsHost {
     var wallTime: WallTime { WallTime(milliseconds: wallOrigin + now.nanoseconds / 1_000_000) }
 
     func perform(_ operation: (ConsumerGroups, inout Decision<GroupRecord>) -> Void) throws {
-        var decision = Decision<GroupRecord>(now: now, wallTime: wallTime)
+        var decision = Decision<GroupRecord>(now: now, wallTime: wallTime, featureLevel: featureLevel)
         operation(groups, &decision)
         confirmsLeadership = decision.confirmsLeadership
         for record in decision.records {

@@ -20,7 +20,7 @@ struct RandomRecords {
     mutating func records(_ count: Int) -> [GroupRecord] { (0..<count).map { _ in record() } }
 
     private mutating func change() -> GroupRecord.Change {
-        switch number(0...24) {
+        switch number(0...26) {
         case 0...2: .generation(generation())
         case 3...4: .assignment(generation: generationNumber(), byMember: assignments(), syncMilliseconds: number(0...5000))
         case 5...6: .membersRemoved(some { $0.memberID() }, at: time())
@@ -35,6 +35,7 @@ struct RandomRecords {
             .transactionEnded(
                 GroupTransaction(producerID: number(1...3), number: UInt64(number(1...5))), commits: number(0...1) == 1,
                 at: WallTime(milliseconds: clock))
+        case 24...25: .latestPendingOffsets(some { $0.partition() }, producerID: number(1...3))
         default: .deleted
         }
     }

@@ -55,6 +55,10 @@ extension ConsumerGroups {
         if !changes.isEmpty {
             if mutant == .offsetsCountEarly { log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision) }
             log(.transactionalOffsets(changes, in: transaction, at: decision.wallTime), of: request.groupId, in: &decision)
+            let overlapping = image.transactional.overlapping(changes, in: request.groupId)
+            if !overlapping.isEmpty, decision.featureLevel >= GroupRecord.offsetOrderLevel {
+                log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
+            }
         }
         decision.answer(reply, response)
     }
