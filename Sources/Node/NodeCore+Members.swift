@@ -113,7 +113,8 @@ extension NodeCore {
     private func leaveGroups(_ image: MetadataImage) {
         guard hasLookedForLeftovers else { return }
         let kept = image.groupsKept(by: node.configuration.id)
-        for group in replication.groups where group != .metadata && !kept.contains(group) && replication.isDispensable(group) {
+        for group in replication.groups where group != .metadata && !kept.contains(group) {
+            guard replication.isDispensable(group) || (node.hasCaughtUp && replication.isIgnoredByLeader(group)) else { continue }
             node.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its replica from this node")
             engine.remove(group)
             gateway.coordinators.remove(group)

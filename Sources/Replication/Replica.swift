@@ -27,6 +27,8 @@ public final class Replica {
     /// Terms whose leader has become known here, and the newest of them; for people who look for a fault.
     private(set) var elections: UInt64 = 0
     private var ledTerm = Term.zero
+    /// Since when this replica has known no leader; nil: it knows one.
+    private(set) var leaderlessSince: Instant?
     /// An entry on its way to being committed, and since when: one at a time tells how long it takes.
     private var timed: (index: LogIndex, since: Instant)?
     /// What the machine was last told.
@@ -61,6 +63,7 @@ public final class Replica {
         self.raft = raft
         self.checkpointed = checkpointed
         self.core = core
+        leaderlessSince = core.environment.clock.now
     }
 
     /// The node that this replica stands on.
@@ -140,6 +143,7 @@ public final class Replica {
 
     /// Looks at who leads now.
     func noteLeader(_ raft: RaftGroup.Look) {
+        leaderlessSince = raft.leader == nil ? leaderlessSince ?? core.environment.clock.now : nil
         guard raft.leader != nil, raft.term != ledTerm else { return }
         ledTerm = raft.term
         elections += 1

@@ -245,7 +245,7 @@ public final class ReplicationCore {
         replica.appliedTerm = position.term
         replica.idleTicks = 0
         replica.raft.applied(through: position.index)
-        replica.raft.compact(to: compactionPoint(of: replica))
+        replica.raft.compact(to: max(compactionPoint(of: replica), replica.machine.snapshotOnlyThrough))
         if let took = replica.finishTimed(through: position.index) {
             tally.commits[GroupKind(replica.group), default: DurationHistogram()].note(nanoseconds: took.nanosecondsSaturating)
         }

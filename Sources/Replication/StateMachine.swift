@@ -40,6 +40,14 @@ public protocol StateMachine: AnyObject {
     /// - Returns: nil if the bytes do not read (the machine has logged why).
     func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)?
 
+    /// The last applied entry that is valid only for the members of its time. The Raft log is truncated through it, so a member that joins later gets a
+    /// snapshot in its place.
+    var snapshotOnlyThrough: LogIndex { get }
+
+    /// Called on the leader before it adds members.
+    /// - Returns: false while an entry that is valid only for the current members is not yet applied. The leader tries again later.
+    func prepareToAdd(_ members: [VoterID]) -> Bool
+
     /// An intake that was saved before the node stopped; asked once, when the group is opened.
     func resumeSnapshot() -> (any SnapshotIntake)?
 
@@ -54,6 +62,10 @@ public protocol StateMachine: AnyObject {
 extension StateMachine {
     /// A machine without files of its own.
     public func removeFiles(then: @escaping @Sendable () -> Void) { then() }
+
+    /// A machine whose entries are valid for any member.
+    public var snapshotOnlyThrough: LogIndex { .zero }
+    public func prepareToAdd(_ members: [VoterID]) -> Bool { true }
 
     /// A machine without records.
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }

@@ -15,6 +15,8 @@ public struct InstallJob: Sendable {
     var files: [any DiskFile] = []
     /// The segments that move, if there are any.
     var moves: [SegmentID] = []
+    /// The generation that they get, so that their file names differ from those of the segments that they replace.
+    var generation: UInt32 = 0
     var manifest: [UInt8] = []
     /// Segments that are gone with it.
     var obsolete: [SegmentID] = []
@@ -23,7 +25,7 @@ public struct InstallJob: Sendable {
 
     /// Does it. Blocks.
     public func run() -> InstallResult {
-        var result = InstallResult()
+        var result = InstallResult(generation: generation)
         do throws(DiskError) {
             if mutant != .installNotSynced {
                 for file in files { try file.sync() }
@@ -37,9 +39,10 @@ public struct InstallJob: Sendable {
         result.isUndecided = true
         do throws(DiskError) {
             for base in moves {
-                try disk.rename("\(stage)/\(SegmentFiles.log(base))", to: path(SegmentFiles.log(base)))
+                let target = SegmentID(baseOffset: base.baseOffset, generation: generation)
+                try disk.rename("\(stage)/\(SegmentFiles.log(base))", to: path(SegmentFiles.log(target)))
                 // What an index from elsewhere says is not known to be about this file.
-                try disk.removeIfThere(path(SegmentFiles.index(base)))
+                try disk.removeIfThere(path(SegmentFiles.index(target)))
             }
             if mutant != .installNotSynced {
                 if !moves.isEmpty { try disk.syncDirectory(directory) }
@@ -78,4 +81,6 @@ public struct InstallResult: Sendable {
     /// What went wrong, if anything. If ``isDurable`` all the same, only files to be removed were left.
     public internal(set) var failure: DiskError?
     var removed: [SegmentID] = []
+    /// See ``InstallJob/generation``.
+    let generation: UInt32
 }

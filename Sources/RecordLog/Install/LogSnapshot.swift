@@ -11,6 +11,8 @@ public struct LogSnapshot: Hashable, Sendable {
     public var epochStart: Int64
     /// See ``PartitionLog/Opened/ownerState``.
     public var ownerState: ByteBuffer
+    /// The staged records replace all records of the log. Otherwise they follow them.
+    public var replacesRecords = false
 
     public init(
         applied: AppliedPosition, startOffset: Int64, endOffset: Int64, epochs: EpochTable, epochStart: Int64? = nil, ownerState: ByteBuffer

@@ -5,12 +5,15 @@ extension PartitionLog {
     /// of its own. Nothing may be appended to either before the job has run.
     ///
     /// - Precondition: no checkpoint of either is under way; `stage` begins at this log's end (one that began earlier was cut by
-    ///   ``advanceStage(_:)``), or where the snapshot begins, if that is later; it ends where the snapshot ends.
+    ///   ``advanceStage(_:)``), or where the snapshot begins, if that is later; it ends where the snapshot ends. With
+    ///   ``LogSnapshot/replacesRecords``, `stage` begins where the snapshot begins, and no compaction is running.
     /// - Throws: only if the directory of a partition without records cannot be made, or a segment cannot be opened.
     public func beginInstall(_ snapshot: LogSnapshot, of stage: PartitionLog) throws(RecordLogError) -> InstallJob {
         invariant(!checkpointInFlight && !stage.checkpointInFlight, "a snapshot must not be installed while a checkpoint runs")
-        invariant(stage.segments.first.map { $0.baseOffset >= endOffset } ?? true, "a staged segment must not overlap an existing segment")
-        invariant(stage.coveredFrom.map { $0 <= max(endOffset, snapshot.startOffset) } ?? true, "staged records must leave no gap")
+        invariant(!snapshot.replacesRecords || !isCleaning, "segments are not replaced while they are compacted")
+        let keptEnd = snapshot.replacesRecords ? 0 : endOffset
+        invariant(stage.segments.first.map { $0.baseOffset >= keptEnd } ?? true, "a staged segment must not overlap an existing segment")
+        invariant(stage.coveredFrom.map { $0 <= max(keptEnd, snapshot.startOffset) } ?? true, "staged records must leave no gap")
         invariant(
             snapshot.endOffset >= endOffset && snapshot.startOffset >= startOffset,
             "a snapshot must not move the log start offset or the log end offset backwards")
@@ -20,18 +23,22 @@ extension PartitionLog {
         }
         var job = InstallJob(
             disk: disk, directory: directory, stage: stage.directory, isFirst: !isDirectoryDurable, mutant: configuration.mutant)
-        let kept = segments.filter { $0.endOffset > snapshot.startOffset }
+        let kept = segments.filter { !snapshot.drops($0) }
         for segment in kept where segment.isDirty { job.files.append(try file(of: segment)) }
         for segment in stage.segments where segment.isDirty { job.files.append(try stage.file(of: segment)) }
         job.moves = stage.segments.map(\.id)
-        job.obsolete = obsolete + segments.filter { $0.endOffset <= snapshot.startOffset }.map(\.id)
+        job.obsolete = obsolete + segments.filter(snapshot.drops).map(\.id)
+        if snapshot.replacesRecords { job.generation = job.obsolete.map { $0.generation + 1 }.max() ?? 0 }
+        var staged = stage.segments.map(Manifest.SegmentEntry.init)
+        for place in staged.indices { staged[place].id.generation = job.generation }
         var epochs = snapshot.epochs
         epochs.removeBelow(snapshot.epochStart)
         job.manifest =
             Manifest(
                 applied: snapshot.applied, startOffset: snapshot.startOffset, endOffset: snapshot.endOffset,
-                segments: (kept + stage.segments).map(Manifest.SegmentEntry.init), epochs: epochs, marks: marks(after: snapshot),
-                ownerState: Array(snapshot.ownerState.readableBytesView), cleanedUpTo: cleanedUpTo, hasHoles: hasHoles || stage.hasHoles
+                segments: kept.map(Manifest.SegmentEntry.init) + staged, epochs: epochs, marks: marks(after: snapshot),
+                ownerState: Array(snapshot.ownerState.readableBytesView), cleanedUpTo: cleanedUpTo,
+                hasHoles: hasHoles || stage.hasHoles || snapshot.replacesRecords
             ).encoded()
         return job
     }
@@ -39,10 +46,11 @@ extension PartitionLog {
     /// The snapshot is in place: this log has its state. `stage` is no log any more.
     public func finishInstall(_ result: InstallResult, _ snapshot: LogSnapshot, of stage: PartitionLog) {
         invariant(result.isDurable, "an installed snapshot must be durable")
-        let gone = segments.filter { $0.endOffset <= snapshot.startOffset }.map(\.id)
-        segments.removeAll { $0.endOffset <= snapshot.startOffset }
+        let gone = segments.filter(snapshot.drops).map(\.id)
+        segments.removeAll(where: snapshot.drops)
         for segment in stage.segments {
             // Opened again under its new name.
+            segment.id.generation = result.generation
             segment.file = nil
             segment.mayHaveIndexFile = false
             segment.indexFileCovers = 0
@@ -50,7 +58,7 @@ extension PartitionLog {
         marks = marks(after: snapshot)
         segments += stage.segments
         stage.segments = []
-        hasHoles = hasHoles || stage.hasHoles
+        hasHoles = hasHoles || stage.hasHoles || snapshot.replacesRecords
         for segment in segments { segment.durableSize = segment.size }
         startOffset = snapshot.startOffset
         endOffset = snapshot.endOffset
@@ -91,6 +99,11 @@ extension PartitionLog {
         marks.removeBelow(snapshot.startOffset)
         return marks
     }
+}
+
+extension LogSnapshot {
+    /// Whether installing the snapshot removes a segment of the log.
+    fileprivate func drops(_ segment: Segment) -> Bool { replacesRecords || segment.endOffset <= startOffset }
 }
 
 extension Manifest.SegmentEntry {

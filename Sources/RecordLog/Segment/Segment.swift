@@ -3,7 +3,7 @@ import Environment
 /// One segment file of a partition: batches from its base offset on. Confined to the partition's core.
 final class Segment {
     /// Names the file.
-    let id: SegmentID
+    var id: SegmentID
     /// Behind the last batch.
     var endOffset: Int64
     /// Bytes of the file that belong to the log. What may lie beyond is left of a write that failed, and is written over.

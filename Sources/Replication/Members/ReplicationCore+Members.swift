@@ -44,6 +44,7 @@ extension ReplicationCore {
         let newcomers = goal.voters.filter { !current.voters.contains($0) }
         let strangers = (newcomers + goal.learners).filter { !current.isMember($0) }
         if !strangers.isEmpty {
+            guard replica.machine.prepareToAdd(strangers) else { return .onTheWay }
             // They learn before they vote, so that the group does not wait for them. Those that shall only learn do not wait for the others either: a voter that is
             // wanted may be gone for good, and nobody can say so but who takes its place.
             change(replica, voters: current.voters, learners: current.learners + strangers)
@@ -113,6 +114,20 @@ extension ReplicationCore {
         if !replica.raft.configuration.isMember(voter) { return replica.raft.configurationIndex <= replica.raft.commit }
         guard let leader = leaders.leader(of: group), leader.node != voter.node, replica.raft.leader == nil else { return false }
         return leader.term > replica.raft.term
+    }
+
+    /// How long a connected leader must ignore a replica before the replica concludes that it was removed. A replica without a leader sends pre-votes
+    /// many times in this period, and a leader responds to a member's pre-vote with a heartbeat.
+    private static let ignoredMin: Duration = .seconds(5)
+
+    /// Whether the group's leader is connected and still ignores this replica. A member that was removed while it was down never receives that entry,
+    /// and the term need not have changed since.
+    public func isIgnoredByLeader(_ group: GroupID) -> Bool {
+        guard let replica = replicas[group], let since = replica.leaderlessSince, let leader = leaders.leader(of: group) else {
+            return false
+        }
+        return leader.node != voter.node && leader.term >= replica.raft.term && presence.isHere(leader.node)
+            && environment.clock.now - since >= Self.ignoredMin
     }
 
     // MARK: - Leadership

@@ -141,6 +141,13 @@ extension Partition {
         proposeCleaned()
     }
 
+    /// See ``StateMachine/prepareToAdd(_:)``. A returning member may have deleted the log whose compaction it reported earlier.
+    public func prepareToAdd(_ members: [VoterID]) -> Bool {
+        for member in members { leadership?.cleaned[member] = nil }
+        guard let leadership else { return false }
+        return leadership.commands.isEmpty || leadership.cleanedProposed <= image.cleanedUpTo
+    }
+
     /// How far this replica has; nil if that is nothing new to the leader.
     public var cleanedNews: Int64? {
         let cleaned = log.durablyCleanedUpTo

@@ -155,6 +155,7 @@ extension Partition: StateMachine {
             image.expire(before: before)
         case .noteCleaned(let offset):
             image.cleanedUpTo = max(image.cleanedUpTo, offset)
+            if image.transactions.aborted.first.map({ $0.lastOffset < image.cleanedUpTo }) ?? false { snapshotOnlyThrough = entry.index }
             image.transactions.forgetAborted(below: image.cleanedUpTo)
             image.featureLevel = max(image.featureLevel, PartitionImage.compactionLevel)
         case .noteArchived(let segment):

@@ -1,7 +1,7 @@
 public import Environment
 import KafkaRecords
 import NIOCore
-import Raft
+public import Raft
 public import RecordLog
 public import Replication
 
@@ -37,6 +37,8 @@ public final class Partition {
     public internal(set) var cleanings = CleaningTally()
     /// Removed: every later call answers that it is unknown.
     var isRemoved = false
+    /// The last entry that dropped aborted transactions because all members had compacted their records away.
+    public internal(set) var snapshotOnlyThrough = LogIndex.zero
 
     /// - Parameter opened: the log as found on disk, or made new, with the owner's part of its manifest.
     public init(

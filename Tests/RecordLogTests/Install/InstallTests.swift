@@ -60,6 +60,27 @@ import Testing
         #expect(try fixture.segmentNames().allSatisfy { $0 >= 100 })
     }
 
+    /// The staged segments have the same base offsets as the old ones. Power is lost at each disk operation in turn.
+    @Test(arguments: 0..<80) func aCrashWhileRecordsAreReplacedLeavesAllOldOrAllNewRecords(change: Int) throws {
+        let fixture = try LogFixture(seed: UInt64(change))
+        let all = try TestBatch.row(from: 0, count: 40)
+        try fixture.log.append(Array(all[..<20]))
+        try fixture.log.checkpoint(applied: 20)
+        let compacted = all.enumerated().filter { $0.offset % 3 != 1 }.map(\.element)
+        let stage = try openStage(fixture)
+        stage.beginWithHoles(at: 0)
+        try stage.append(compacted)
+        var snapshot = try snapshot(0, 40)
+        snapshot.replacesRecords = true
+        let job = try fixture.log.beginInstall(snapshot, of: stage)
+        fixture.disk.stop(afterChanges: change)
+        let result = job.run()
+        let isInstalled = try fixture.reopen(afterPowerLoss: true).applied.index == 1000
+        #expect(isInstalled || !result.isDurable)
+        #expect(isInstalled || change < 79, "the last case runs to the end")
+        #expect(try fixture.log.readAll() == (isInstalled ? compacted : Array(all[..<20])).bytes)
+    }
+
     @Test func aSnapshotWithoutRecordsIsInstalledWithoutAStage() throws {
         let fixture = try LogFixture()
         let stage = try openStage(fixture)

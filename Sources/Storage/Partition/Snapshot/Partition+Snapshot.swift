@@ -53,7 +53,9 @@ extension Partition {
             environment.log(.error, "Raft group \(group): the snapshot at \(mark.position) is older than the data committed on this node")
             return nil
         }
-        if let previous = previous as? PartitionIntake { return PartitionIntake(mark, snapshot, of: self, stage: previous.stage) }
+        if let previous = previous as? PartitionIntake {
+            return PartitionIntake(mark, snapshot, of: self, stage: previous.stage, stageCleanedUpTo: previous.cleanedUpTo)
+        }
         do throws(RecordLogError) {
             return PartitionIntake(mark, snapshot, of: self, stage: try openStage().log)
         } catch {

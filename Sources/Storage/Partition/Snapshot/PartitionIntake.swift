@@ -14,15 +14,25 @@ final class PartitionIntake: SnapshotIntake {
     private(set) var stage: PartitionLog
     private var isSaving = false
     private var hasRecords = false
+    /// The other replicas compacted past this one while it was not a member. Its records may include values whose tombstones are gone, and aborted
+    /// transactions that the snapshot no longer lists, so all records are fetched again.
+    private let replacesRecords: Bool
 
-    init(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot, of partition: Partition, stage: PartitionLog) {
+    /// See ``PartitionImage/cleanedUpTo``.
+    var cleanedUpTo: Int64 { snapshot.image.cleanedUpTo }
+
+    /// - Parameter stageCleanedUpTo: ``cleanedUpTo`` of the snapshot for which `stage` got its records.
+    init(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot, of partition: Partition, stage: PartitionLog, stageCleanedUpTo: Int64 = 0) {
         self.mark = mark
         self.snapshot = snapshot
         self.partition = partition
         self.stage = stage
+        replacesRecords = snapshot.image.cleanedUpTo > max(partition.log.cleanedUpTo, partition.image.cleanedUpTo, snapshot.startOffset)
+        // Staged records can be as stale as the partition's own, or begin after them.
+        if replacesRecords, stage.endOffset > 0, stageCleanedUpTo < cleanedUpTo || stage.startOffset > snapshot.startOffset { emptyStage() }
         // Whoever gave the earlier snapshot was further than who gave this one.
         if stage.endOffset > snapshot.endOffset { emptyStage() }
-        stage.advanceLogStart(to: snapshot.startOffset)
+        self.stage.advanceLogStart(to: snapshot.startOffset)
     }
 
     /// One that was saved before the node stopped; nil if what stands there does not read.
@@ -32,12 +42,15 @@ final class PartitionIntake: SnapshotIntake {
             snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark
         else { return nil }
         let mark = SnapshotMark(index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
-        self.init(mark, snapshot, of: partition, stage: opened.log)
+        self.init(mark, snapshot, of: partition, stage: opened.log, stageCleanedUpTo: snapshot.image.cleanedUpTo)
         hasRecords = true
     }
 
+    /// The end of the partition's own records that it keeps.
+    private var keptEnd: Int64 { replacesRecords ? 0 : partition.highWatermark }
+
     /// Behind what the partition and the stage have.
-    private var floor: Int64 { max(partition.highWatermark, stage.endOffset) }
+    private var floor: Int64 { max(keptEnd, stage.endOffset) }
 
     var needs: Range<Int64>? {
         align()
@@ -49,11 +62,11 @@ final class PartitionIntake: SnapshotIntake {
     /// Makes the stage follow the partition, where it does not any more.
     private func align() {
         guard !isSaving, let first = stage.coveredFrom else { return }
-        if first < partition.highWatermark {
+        if first < keptEnd {
             // The partition has applied entries meanwhile. That is seldom, and soon after the beginning: a leader sends no entries to whom it offers a
             // snapshot.
             if !partition.log.advanceStage(stage) { emptyStage() }
-        } else if first > max(partition.highWatermark, snapshot.startOffset) {
+        } else if first > max(keptEnd, snapshot.startOffset) {
             // The stage was saved, but the node stopped before the partition's own records were: the journal has them and does not know yet
             // whether they are committed.
             emptyStage()
@@ -165,6 +178,9 @@ final class PartitionIntake: SnapshotIntake {
         guard snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark else {
             throw SnapshotHeldUp("the snapshot at \(mark.position) contradicts the data committed on this node")
         }
+        guard !replacesRecords || !partition.log.isCleaning else {
+            throw SnapshotHeldUp("the segments that it replaces are being compacted")
+        }
         do throws(RecordLogError) {
             let job = try partition.log.beginInstall(logSnapshot, of: stage)
             return Checkpoint(work: {
@@ -185,9 +201,11 @@ final class PartitionIntake: SnapshotIntake {
     }
 
     private var logSnapshot: LogSnapshot {
-        LogSnapshot(
+        var log = LogSnapshot(
             applied: AppliedPosition(mark.position), startOffset: snapshot.startOffset, endOffset: snapshot.endOffset,
             epochs: snapshot.epochs, epochStart: snapshot.image.logStart(onNodes: snapshot.startOffset),
             ownerState: partition.ownerState(mark.configuration, snapshot.image))
+        log.replacesRecords = replacesRecords
+        return log
     }
 }

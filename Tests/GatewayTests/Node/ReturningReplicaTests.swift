@@ -1,0 +1,167 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import KafkaRecords
+import NIOCore
+import Node
+import NodeFixtures
+import Raft
+import Replication
+import Testing
+
+@testable import Storage
+
+/// A compacted partition moves off node 3 while that node is down, and the other replicas compact without it.
+@Suite final class ReturningReplicaTests {
+    private let cluster: ClusterFixture
+    private var group = GroupID(0)
+    /// Each batch gets a later timestamp, so each starts a segment.
+    private var timestamp: Int64 = 1_700_000_000_000
+
+    init() throws {
+        cluster = try ClusterFixture(nodes: 4) {
+            $0.settings = ["log.cleaner.backoff.ms": "100", "log.cleaner.enable": $0.id == NodeID(3) ? "false" : "true"]
+        }
+    }
+
+    private func engine(on node: Int32) -> EmbeddedEngine? {
+        cluster.members[node]?.cores.first { $0.engine.partition(group) != nil }?.engine
+    }
+
+    private func partition(on node: Int32) -> Partition? { engine(on: node)?.partition(group) }
+
+    private func create(on replicas: [Int32]) throws {
+        let configs = ["cleanup.policy": "compact", "segment.ms": "1", "delete.retention.ms": "100", "min.cleanable.dirty.ratio": "0.01"]
+        let request = CreateTopicsRequest.with {
+            $0.topics = [
+                .with { topic in
+                    (topic.name, topic.numPartitions, topic.replicationFactor) = ("kv", -1, -1)
+                    topic.assignments = [.with { $0.brokerIds = replicas }]
+                    topic.configs = configs.sorted { $0.key < $1.key }.map { name, value in .with { ($0.name, $0.value) = (name, value) } }
+                }
+            ]
+        }
+        let response: CreateTopicsResponse = try cluster.send(request, version: 7)
+        try #require(response.topics.map(\.errorCode) == [.none])
+        group = try #require(cluster.members[1]?.cores[0].gateway.metadata.partition("kv", 0)).group
+        try cluster.run(until: "node 1 leads") { partition(on: 1)?.leadership != nil }
+    }
+
+    private func move(to replicas: [Int32]) throws {
+        let request = AlterPartitionReassignmentsRequest.with {
+            $0.topics = [.with { ($0.name, $0.partitions) = ("kv", [.with { $0.replicas = replicas }]) }]
+        }
+        let response: AlterPartitionReassignmentsResponse = try cluster.send(request, version: 0)
+        try #require(response.responses.flatMap(\.partitions).map(\.errorCode) == [.none])
+        try cluster.run(until: "the reassignment completes") {
+            partition(on: 1)?.replica.configuration.voters.map(\.node.rawValue) == replicas
+                && cluster.members[1]?.cores[0].gateway.metadata.moves.isEmpty == true
+        }
+    }
+
+    private func write(_ key: String, _ value: String?, inTransaction: Bool = false) throws {
+        timestamp += 10
+        var options = RecordBatchBuilder.Options()
+        if inTransaction { (options.producerID, options.producerEpoch, options.baseSequence, options.isTransactional) = (7, 0, 0, true) }
+        var builder = RecordBatchBuilder(options)
+        try builder.append(key: ByteBuffer(string: key), value: value.map { ByteBuffer(string: $0) }, timestamp: timestamp)
+        var batch = AppendBatch(
+            bytes: try builder.finish(), recordCount: 1, maxTimestamp: timestamp, producerID: options.producerID,
+            producerEpoch: options.producerEpoch, baseSequence: options.baseSequence)
+        if inTransaction { (batch.isTransactional, batch.transaction) = (true, 1) }
+        var result: Result<AppendOutcome, StorageError>?
+        engine(on: 1)?.append(batch, to: group) { result = $0 }
+        try cluster.run(until: "the batch is committed") { result != nil }
+        _ = try result?.get()
+    }
+
+    private func abort() throws {
+        var result: Result<Void, StorageError>?
+        let end = TransactionEnd(producerID: 7, producerEpoch: 0, commits: false, serial: 1, coordinatorEpoch: 0)
+        engine(on: 1)?.endTransaction(end, in: group) { result = $0 }
+        try cluster.run(until: "the marker is committed") { result != nil }
+        try result?.get()
+    }
+
+    /// Writes filler records, which seal segments and trigger compaction, until the condition holds.
+    private func compact(until isDone: () throws -> Bool) throws {
+        for _ in 0..<40 where try !isDone() {
+            try write("filler", "x")
+            try cluster.advance(by: .milliseconds(200))
+        }
+        try #require(try isDone())
+    }
+
+    /// What a `read_committed` consumer gets from a replica, without the filler.
+    private func committed(on node: Int32) throws -> [String] {
+        let partition = try #require(self.partition(on: node))
+        var (found, offset): ([String], Int64) = ([], 0)
+        while offset < partition.highWatermark {
+            var search = partition.log.search(from: offset)
+            let bytes = try search.read(from: offset, upTo: partition.highWatermark, maxBytes: 1, minOneBatch: true).bytes()
+            let batch = try RecordBatch(parsing: bytes)
+            offset = batch.header.nextOffset
+            let isAborted =
+                batch.header.isTransactional && !partition.image.transactions.aborted(in: batch.header.baseOffset..<offset).isEmpty
+            guard !batch.header.isControl, !isAborted else { continue }
+            for record in try batch.records(limit: 1000) {
+                found.append("\(String(buffer: record.key ?? ByteBuffer()))=\(record.value.map { String(buffer: $0) } ?? "null")")
+            }
+        }
+        return found.filter { $0 != "filler=x" }
+    }
+
+    @Test func aSnapshotReplacesRecordsThatTheOthersCompactedAway() throws {
+        try create(on: [1, 2, 3])
+        try write("balance", "committed")
+        try write("user", "to be deleted")
+        try write("balance", "aborted", inTransaction: true)
+        try cluster.advance(by: .milliseconds(500))
+        try cluster.stop(3)
+        try abort()
+        try write("user", nil)
+        try move(to: [1, 2])
+        try compact { try committed(on: 1) == ["balance=committed"] && committed(on: 2) == ["balance=committed"] }
+        try cluster.start(3)
+        #expect(partition(on: 3)?.highWatermark ?? 3 == 3)
+        try move(to: [1, 2, 3])
+        #expect(try committed(on: 3) == ["balance=committed"])
+        try write("after", "return")
+        try cluster.advance(by: .milliseconds(500))
+        try cluster.stop(3)
+        try cluster.start(3)
+        try cluster.run(until: "node 3 opens its replica") { partition(on: 3) != nil }
+        #expect(try committed(on: 3) == ["balance=committed", "after=return"])
+    }
+
+    /// The leader keeps log entries for node 4, which is down, so node 3 could catch up without a snapshot.
+    @Test func aReplicaDoesNotForgetAbortedTransactionsThatItHasNotCompacted() throws {
+        try create(on: [1, 2, 3, 4])
+        try write("balance", "committed")
+        try write("balance", "aborted", inTransaction: true)
+        try abort()
+        try compact { partition(on: 1)?.leadership?.cleaned.values.filter { $0 > 3 }.count == 2 }
+        // A busy Raft group does not sleep, which would drop the entries.
+        try cluster.stop(4)
+        try write("filler", "x")
+        try cluster.stop(3)
+        try cluster.start(3)
+        try move(to: [1, 2, 4])
+        try compact { partition(on: 1)?.image.transactions.aborted.isEmpty == true }
+        try move(to: [1, 2, 3, 4])
+        #expect(try committed(on: 3) == ["balance=committed"])
+    }
+
+    @Test func aNodeRemovesAReplicaThatMovedAwayWhileItWasDown() throws {
+        try create(on: [1, 2, 3])
+        try write("key", "value")
+        try cluster.stop(3)
+        try move(to: [1, 2])
+        try cluster.start(3)
+        try cluster.run(until: "node 3 opens its replica") { partition(on: 3) != nil }
+        let disk = try #require(cluster.members[3]).environment.disk
+        try cluster.run(until: "node 3 removes its replica") { try partition(on: 3) == nil && !disk.exists("partitions/\(group)") }
+    }
+}
