@@ -73,6 +73,7 @@ extension ErrorCode {
     init(transaction error: ErrorCode, toCommitOffsets version: Int16) {
         self =
             switch error {
+            case .invalidTxnState where version >= 4: .transactionAbortable
             case .producerFenced: .invalidProducerEpoch
             case .concurrentTransactions, .coordinatorNotAvailable: .coordinatorLoadInProgress
             default: error

@@ -7,23 +7,31 @@ extension RecordBatch {
     /// - Parameters:
     ///   - limit: bytes that the records may decompress to.
     ///   - horizon: from when on tombstones and markers may go, in milliseconds since the epoch, if the batch does not say so yet (KIP-534); nil: it is not to say so.
+    ///     A horizon too far from a record's timestamp for a 64-bit delta is not set, so the batch keeps its tombstones.
     /// - Returns: nil if no record stays; the batch's own bytes if nothing changes.
     /// - Throws: as ``forEachRecord(limit:_:)``.
     public func cleaned(limit: Int, horizon: Int64?, _ stays: (RecordView) -> Bool) throws(RecordsError) -> ByteBuffer? {
         var flags: [Bool] = []
         var kept = 0
         var hasTombstones = false
+        var (first, oldest, newest) = (Int64(0), Int64.max, Int64.min)
         try forEachRecord(limit: limit) { record in
             let stays = stays(record)
             flags.append(stays)
             if stays {
+                if kept == 0 { first = record.timestamp }
+                (oldest, newest) = (min(oldest, record.timestamp), max(newest, record.timestamp))
                 kept += 1
-                if horizon != nil, record.value == nil || header.isControl { hasTombstones = true }
+                if record.value == nil || header.isControl { hasTombstones = true }
             }
             return true
         }
         guard kept > 0 else { return nil }
-        if kept == flags.count, header.hasDeleteHorizon || !hasTombstones { return bytes }
+        func canBeBase(_ base: Int64) -> Bool {
+            !oldest.subtractingReportingOverflow(base).overflow && !newest.subtractingReportingOverflow(base).overflow
+        }
+        let newHorizon = horizon.flatMap { hasTombstones && canBeBase($0) ? $0 : nil }
+        if kept == flags.count, header.hasDeleteHorizon || newHorizon == nil { return bytes }
 
         var options = RecordBatchBuilder.Options()
         options.codec = header.codec ?? .none
@@ -36,7 +44,8 @@ extension RecordBatch {
         options.baseSequence = header.baseSequence
         options.isTransactional = header.isTransactional
         options.isControl = header.isControl
-        options.deleteHorizon = header.hasDeleteHorizon ? header.baseTimestamp : hasTombstones ? horizon : nil
+        options.deleteHorizon = header.hasDeleteHorizon ? header.baseTimestamp : newHorizon
+        if !canBeBase(first) { options.baseTimestamp = header.baseTimestamp }
         var builder = RecordBatchBuilder(options, capacity: bytes.readableBytes)
         var failure: RecordsError?
         var number = 0

@@ -22,6 +22,8 @@ public struct RecordBatchBuilder: Sendable {
         public var isControl = false
         /// From when on tombstones of the batch may go (KIP-534); nil: that is not known yet. Stands where otherwise the time of the first record does.
         public var deleteHorizon: Int64?
+        /// The base of the records' timestamp deltas if there is no delete horizon; nil: the first record's timestamp.
+        var baseTimestamp: Int64?
 
         public init() {}
     }
@@ -85,7 +87,7 @@ public struct RecordBatchBuilder: Sendable {
         offsetDelta: Int32, timestamp: Int64, key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?, headerCount: Int,
         headerBytes: UnsafeRawBufferPointer
     ) throws(RecordsError) {
-        let base = options.deleteHorizon ?? (recordCount == 0 ? timestamp : baseTimestamp)
+        let base = options.deleteHorizon ?? options.baseTimestamp ?? (recordCount == 0 ? timestamp : baseTimestamp)
         let (timestampDelta, overflow) = timestamp.subtractingReportingOverflow(base)
         guard !overflow else { throw .invalid("Timestamps of one batch are too far apart") }
 

@@ -25,13 +25,16 @@ extension Partition {
         limitProducers()
     }
 
-    /// Makes room when more producers are known than may be: those with the oldest records go, an eighth of all.
+    /// At the limit, evicts the eighth of the producers that wrote least recently. Offsets give that order; record timestamps are the clients' choice.
     func limitProducers() {
         guard let leadership, image.producers.count > limits.recordLog.producersMax, leadership.commands.isEmpty else { return }
-        let timestamps = image.producers.filter { $0.value.transactionStart == nil }
-            .map { (leadership.producers[$0.key] ?? $0.value).lastTimestamp }.sorted()
-        guard !timestamps.isEmpty else { return }
-        // Of many with the same time all go.
-        proposeQuietly(.expireProducers(before: min(timestamps[timestamps.count / 8], .max - 1) + 1))
+        let idle = image.producers.filter { $0.value.transactionStart == nil }.map { leadership.producers[$0.key] ?? $0.value }
+        guard !idle.isEmpty else { return }
+        if replica.featureLevel >= PartitionImage.evictionLevel {
+            proposeQuietly(.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
+        } else {
+            // Older nodes can only expire by timestamp. All producers with the same timestamp go together.
+            proposeQuietly(.expireProducers(before: min(idle.map(\.lastTimestamp).sorted()[idle.count / 8], .max - 1) + 1))
+        }
     }
 }

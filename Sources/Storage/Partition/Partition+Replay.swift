@@ -29,7 +29,7 @@ extension Partition: StateMachine {
             case .batch(let bytes): batches.append(bytes, entry)
             case .endTransaction(let serial, let marker): batches.append(marker, entry, outcome: serial)
             case .advanceLogStart, .expireProducers, .noteArrival, .noteCleaned, .noteArchived, .advanceLocalStart, .notePublished,
-                .replaceArchived, .noteArchiveCleaned, .leaveArchive:
+                .replaceArchived, .noteArchiveCleaned, .leaveArchive, .evictProducers:
                 guard flush(&batches, upTo: position, &noted) else { return noted }
                 replay(content, entry)
                 noted = position + 1
@@ -153,6 +153,7 @@ extension Partition: StateMachine {
         case .advanceLogStart(let offset): advanceLogStart(to: min(offset, highWatermark))
         case .expireProducers(let before):
             image.expire(before: before)
+        case .evictProducers(let offset): image.evictProducers(below: offset)
         case .noteCleaned(let offset):
             image.cleanedUpTo = max(image.cleanedUpTo, offset)
             if image.transactions.aborted.first.map({ $0.lastOffset < image.cleanedUpTo }) ?? false { snapshotOnlyThrough = entry.index }

@@ -32,6 +32,8 @@ public enum PartitionEntry: Equatable, Sendable {
     case noteArchiveCleaned(upTo: Int64)
     /// The topic has left the archive: what stands there alone is gone. Since ``PartitionImage/compactedArchiveLevel``.
     case leaveArchive
+    /// Producers whose last batch or marker is below the offset are evicted. Since ``PartitionImage/evictionLevel``.
+    case evictProducers(below: Int64)
 
     private static let version: UInt8 = 1
     /// A time of arrival stands in the log as an expiry of producers so long ago that it concerns none: nodes of the first release read no other kind.
@@ -48,6 +50,7 @@ public enum PartitionEntry: Equatable, Sendable {
         case replaceArchived = 9
         case noteArchiveCleaned = 10
         case leaveArchive = 11
+        case evictProducers = 12
 
         /// More follows than a number.
         var isLong: Bool { self == .endTransaction || self == .noteArchived || self == .restore || self == .replaceArchived }
@@ -73,6 +76,7 @@ public enum PartitionEntry: Equatable, Sendable {
         case .replaceArchived(let segment): Self.encode(.replaceArchived, Int64(segment.generation), segment.encoded)
         case .noteArchiveCleaned(let offset): Self.encode(.noteArchiveCleaned, offset)
         case .leaveArchive: Self.encode(.leaveArchive, 0)
+        case .evictProducers(let offset): Self.encode(.evictProducers, offset)
         case .restore(let partition): Self.encode(.restore, 0, partition)
         case .advanceLocalStart(let offset): Self.encode(.advanceLocalStart, offset)
         case .notePublished(let offset): Self.encode(.notePublished, offset)
@@ -101,6 +105,7 @@ public enum PartitionEntry: Equatable, Sendable {
             self = kind == .noteArchived ? .noteArchived(segment) : .replaceArchived(segment)
         case .noteArchiveCleaned: self = .noteArchiveCleaned(upTo: value)
         case .leaveArchive: self = .leaveArchive
+        case .evictProducers: self = .evictProducers(below: value)
         case .restore: self = .restore(rest)
         case .advanceLocalStart: self = .advanceLocalStart(value)
         case .notePublished: self = .notePublished(to: value)

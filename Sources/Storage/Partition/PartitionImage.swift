@@ -47,6 +47,11 @@ public struct PartitionImage: Hashable, Sendable {
     mutating func expire(before timestamp: Int64) {
         producers = producers.filter { $0.value.lastTimestamp >= timestamp || $0.value.transactionStart != nil }
     }
+
+    /// Evicts the producers that have written nothing at or after `offset` and have no open transaction.
+    mutating func evictProducers(below offset: Int64) {
+        producers = producers.filter { $0.value.newestOffset >= offset || $0.value.transactionStart != nil }
+    }
 }
 
 // MARK: - The form in which it stands in a checkpoint
@@ -60,6 +65,8 @@ extension PartitionImage {
     public static let archiveLevel: Int16 = 8
     /// The one from which on that part can be compacted.
     public static let compactedArchiveLevel: Int16 = 9
+    /// The feature level from which producers are evicted by offset. It adds nothing to the image.
+    static let evictionLevel: Int16 = 10
     private static let versions = FormatVersions(since: 1, compactionLevel, transactionLevel, archiveLevel, compactedArchiveLevel)
     /// Under this id stand ``arrivals``, each as a batch: nodes of the first release keep it as a producer that never comes back. Clients' ids begin at 0.
     private static let arrivalsID: Int64 = -2

@@ -128,4 +128,14 @@ import Testing
         }
         #expect(try produce(fixture, producer: 100, sequence: 0, timestamp: 100) == stored(at: 99), "the newest is known")
     }
+
+    @Test func evictionKeepsAnActiveProducerWhoseRecordsHaveOldTimestamps() throws {
+        let fixture = try NodeFixture(partitions: 1, limits: Self.limits { $0.recordLog.producersMax = 16 })
+        for sequence: Int32 in 0..<40 {
+            let first = try produce(fixture, producer: 1000, sequence: sequence, timestamp: 1)
+            _ = try produce(fixture, producer: Int64(sequence), sequence: 0, timestamp: 5000 + Int64(sequence))
+            try #require(try produce(fixture, producer: 1000, sequence: sequence, timestamp: 1) == first, "a retry is deduplicated")
+            #expect(try known(fixture) <= 17)
+        }
+    }
 }

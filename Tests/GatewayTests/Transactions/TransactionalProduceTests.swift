@@ -98,4 +98,27 @@ import Testing
         #expect(try fixture.answers(other, version: 12, as: ProduceResponse.self).map(codes) == [[.invalidProducerEpoch]])
         #expect(try fixture.answers(client, version: 12, as: ProduceResponse.self).map(codes) == [[.none]])
     }
+
+    @Test(arguments: [0, 1] as [Int16]) func aNonTransactionalBatchIsRejectedInsideAnOpenTransaction(epochsAhead: Int16) throws {
+        let producer = try begin()
+        _ = try fixture.ask(try records(of: producer, to: [0]), version: 12, on: client, as: ProduceResponse.self)
+        var options = RecordBatchBuilder.Options()
+        (options.producerID, options.producerEpoch) = (producer.id, producer.epoch + epochsAhead)
+        options.baseSequence = epochsAhead == 0 ? 1 : 0
+        var builder = RecordBatchBuilder(options)
+        try builder.append(key: nil, value: ByteBuffer(string: "x"), timestamp: 5)
+        let response = try fixture.ask(NodeFixture.produce(try builder.finish()), version: 12, on: client, as: ProduceResponse.self)
+        #expect(codes(response) == [.invalidTxnState])
+    }
+
+    @Test(arguments: [(3, ErrorCode.invalidTxnState), (4, .transactionAbortable), (5, .none)] as [(Int16, ErrorCode)])
+    func offsetsWithoutAddOffsetsToTxnGetKafkasErrorCode(version: Int16, expected: ErrorCode) throws {
+        let producer = try begin()
+        let request = TxnOffsetCommitRequest.with {
+            ($0.transactionalId, $0.groupId, $0.producerId, $0.producerEpoch) = (Self.name, "g", producer.id, producer.epoch)
+            $0.topics = [.with { ($0.name, $0.partitions) = (NodeFixture.topic, [.with { $0.committedOffset = 1 }]) }]
+        }
+        let response = try fixture.ask(request, version: version, on: client, as: TxnOffsetCommitResponse.self)
+        #expect(response.topics.flatMap(\.partitions).map(\.errorCode) == [expected])
+    }
 }

@@ -36,7 +36,8 @@ extension Partition {
     func admit(_ batch: AppendBatch, of known: ProducerState?) throws(StorageError) {
         let isOpen = known.map { $0.transactionStart != nil && $0.epoch == batch.producerEpoch } ?? false
         guard batch.isTransactional else {
-            if isOpen { throw .invalidTransactionState }
+            // Whatever its epoch: the batch would lie inside the transaction's offsets.
+            if known?.transactionStart != nil { throw .invalidTransactionState }
             return
         }
         guard !isOpen else { return }
