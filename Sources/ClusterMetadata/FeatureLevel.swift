@@ -16,7 +16,8 @@ public enum FeatureLevel {
     /// - 7: who took part in a transaction takes part in the next one of its producer, too.
     /// - 8: partitions have a part in the archive.
     /// - 9: that part can be compacted.
-    /// - 10: pending transactional offsets keep the order in which they were written; partitions evict producers by offset.
+    /// - 10: pending transactional offsets keep the order in which they were written; partitions evict producers by offset; the
+    ///   carrying over of level 7 ends.
     public static let known: ClosedRange<Int16> = 1...10
     /// The one that transactions come with.
     public static let transactions: Int16 = 3

@@ -74,6 +74,8 @@ public final class Transactions: CoordinatorLogic {
     struct Deadline {
         var at: Instant
         var armedAt: Instant
+        /// The transaction began under an earlier coordinator, and its remaining time is not computed yet: only a decision has the wall clock.
+        var isInherited = false
     }
 
     public init(settings: TransactionSettings, mutant: Mutant? = nil) {
@@ -97,7 +99,8 @@ public final class Transactions: CoordinatorLogic {
         expiryAt = now + settings.expiryInterval
         for (name, transaction) in image.transactions.inOrder {
             if transaction.phase == .ongoing {
-                watch(name, for: .milliseconds(Int64(transaction.timeoutMilliseconds)), at: now)
+                watch(name, for: .zero, at: now)
+                deadlines[name]?.isInherited = true
                 // They may have records of it: that was not in the log.
                 let carried = transaction.carried.subtracting(transaction.participants)
                 if !carried.isEmpty {

@@ -20,10 +20,13 @@ final class TestTransactions {
     private(set) var doubted: [DoubtfulTransaction] = []
     /// Whether a participant has records of one; nil: it does not answer.
     var hasRecords: (DoubtfulTransaction, GroupID) -> Bool? = { _, _ in false }
-    private let level: Int16
+    /// The cluster's feature level.
+    var level: Int16
+    /// The wall clock at the origin of ``now``, in milliseconds.
+    var wallOrigin: Int64 = 1_700_000_000_000
 
     /// - Parameter level: the cluster's.
-    init(level: Int16 = TransactionRecord.carryingLevel) {
+    init(level: Int16 = TransactionRecord.carryingLevels.lowerBound) {
         self.level = level
         begin()
     }
@@ -42,7 +45,7 @@ final class TestTransactions {
     /// - Parameter isLost: another node takes over before the decision is committed.
     func perform(isLost: Bool = false, _ operation: (Transactions, inout Decision<TransactionRecord>) -> Void) {
         var decision = Decision<TransactionRecord>(
-            now: now, wallTime: WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000), featureLevel: level)
+            now: now, wallTime: WallTime(milliseconds: wallOrigin + now.nanoseconds / 1_000_000), featureLevel: level)
         operation(logic, &decision)
         guard !isLost else {
             for answer in decision.answers { answer(.outcomeUnknown) }

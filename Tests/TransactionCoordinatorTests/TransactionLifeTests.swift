@@ -6,9 +6,9 @@ import Testing
 
 /// Producers that share ids, are fenced, come late and ask again, while leaders change and decisions are lost.
 @Suite struct TransactionLifeTests {
-    @Test(arguments: 1...60 as ClosedRange<UInt64>) func everyParticipantHearsOneOutcome(seed: UInt64) {
+    @Test(arguments: 1...90 as ClosedRange<UInt64>) func everyParticipantHearsOneOutcome(seed: UInt64) {
         var random = SeededRandom(seed: seed)
-        let host = TestTransactions(level: seed.isMultiple(of: 3) ? 3 : TransactionRecord.carryingLevel)
+        let host = TestTransactions(level: seed.isMultiple(of: 3) ? 3 : TransactionRecord.carryingLevels.lowerBound)
         let names = ["a", "b"]
         var clients = (0..<4).map { (name: names[$0 % 2], producer: ProducerIdentity?.none, joined: Set<UInt64>(), raisesEpoch: $0 < 2) }
         host.hasRecords = { doubtful, participant in
@@ -18,7 +18,8 @@ import Testing
         }
         /// What a client was told to be committed: the participants of it, by name and serial.
         var acknowledged: [String: [UInt64: Set<UInt64>]] = [:]
-        for _ in 0..<1500 {
+        for step in 0..<1500 {
+            if seed > 60, step == 500 { host.level = TransactionRecord.carryingLevels.upperBound }
             let index = Int.random(in: clients.indices, using: &random)
             let client = clients[index]
             switch Int.random(in: 0..<16, using: &random) {

@@ -24,6 +24,7 @@ public struct TransactionImage: Equatable, Sendable {
     public internal(set) var participants: Set<GroupID> = []
     /// Who took part in the last transaction, and takes part in the next one as soon as it asks to, without a record of it: its producer need not wait for a commit,
     /// nor until everybody has written the last outcome. Empty if that cannot be told from the next transaction, since its producer keeps its epoch.
+    /// Also empty if the last transaction ended at feature level 10 or later.
     public internal(set) var carried: Set<GroupID> = []
     /// Under whom they write the outcome, while it is written.
     public internal(set) var endedAs: ProducerIdentity?
@@ -39,6 +40,12 @@ public struct TransactionImage: Equatable, Sendable {
 
     /// Whether there is a transaction that has not ended everywhere.
     public var isOpen: Bool { phase == .ongoing || endedAs != nil }
+
+    /// The time until the ongoing transaction times out. Never more than the timeout, since the previous coordinator's clock may have been ahead.
+    func timeLeft(at time: WallTime) -> Duration {
+        let elapsed = max(0, time.milliseconds - (startedAt ?? changedAt).milliseconds)
+        return .milliseconds(max(0, Int64(timeoutMilliseconds) - elapsed))
+    }
 
     /// What its participants are to write now; nil: nothing.
     var outcome: (commits: Bool, producer: ProducerIdentity)? {

@@ -19,7 +19,7 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
         /// These Raft groups take part. The first ones begin the transaction.
         case joined([GroupID])
         /// The outcome is decided. Participants write it under `endedAs`; its producer goes on as `producer`.
-        /// - participants: with those that were carried over from the transaction before; nil in clusters that know none such.
+        /// - participants: with those that were carried over from the transaction before; nil at feature levels that do not carry over.
         case ending(
             commits: Bool, endedAs: ProducerIdentity, producer: ProducerIdentity, former: ProducerIdentity?, participants: [GroupID]?)
         /// All participants have written it.
@@ -37,9 +37,11 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
         case forgotten = 5
     }
 
-    /// The feature level since which participants are carried over.
-    static let carryingLevel: Int16 = 7
-    static let versions = FormatVersions(since: 1, carryingLevel)
+    /// The feature levels at which the participants of a transaction are carried over to the next one. A new coordinator cannot tell whether such a
+    /// transaction has begun, so later levels log every participant again.
+    static let carryingLevels: Range<Int16> = 7..<10
+    /// Only version 2 has participants in ``Change/ending(commits:endedAs:producer:former:participants:)``.
+    static let versions = FormatVersions(since: 1, carryingLevels.lowerBound, carryingLevels.upperBound)
 
     private var kind: Kind {
         switch change {
@@ -67,7 +69,7 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
             writer.producer(endedAs)
             writer.producer(producer)
             writer.optionalProducer(former)
-            if Self.versions.written(at: writer.featureLevel) >= 2 { writer.list(participants ?? []) { $0.int($1.rawValue) } }
+            if Self.versions.written(at: writer.featureLevel) == 2 { writer.list(participants ?? []) { $0.int($1.rawValue) } }
         case .ended, .forgotten: break
         }
     }
@@ -87,7 +89,7 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
         case .ending:
             change = .ending(
                 commits: try reader.flag(), endedAs: try reader.producer(), producer: try reader.producer(),
-                former: try reader.optionalProducer(), participants: version >= 2 ? try reader.groups() : nil)
+                former: try reader.optionalProducer(), participants: version == 2 ? try reader.groups() : nil)
         case .ended: change = .ended
         case .forgotten: change = .forgotten
         }

@@ -61,10 +61,14 @@ extension Transactions {
     ) {
         var everybody = image.transactions[name].map { self.participants(of: name, $0) } ?? []
         if mutant == .carriedForgotten { everybody.subtract(self.next[name]?.participants ?? []) }
+        let carries = TransactionRecord.carryingLevels.contains(decision.featureLevel)
+        // Participants that were carried over before the feature level rose are not in the log yet.
+        let unlogged = everybody.subtracting(image.transactions[name]?.participants ?? [])
+        if !carries, !unlogged.isEmpty { log(.joined(unlogged.sorted()), of: name, in: &decision) }
         log(
             .ending(
                 commits: commits, endedAs: endedAs, producer: next, former: former,
-                participants: decision.featureLevel >= TransactionRecord.carryingLevel ? everybody.sorted() : nil),
+                participants: carries ? everybody.sorted() : nil),
             of: name, in: &decision)
         self.next[name] = nil
         deadlines[name]?.at = .distantFuture

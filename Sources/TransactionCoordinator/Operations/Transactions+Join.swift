@@ -26,7 +26,8 @@ extension Transactions {
         case .success(let found): known = found
         }
         let present = known.phase == .ongoing ? known.participants : []
-        let carried = participants.subtracting(present).intersection(known.carried)
+        let carries = decision.featureLevel < TransactionRecord.carryingLevels.upperBound
+        let carried = carries ? participants.subtracting(present).intersection(known.carried) : []
         let new = participants.subtracting(present).subtracting(carried)
         guard known.endedAs == nil || new.isEmpty && !carried.isEmpty else {
             return afterOutcome(of: name, reply: reply, decision) { transactions, decision in

@@ -24,7 +24,9 @@ extension Transactions {
             guard let deadline = deadlines[name], deadline.armedAt == time else { continue }
             deadlines[name] = nil
             guard let known = image.transactions[name], isOpen(name, known) else { continue }
-            if deadline.at > decision.now {
+            if deadline.isInherited, known.phase == .ongoing {
+                watch(name, for: known.timeLeft(at: decision.wallTime), at: decision.now)
+            } else if deadline.at > decision.now {
                 deadlines[name] = Deadline(at: deadline.at, armedAt: deadline.at)
                 timeouts.add(name, at: deadline.at)
             } else if known.endedAs != nil {
