@@ -23,6 +23,7 @@ final class Calls {
     static Object call(String name, Map<String, Object> with) throws Exception {
         switch (name) {
             case "produce": return Producing.all(with);
+            case "transact": return Transacting.run(with);
             case "consume":
             case "replay":
             case "watermarks":
