@@ -80,8 +80,8 @@ struct ImageCodingTests {
     }
 
     @Test func anImageOfANewerVersionIsNamed() {
-        let error = #expect(throws: EntryCodingError.self) { try GroupsImage(encoded: ByteBuffer(bytes: [3, 0])) }
-        #expect(error?.description.contains("version 3") == true)
+        let error = #expect(throws: EntryCodingError.self) { try GroupsImage(encoded: ByteBuffer(bytes: [4, 0])) }
+        #expect(error?.description.contains("version 4") == true)
     }
 
     @Test func namesThatStandTwiceAreDamage() {
