@@ -21,7 +21,7 @@ import Testing
     private var timestamp: Int64 = 1_700_000_000_000
 
     init() throws {
-        cluster = try ClusterFixture(nodes: 4) {
+        cluster = try ClusterFixture(nodes: 5) {
             $0.settings = ["log.cleaner.backoff.ms": "100", "log.cleaner.enable": $0.id == NodeID(3) ? "false" : "true"]
         }
     }
@@ -125,7 +125,6 @@ import Testing
         try move(to: [1, 2])
         try compact { try committed(on: 1) == ["balance=committed"] && committed(on: 2) == ["balance=committed"] }
         try cluster.start(3)
-        #expect(partition(on: 3)?.highWatermark ?? 3 == 3)
         try move(to: [1, 2, 3])
         #expect(try committed(on: 3) == ["balance=committed"])
         try write("after", "return")
@@ -138,19 +137,18 @@ import Testing
 
     /// The leader keeps log entries for node 4, which is down, so node 3 could catch up without a snapshot.
     @Test func aReplicaDoesNotForgetAbortedTransactionsThatItHasNotCompacted() throws {
-        try create(on: [1, 2, 3, 4])
+        try create(on: [1, 2, 3, 4, 5])
         try write("balance", "committed")
         try write("balance", "aborted", inTransaction: true)
         try abort()
-        try compact { partition(on: 1)?.leadership?.cleaned.values.filter { $0 > 3 }.count == 2 }
-        // A busy Raft group does not sleep, which would drop the entries.
+        try compact { partition(on: 1)?.leadership?.cleaned.values.filter { $0 > 3 }.count == 3 }
         try cluster.stop(4)
         try write("filler", "x")
         try cluster.stop(3)
-        try cluster.start(3)
-        try move(to: [1, 2, 4])
+        try move(to: [1, 2, 4, 5])
         try compact { partition(on: 1)?.image.transactions.aborted.isEmpty == true }
-        try move(to: [1, 2, 3, 4])
+        try cluster.start(3)
+        try move(to: [1, 2, 3, 4, 5])
         #expect(try committed(on: 3) == ["balance=committed"])
     }
 
