@@ -114,7 +114,8 @@ extension NodeCore {
         guard hasLookedForLeftovers else { return }
         let id = node.configuration.id
         let kept = node.configuration.mutant == .replicaDeletedDuringReassignment ? Set(image.groups(on: id)) : image.groupsKept(by: id)
-        for group in replication.groups where group != .metadata && !kept.contains(group) && replication.isDispensable(group) {
+        for group in replication.groups where group != .metadata && !kept.contains(group) {
+            guard replication.isDispensable(group) || (node.hasCaughtUp && replication.isIgnoredByLeader(group)) else { continue }
             node.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its replica from this node")
             engine.remove(group)
             gateway.coordinators.remove(group)

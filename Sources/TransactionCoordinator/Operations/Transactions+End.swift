@@ -19,7 +19,8 @@ extension Transactions {
         case .failure(let error): return decision.answer(reply, .failure(error))
         case .success(let found): known = found
         }
-        if isOpen(name, known), !isRepeated {
+        // With the current epoch, an abort is for the next transaction even if that has no participants yet.
+        if isOpen(name, known) || (raisesEpoch && !commits), !isRepeated {
             guard known.endedAs == nil else {
                 return afterOutcome(of: name, reply: reply, decision) { transactions, decision in
                     transactions.end(name, producer, commits: commits, raisesEpoch: raisesEpoch, reply: reply, &decision)
@@ -36,9 +37,7 @@ extension Transactions {
             decision.answer(reply, .failure(isSame ? .concurrentTransactions : .invalidTxnState))
         case .committed where commits && isRepeated == raisesEpoch, .aborted where !commits && isRepeated == raisesEpoch:
             decision.answer(reply, .success(known.producer))
-        case .empty, .committed, .aborted:
-            guard raisesEpoch, !isRepeated, !commits else { return decision.answer(reply, .failure(.invalidTxnState)) }
-            end(known, name, commits: false, raisesEpoch: true, reply, &decision)
+        case .empty, .committed, .aborted: decision.answer(reply, .failure(.invalidTxnState))
         }
     }
 
@@ -62,10 +61,14 @@ extension Transactions {
     ) {
         var everybody = image.transactions[name].map { self.participants(of: name, $0) } ?? []
         if mutant == .carriedForgotten { everybody.subtract(self.next[name]?.participants ?? []) }
+        let carries = TransactionRecord.carryingLevels.contains(decision.featureLevel)
+        // Participants that were carried over before the feature level rose are not in the log yet.
+        let unlogged = everybody.subtracting(image.transactions[name]?.participants ?? [])
+        if !carries, !unlogged.isEmpty { log(.joined(unlogged.sorted()), of: name, in: &decision) }
         log(
             .ending(
                 commits: commits, endedAs: endedAs, producer: next, former: former,
-                participants: decision.featureLevel >= TransactionRecord.carryingLevel ? everybody.sorted() : nil),
+                participants: carries ? everybody.sorted() : nil),
             of: name, in: &decision)
         self.next[name] = nil
         deadlines[name]?.at = .distantFuture
@@ -100,9 +103,11 @@ extension Transactions {
         guard let transaction = image.transactions[name], let (commits, producer) = transaction.outcome, let open = open[name] else {
             return nil
         }
+        // After a rotation the next transaction has another producer id, so every record under this one belongs to the transaction that ends.
+        let raisesEpoch = !transaction.carried.isEmpty && transaction.producer.id == producer.id
         return TransactionOutcome(
             name: name, serial: transaction.serial, commits: commits && (mutant != .outcomeForgotten || open.toldAt == nil),
-            producer: producer, participants: open.unwritten.sorted(), raisesEpoch: !transaction.carried.isEmpty)
+            producer: producer, participants: open.unwritten.sorted(), raisesEpoch: raisesEpoch)
     }
 
     /// How long participants have to write an outcome before they are told again.

@@ -26,7 +26,8 @@ extension Transactions {
         case .success(let found): known = found
         }
         let present = known.phase == .ongoing ? known.participants : []
-        let carried = participants.subtracting(present).intersection(known.carried)
+        let carries = decision.featureLevel < TransactionRecord.carryingLevels.upperBound
+        let carried = carries ? participants.subtracting(present).intersection(known.carried) : []
         let new = participants.subtracting(present).subtracting(carried)
         guard known.endedAs == nil || new.isEmpty && !carried.isEmpty else {
             return afterOutcome(of: name, reply: reply, decision) { transactions, decision in
@@ -37,8 +38,6 @@ extension Transactions {
         if !carried.isEmpty {
             next[name, default: NextTransaction(participants: [], startedAt: decision.wallTime)].participants.formUnion(carried)
             next[name]?.isSure = true
-            // Another leader would not have let it begin any more.
-            decision.confirmsLeadership = true
         }
         if !new.isEmpty { log(.joined(new.sorted()), of: name, in: &decision) }
         decision.answer(reply, .success(open(name, image.transactions[name] ?? known)))
@@ -49,7 +48,6 @@ extension Transactions {
         _ name: String, _ producer: ProducerIdentity, reply: @escaping Reply<TransactionAnswer>,
         _ decision: inout Decision<TransactionRecord>
     ) {
-        decision.confirmsLeadership = true
         let answer = find(name, producer).flatMap { known -> TransactionAnswer in
             // Whoever asks is about to write something.
             if next[name] != nil, mutant != .transactionStaysInDoubt { begin(name, known, at: decision) }
@@ -76,7 +74,11 @@ extension Transactions {
 
     func find(_ name: String, _ producer: ProducerIdentity) -> Result<TransactionImage, ErrorCode> {
         guard !name.isEmpty else { return .failure(.invalidRequest) }
-        guard let known = image.transactions[name], known.producer.id == producer.id else { return .failure(.invalidProducerIdMapping) }
+        guard let known = image.transactions[name] else { return .failure(.invalidProducerIdMapping) }
+        guard known.producer.id == producer.id else {
+            // A rotation of the producer id fences like any other epoch bump.
+            return .failure(producer.isLast && known.former == producer ? .producerFenced : .invalidProducerIdMapping)
+        }
         return known.producer.epoch == producer.epoch || mutant == .fencedProducerHeard ? .success(known) : .failure(.producerFenced)
     }
 }

@@ -24,7 +24,9 @@ extension Transactions {
             guard let deadline = deadlines[name], deadline.armedAt == time else { continue }
             deadlines[name] = nil
             guard let known = image.transactions[name], isOpen(name, known) else { continue }
-            if deadline.at > decision.now {
+            if deadline.isInherited, known.phase == .ongoing {
+                watch(name, for: known.timeLeft(at: decision.wallTime), at: decision.now)
+            } else if deadline.at > decision.now {
                 deadlines[name] = Deadline(at: deadline.at, armedAt: deadline.at)
                 timeouts.add(name, at: deadline.at)
             } else if known.endedAs != nil {
@@ -40,8 +42,7 @@ extension Transactions {
 
     func abortLate(_ name: String, _ known: TransactionImage, _ decision: inout Decision<TransactionRecord>) {
         // Its client may go on as the next one, if it asks.
-        let fenced = known.producer.next
-        decide(commits: false, name, endedAs: fenced, next: fenced, former: known.producer, &decision)
+        if !fence(name, known, former: known.producer, &decision) { watch(name, for: Self.retryPause, at: decision.now) }
     }
 
     func forgetIdle(_ decision: inout Decision<TransactionRecord>) {

@@ -55,6 +55,10 @@ extension ConsumerGroups {
         if !changes.isEmpty {
             if mutant == .offsetsCountEarly { log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision) }
             log(.transactionalOffsets(changes, in: transaction, at: decision.wallTime), of: request.groupId, in: &decision)
+            let overlapping = image.transactional.overlapping(changes, in: request.groupId)
+            if !overlapping.isEmpty, decision.featureLevel >= GroupRecord.offsetOrderLevel {
+                log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
+            }
         }
         decision.answer(reply, response)
     }
@@ -86,7 +90,6 @@ extension ConsumerGroups {
 
     /// Whether a producer has offsets here of a transaction without an outcome.
     public func hasOpenTransaction(of producer: Int64, reply: @escaping Reply<Bool>, _ decision: inout Decision<GroupRecord>) {
-        decision.confirmsLeadership = true
         decision.answer(reply, image.transactional.open(of: producer) != nil)
     }
 
