@@ -313,7 +313,11 @@ let package = Package(
             ],
             swiftSettings: settingsUnoptimised),
         .testTarget(
-            name: "SimulatorTests", dependencies: ["Simulator", "Environment", "ClusterMetadata", "Raft", bytes],
+            name: "SimulatorTests",
+            dependencies: [
+                "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
+                "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", bytes,
+            ],
             swiftSettings: settingsUnoptimised),
         .testTarget(name: "ObjectStorageTests", dependencies: ["ObjectStorage", "Environment", bytes], swiftSettings: settingsUnoptimised),
         .testTarget(
