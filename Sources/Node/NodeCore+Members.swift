@@ -115,7 +115,9 @@ extension NodeCore {
         let id = node.configuration.id
         let kept = node.configuration.mutant == .replicaDeletedDuringReassignment ? Set(image.groups(on: id)) : image.groupsKept(by: id)
         for group in replication.groups where group != .metadata && !kept.contains(group) {
-            guard replication.isDispensable(group) || (node.hasCaughtUp && replication.isIgnoredByLeader(group)) else { continue }
+            // Only for a partition does the metadata prove that the reassignment has ended. A shard that is moving may still need this vote.
+            let wasRemovedWhileDown = group.isPartition && node.hasCaughtUp && replication.isIgnoredByLeader(group)
+            guard replication.isDispensable(group) || wasRemovedWhileDown else { continue }
             node.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its replica from this node")
             engine.remove(group)
             gateway.coordinators.remove(group)
