@@ -37,7 +37,7 @@ public protocol StateMachine: AnyObject {
 
     /// Another member's ``snapshot(at:)`` has come.
     /// - Parameter previous: an intake that was begun and not finished, with the records it has.
-    /// - Returns: nil if the bytes do not read (the machine has logged why).
+    /// - Returns: nil if the bytes cannot be decoded (the machine has logged why), or if the machine is not ready. The head is then requested again.
     func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)?
 
     /// The last applied entry that is valid only for the members of its time. The Raft log is truncated through it, so a member that joins later gets a

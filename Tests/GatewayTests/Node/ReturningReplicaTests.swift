@@ -8,6 +8,7 @@ import NIOCore
 import Node
 import NodeFixtures
 import Raft
+import RecordLog
 import Replication
 import Testing
 
@@ -62,7 +63,8 @@ import Testing
     }
 
     private func write(_ key: String, _ value: String?, inTransaction: Bool = false) throws {
-        timestamp += 10
+        // Markers carry the wall clock's time, and a batch must be later than those too.
+        timestamp = max(timestamp, try #require(cluster.members[1]).environment.clock.wallTime.milliseconds) + 10
         var options = RecordBatchBuilder.Options()
         if inTransaction { (options.producerID, options.producerEpoch, options.baseSequence, options.isTransactional) = (7, 0, 0, true) }
         var builder = RecordBatchBuilder(options)
@@ -133,6 +135,29 @@ import Testing
         try cluster.start(3)
         try cluster.run(until: "node 3 opens its replica") { partition(on: 3) != nil }
         #expect(try committed(on: 3) == ["balance=committed", "after=return"])
+    }
+
+    /// Otherwise the compaction would count offsets as clean whose segments the snapshot replaces.
+    @Test func aReplacingSnapshotWaitsForARunningCompaction() throws {
+        try create(on: [1, 2, 3])
+        try write("balance", "committed")
+        try write("balance", "aborted", inTransaction: true)
+        try abort()
+        try cluster.advance(by: .milliseconds(500))
+        try cluster.stop(3)
+        try move(to: [1, 2])
+        try compact { partition(on: 1)?.image.transactions.aborted.isEmpty == true }
+        try cluster.start(3)
+        try cluster.run(until: "node 3 opens its replica") { partition(on: 3) != nil }
+
+        let (leader, returning) = (try #require(partition(on: 1)), try #require(partition(on: 3)))
+        let rules = CleaningRules(now: timestamp, tombstoneMilliseconds: 100, tombstonesGoBelow: 0, segmentBytes: 1 << 20)
+        let job = try #require(returning.log.beginCleaning(upTo: .max, rules))
+        let mark = SnapshotMark(index: leader.replica.applied, term: leader.replica.term, configuration: leader.replica.configuration)
+        let isAccepted = { returning.receiveSnapshot(mark, leader.snapshot(at: mark), after: nil) != nil }
+        #expect(!isAccepted())
+        returning.log.finishCleaning(job.run())
+        #expect(isAccepted())
     }
 
     /// The leader keeps log entries for node 4, which is down, so node 3 could catch up without a snapshot.

@@ -53,6 +53,11 @@ extension Partition {
             environment.log(.error, "Raft group \(group): the snapshot at \(mark.position) is older than the data committed on this node")
             return nil
         }
+        if log.isCleaning, isReplaced(by: snapshot) {
+            // The compaction would report offsets as clean whose segments the snapshot then replaces. The snapshot is requested again.
+            log.stopCleaning()
+            return nil
+        }
         if let previous = previous as? PartitionIntake {
             return PartitionIntake(mark, snapshot, of: self, stage: previous.stage, stageCleanedUpTo: previous.cleanedUpTo)
         }
@@ -62,6 +67,11 @@ extension Partition {
             environment.log(.warning, "Raft group \(group): the files left by an earlier snapshot are unusable: \(error)")
             return begun(mark, snapshot)
         }
+    }
+
+    /// Whether the other replicas compacted past this one while it was not a member, so that the snapshot replaces all its records.
+    func isReplaced(by snapshot: PartitionSnapshot) -> Bool {
+        snapshot.image.cleanedUpTo > max(log.cleanedUpTo, image.cleanedUpTo, snapshot.startOffset)
     }
 
     /// With an empty stage.

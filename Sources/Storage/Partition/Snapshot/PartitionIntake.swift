@@ -27,7 +27,7 @@ final class PartitionIntake: SnapshotIntake {
         self.snapshot = snapshot
         self.partition = partition
         self.stage = stage
-        replacesRecords = snapshot.image.cleanedUpTo > max(partition.log.cleanedUpTo, partition.image.cleanedUpTo, snapshot.startOffset)
+        replacesRecords = partition.isReplaced(by: snapshot)
         // Staged records can be as stale as the partition's own, or begin after them.
         if replacesRecords, stage.endOffset > 0, stageCleanedUpTo < cleanedUpTo || stage.startOffset > snapshot.startOffset { emptyStage() }
         // Whoever gave the earlier snapshot was further than who gave this one.
