@@ -34,7 +34,7 @@ extension ConsumerGroups {
         answerHeartbeat(of: member, .none, &decision)
         member.noteHeartbeat(of: group.generation, at: decision.now)
         switch group.phase {
-        case .empty, .preparing: decision.answer(reply, HeartbeatResponse(.rebalanceInProgress))
+        case .empty, .preparing: answerHeartbeat(reply, .rebalanceInProgress, &decision)
         case .completing: answerHeartbeat(reply, .none, &decision)
         case .stable:
             guard let hold = hold(for: member, atMost: holdFor) else {
@@ -58,10 +58,12 @@ extension ConsumerGroups {
     }
 
     /// A successful heartbeat changes nothing for the member, so one from a deposed coordinator is no worse than one that the network delayed.
-    /// Confirming it would keep the Raft groups of idle consumer groups awake.
+    /// Confirming it would keep the Raft groups of idle consumer groups awake. REBALANCE_IN_PROGRESS only causes a JoinGroup, which is confirmed
+    /// or logged, and confirming it would add a round trip to every rebalance.
     private func answerHeartbeat(_ reply: @escaping Reply<HeartbeatResponse>, _ error: ErrorCode, _ decision: inout Decision<GroupRecord>) {
         let response = HeartbeatResponse(error)
-        if error.isNone { decision.answerUnconfirmed(reply, response) } else { decision.answer(reply, response) }
+        let isHarmless = error.isNone || error == .rebalanceInProgress
+        if isHarmless { decision.answerUnconfirmed(reply, response) } else { decision.answer(reply, response) }
     }
 
     private func hold(for member: LiveMember, atMost holdFor: Duration?) -> Duration? {

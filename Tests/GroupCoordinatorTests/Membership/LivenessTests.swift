@@ -33,6 +33,18 @@ import Testing
         #expect(coordinator.group("g")?.history.last?.causes.first?.milliseconds == 10_000)
     }
 
+    @Test func onlyAHeartbeatThatRejectsItsMemberWaitsForAQuorum() {
+        let all = members(2)
+        coordinator.stable(all)
+        #expect(all[0].beat() == ErrorCode.none && !coordinator.confirmedLeadership)
+        for _ in 0..<4 {
+            coordinator.advance(.seconds(3))
+            _ = all[0].beat()
+        }
+        #expect(all[0].beat() == .rebalanceInProgress && !coordinator.confirmedLeadership)
+        #expect(all[1].beat() == .unknownMemberId && coordinator.confirmedLeadership)
+    }
+
     @Test func heartbeatsKeepAMemberForEver() {
         let all = members(2)
         coordinator.stable(all)

@@ -15,6 +15,8 @@ final class TestCoordinator {
     private(set) var committed = GroupsImage()
     private(set) var log: [GroupRecord] = []
     private(set) var now = Instant(nanoseconds: 1_000_000_000)
+    /// Whether the answers of the last decision wait for a quorum's confirmation.
+    private(set) var confirmedLeadership = false
     /// Checks that cost too much for large groups.
     var comparesImages = true
     private let limits: GroupLimits
@@ -40,6 +42,7 @@ final class TestCoordinator {
     func perform(_ operation: (ConsumerGroups, inout Decision<GroupRecord>) -> Void) {
         var decision = Decision<GroupRecord>(now: now, wallTime: wallTime)
         operation(logic, &decision)
+        confirmedLeadership = decision.confirmsLeadership
         for record in decision.records {
             committed.replay(record)
             log.append(record)
