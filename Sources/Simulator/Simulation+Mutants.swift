@@ -229,6 +229,7 @@ extension Simulation {
             profile.traffic.transactors = 3
         case .outcomeOvertaken:
             // Markers are lost between nodes, so the next transaction's records arrive first.
+            profile.traffic.carrying = .always
             quiet(&profile, nodes: 3)
             profile.duration = .seconds(8)
             profile.loss = 0.1
@@ -241,6 +242,7 @@ extension Simulation {
             profile.syncMax = .milliseconds(2)
             profile.duration = .seconds(5)
             profile.traffic = .none
+            profile.traffic.carrying = .always
             profile.traffic.transactors = 4
             profile.traffic.hasTransformers = false
         case .rightsKept, .quotasKept: profile.traffic.guests = 2

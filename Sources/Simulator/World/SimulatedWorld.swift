@@ -72,6 +72,7 @@ final class SimulatedWorld {
         var profile = Profile(using: &random)
         // Only in some, so that the others' lives are what they were.
         if seed % 7 == 4 { profile.traffic.transactors = 2 }
+        if seed % 14 == 11, profile.traffic.carrying == .never { profile.traffic.carrying = .untilUpgrade }
         if seed.isMultiple(of: 7) { profile.traffic.guests = 1 }
         if seed % 5 == 2 { profile.traffic.isArchived = true }
         adjust(&profile)
@@ -91,7 +92,8 @@ final class SimulatedWorld {
         self.profile = profile
         // What a release is that knows no compaction shows in half of the seeds.
         let former: ClosedRange<Int16> = chance.chance(0.5) ? 1...1 : 1...2
-        let features = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived ? FeatureLevel.known : former
+        let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
+        let features = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived ? recent : former
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
@@ -331,7 +333,9 @@ final class SimulatedWorld {
     func start(_ index: Int) {
         let node = nodes[index]
         guard node.alive == nil, failure == nil else { return }
-        if queue.now >= upgradeAt, transactional == nil { node.upgrade(to: FeatureLevel.known) }
+        if queue.now >= upgradeAt, transactional == nil || profile.traffic.carrying == .untilUpgrade {
+            node.upgrade(to: FeatureLevel.known)
+        }
         trace.note("\(queue.now) node \(index): starts")
         do throws(StartError) {
             try node.start(in: self)

@@ -34,6 +34,8 @@ struct Traffic: Sendable {
     var transactors = 0
     /// Whether as many consume-transform-produce clients run beside them.
     var hasTransformers = true
+    /// Whether the nodes run a release that carries the participants of a transaction over to the next one.
+    var carrying = Carrying.never
     /// For each node, clients that may only do what a rule allows, and as many that quotas slow down.
     var guests = 0
     /// Whether the first topics' records go to an archive.
@@ -42,6 +44,13 @@ struct Traffic: Sendable {
     var tombstones = 0
     /// How long a disk stays full, at most.
     var fullMax: Duration = .seconds(2)
+
+    enum Carrying {
+        case never, untilUpgrade, always
+
+        /// The feature levels that the last such release knows.
+        static let levels: ClosedRange<Int16> = 1...9
+    }
 
     /// What is common to all: the fewest bytes that every topic takes in one batch.
     static let messageBytesLeast = 600
