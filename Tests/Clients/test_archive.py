@@ -15,7 +15,7 @@ from harness.node import Node
 from harness.records import Record
 from harness.store import VARIABLES, read_object
 
-pytestmark = pytest.mark.computes
+pytestmark = pytest.mark.computes(seconds=60)
 
 QUICK = {
     "archive": "s3://records/test",

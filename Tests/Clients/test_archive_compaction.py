@@ -15,7 +15,7 @@ from test_archive import QUICK, archiving_cluster, archiving_node, until, wait_u
 from test_archive_faults import archive, listed
 from test_compaction import COMPACTED, State, write_while_each_node_dies
 
-pytestmark = pytest.mark.computes
+pytestmark = pytest.mark.computes(seconds=50)
 
 NODES = {**QUICK, "limits.archive.object-bytes-max": "1000000", "log.cleaner.backoff.ms": "100"}
 ARCHIVED = {"remote.storage.enable": "true", "local.retention.bytes": "0"}

@@ -13,7 +13,7 @@ from harness.node import Node
 from harness.records import Record
 from test_cluster_commands import run
 
-pytestmark = pytest.mark.computes
+pytestmark = pytest.mark.computes(seconds=40)
 
 QUICK = {"log.cleaner.backoff.ms": 100}
 COMPACTED = {

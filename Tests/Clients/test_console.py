@@ -14,7 +14,7 @@ from harness.console import TOKEN, Api, address, chromium, log_in, photograph, p
 from harness.flow import Flow
 from harness.node import NODES, Node
 
-pytestmark = pytest.mark.computes
+pytestmark = pytest.mark.computes(seconds=100)
 
 HOSTILE = "<img src=x onerror=alert(1)>\"'</script>&amp; ?#/+%41"
 ORDERS = 600

@@ -13,7 +13,7 @@ from harness.together import together
 from test_groups import EAGER
 from test_heartbeats import Front
 
-pytestmark = pytest.mark.measures
+pytestmark = pytest.mark.measures(seconds=100)
 
 LIBRARIES = ["confluent", "kafka-python", "aiokafka"]
 """Those that go on with the same member id. Sarama 1.22 and kafka-go 0.2.1 begin a session anew."""

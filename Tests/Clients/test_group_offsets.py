@@ -10,7 +10,7 @@ from harness.records import fresh
 from harness.together import together
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes
+pytestmark = pytest.mark.computes(seconds=60)
 
 
 def each(*needs: str):

@@ -9,7 +9,7 @@ from harness.node import Node
 from harness.together import together
 from harness.wire import Wire
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=115)
 
 EAGER = {"confluent": "range", "kafka-python": "roundrobin", "aiokafka": "roundrobin", "sarama": "range", "kafka-go": "", "java": "", "java-2.6": "sticky"}
 """How their members share partitions where a test says nothing else; "" is the library's own choice."""

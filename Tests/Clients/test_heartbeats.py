@@ -13,7 +13,7 @@ from harness.proxy import Proxy
 from harness.together import together
 from test_groups import EAGER, STATIC
 
-pytestmark = pytest.mark.measures
+pytestmark = pytest.mark.measures(seconds=80)
 
 HELD = {"confluent", "kafka-python", "aiokafka", "java"}
 """The libraries whose heartbeats are held open. Sarama and kafka-go await their heartbeat before they leave."""

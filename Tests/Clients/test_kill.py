@@ -26,7 +26,7 @@ from harness.node import Node
 from harness.records import Record
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes
+pytestmark = pytest.mark.computes(seconds=50)
 
 KILLS = 4
 

@@ -19,7 +19,7 @@ from harness.node import ROOT, free_ports
 from harness.records import Record
 from harness.roots import InstalledNode, copy_base_system, inside, run
 
-pytestmark = [pytest.mark.computes, pytest.mark.timeout(400)]
+pytestmark = [pytest.mark.computes(seconds=100), pytest.mark.timeout(400)]
 
 BUILT = ROOT / ".build/bin/martlet"
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")

@@ -9,7 +9,7 @@ from failover import gaps
 from harness.members import Group, MemberProcess
 from harness.node import Node
 
-pytestmark = pytest.mark.measures
+pytestmark = pytest.mark.measures(seconds=85)
 
 
 @dataclasses.dataclass

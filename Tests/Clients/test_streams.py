@@ -15,7 +15,7 @@ from harness.node import ROOT, binary
 from harness.records import Record, fresh
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes
+pytestmark = pytest.mark.computes(seconds=100)
 
 WORDS = [f"word-{n}" for n in range(40)]
 

@@ -6,7 +6,8 @@ public struct RecordLogLimits: Sendable {
     public var nodeTailBytesMax = 64 << 20
     /// Maximum decompressed size of a batch during a search by timestamp. At the limit the search returns the batch's first offset.
     public var searchBytesMax = 256 << 20
-    /// Idempotent producers whose last batches a partition keeps, to deduplicate retries. At the limit, the eighth that wrote least recently is evicted.
+    /// Idempotent producers whose last batches a partition remembers in order to detect duplicates. At the limit it forgets the eighth of
+    /// them that wrote least recently.
     public var producersMax = 10_000
     /// Aborted transactions with records in one partition: what consumers must be told of them is kept in memory, 32 bytes each. Beyond it no other begins there
     /// until retention or compaction has removed some.

@@ -199,7 +199,7 @@ extension LimitKeys {
         """,
         "limits.record-log.producers-max": """
         Idempotent producers whose last batches a partition remembers in order to detect duplicates. At the limit it forgets the \
-        eighth of them that has the oldest records.
+        eighth of them that wrote least recently.
         """,
         "limits.record-log.search-bytes-max": """
         Maximum decompressed size of a batch during a search by timestamp. At the limit the search returns the batch's first \
