@@ -229,8 +229,8 @@ extension Simulation {
             profile.traffic.transactors = 3
         case .outcomeOvertaken:
             // Markers are lost between nodes, so the next transaction's records arrive first.
-            profile.traffic.carrying = .always
             quiet(&profile, nodes: 3)
+            profile.traffic.carrying = .always
             profile.duration = .seconds(8)
             profile.loss = 0.1
             profile.traffic.transactors = 4

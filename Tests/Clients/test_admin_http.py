@@ -3,13 +3,14 @@
 import os
 import socket
 import ssl
+import struct
 import subprocess
 import time
 import urllib.error
 import urllib.request
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 from adapters.confluent import Confluent
 from harness.admin import Metrics, ask, read
@@ -21,7 +22,7 @@ from harness.node import Node, binary
 from harness.records import fresh
 from harness.wire import Wire
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=50)
 
 
 @pytest.mark.timeout(60)
@@ -57,6 +58,7 @@ def lag(cluster: Cluster, group: str) -> dict[int, int]:
 
 
 @pytest.mark.timeout(180)
+@pytest.mark.measures
 def test_lag_is_what_the_consumer_knows_and_never_negative(new_cluster):
     """While records come and go, on three nodes: the group's coordinator is one of them, the partitions are led by all."""
     cluster, topic, group, partitions = new_cluster(), fresh("lag"), fresh("g-lag"), 6
@@ -66,8 +68,19 @@ def test_lag_is_what_the_consumer_knows_and_never_negative(new_cluster):
     consumer = Consumer({"bootstrap.servers": cluster.address, "group.id": group, "auto.offset.reset": "earliest", "enable.auto.commit": False})
     consumer.subscribe([topic])
 
+    def end_offset(partition: int) -> int:
+        """librdkafka does not retry this call when the leader has moved, as leaders do in a new cluster."""
+        deadline = time.monotonic() + 20
+        while True:
+            try:
+                return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=10)[1]
+            except KafkaException as error:
+                if error.args[0].code() != KafkaError.NOT_LEADER_FOR_PARTITION or time.monotonic() > deadline:
+                    raise
+            time.sleep(0.1)
+
     def ends() -> dict[int, int]:
-        return {p: consumer.get_watermark_offsets(TopicPartition(topic, p), timeout=10)[1] for p in range(partitions)}
+        return {p: end_offset(p) for p in range(partitions)}
 
     flow = Flow(cluster.address, topic, partitions)
     rounds, committed = 0, {}
@@ -157,8 +170,10 @@ def test_certificates_and_failed_handshakes_are_told(new_node, tmp_path):
         return Metrics(node).sum("martlet_tls_handshakes_failed_total")
 
     with socket.create_connection(("127.0.0.1", node.tls_port), 5) as raw:
-        with certificates.context().wrap_socket(raw, server_hostname="localhost"):
-            pass
+        with certificates.context().wrap_socket(raw, server_hostname="localhost") as secure:
+            # The client finishes its handshake before the node does. A response to ApiVersions shows that the node has finished too.
+            secure.sendall(struct.pack(">ihhih", 10, 18, 0, 1, -1))
+            assert secure.recv(4)
     before, deadline = failed(), time.monotonic() + 10
     with Wire("127.0.0.1", node.tls_port) as plain:
         plain.raw(b"this is no TLS\r\n")

@@ -16,7 +16,7 @@ from harness.node import Node, binary
 from harness.records import Record
 from test_archive import ARCHIVED, QUICK, archiving_node, until, wait_until_archived
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=100)
 
 Start = Callable[[], Node]
 

@@ -14,7 +14,7 @@ from harness.node import Node, binary, free_ports
 from harness.wire import Wire
 from test_kill import verify, wait_for_progress
 
-pytestmark = pytest.mark.sleeps(seconds=95)
+pytestmark = pytest.mark.computes(seconds=200)
 
 
 def topic(cluster: Cluster, name: str, partitions: int) -> None:

@@ -18,7 +18,7 @@ from harness.wire import Wire
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=80)
 
 
 def run(cluster: Cluster, *words: str, status: int = 0) -> subprocess.CompletedProcess:

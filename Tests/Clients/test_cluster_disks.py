@@ -16,7 +16,7 @@ from harness.node import Node, binary
 from test_cluster import finish, start_loads, topic
 from test_kill import wait_for_progress
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=100)
 
 
 def leads_what_it_should(cluster: Cluster, topics: list[str]) -> bool:

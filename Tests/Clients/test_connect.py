@@ -14,7 +14,7 @@ from harness.connect import Worker
 from harness.postgres import Database
 from test_group_commands import parsed
 
-pytestmark = pytest.mark.computes(seconds=120)
+pytestmark = pytest.mark.computes(seconds=160)
 
 FILE = "org.apache.kafka.connect.file.FileStream"
 

@@ -13,7 +13,7 @@ from harness.node import Node, binary, free_ports
 from harness.records import fresh
 from harness.wire import Wire
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=50)
 
 
 def doctor(bootstrap: str, *options: str, timeout: int = 20) -> dict:

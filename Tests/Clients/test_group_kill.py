@@ -11,7 +11,7 @@ from harness.members import Group, MemberProcess, Trickle
 from harness.node import Node
 from harness.wire import Wire
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.computes(seconds=40)
 
 KILLS = 3
 

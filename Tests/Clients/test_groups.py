@@ -9,7 +9,7 @@ from harness.node import Node
 from harness.together import together
 from harness.wire import Wire
 
-pytestmark = pytest.mark.sleeps(seconds=115)
+pytestmark = pytest.mark.measures(seconds=115)
 
 EAGER = {"confluent": "range", "kafka-python": "roundrobin", "aiokafka": "roundrobin", "sarama": "range", "kafka-go": "", "java": "", "java-2.6": "sticky"}
 """How their members share partitions where a test says nothing else; "" is the library's own choice."""
@@ -96,7 +96,6 @@ GRACE = 3
 
 
 @pytest.mark.parametrize("library", LIBRARIES)
-@pytest.mark.measures
 def test_a_killed_member_is_replaced_soon(request, martlet, pace, library):
     killed, begun, replaced = together(request, lambda library: death(martlet, library))
     print(f"{library}: the group shared anew {begun - killed:.2f} s after a member was killed, and had done so after {replaced - killed:.2f} s")

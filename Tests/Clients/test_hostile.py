@@ -19,7 +19,7 @@ from harness.node import NODES, Node
 from harness.records import Record, fresh, noise
 from harness.wire import Wire, string
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=50)
 
 MB = 1 << 20
 

@@ -7,7 +7,7 @@ import pytest
 from harness.manual import Block, run_blocks, runnable_blocks
 from harness.node import ROOT
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=60)
 
 
 def run_page(page: str, directory: pathlib.Path) -> list[str]:

@@ -12,7 +12,7 @@ from harness.load import ConfluentLoad, JavaLoad, payload
 from harness.queue import SeaweedQueue
 from harness.store import weed
 
-pytestmark = pytest.mark.sleeps(seconds=60)
+pytestmark = pytest.mark.sleeps(seconds=120)
 
 
 @pytest.fixture

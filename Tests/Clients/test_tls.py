@@ -20,7 +20,7 @@ from harness.records import fresh, noise
 from harness.secure import CLIENTS, QUESTIONS, ask_java, ask_sarama, librdkafka
 from harness.wire import Wire
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=50)
 
 
 @pytest.fixture(scope="module")

@@ -13,7 +13,7 @@ from harness.records import Record, fresh
 from harness.transforming import Transformation
 from test_group_commands import described, parsed, run
 
-pytestmark = pytest.mark.sleeps(seconds=60)
+pytestmark = pytest.mark.computes(seconds=130)
 
 PROGRAMS = {"java": 2, "java-2.6": 2, "confluent": 2, "kafka-python": 2, "aiokafka": 1}
 """How many share a topic. aiokafka commits without its generation, so that two of them might commit the same records."""

@@ -16,7 +16,7 @@ from harness.transforming import Transformation
 from harness.upgrading import Upgrade, restart
 from test_acls import ALICE, CONFIG, acls, add_users
 
-pytestmark = pytest.mark.sleeps(seconds=90)
+pytestmark = pytest.mark.sleeps(seconds=120)
 
 
 def wait_for_transactions(transformations: list[Transformation]) -> None:

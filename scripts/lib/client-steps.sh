@@ -14,7 +14,7 @@ pytest() (
 client_steps() {
     local by_file=(--dist=loadfile --no-loadscope-reorder)
     step "client tests that compute" pytest computes --kind=computes --numprocesses=3 "${by_file[@]}"
-    step "client tests that sleep" pytest sleeps --kind=sleeps --numprocesses=6 "${by_file[@]}"
+    step "client tests that sleep" pytest sleeps --kind=sleeps --numprocesses=5 "${by_file[@]}"
     step "client tests that measure" pytest measures --kind=measures --numprocesses=2 "${by_file[@]}"
     [ -n "${NO_BEHAVIOUR:-}" ] || step "replay of Kafka's recorded behaviour" "$ROOT/scripts/behaviour"
 }

@@ -39,7 +39,7 @@ step() {
 # Prints the slowest tests, the time of each step and, last, the count. Fails unless tests ran and all passed.
 finish_run() {
     local reports
-    mapfile -t reports < <(find "$RESULTS" -name '*.xml' -size +0)
+    mapfile -t reports < <(find "$RESULTS" -name '*.xml' ! -name '*.untimed.xml' -size +0)
     printf '\nThe slowest tests:\n'
     junit slowest "${reports[@]}" || say "a report in $RESULTS is cut short"
     printf '\nThe steps (logs in %s):\n' "${RESULTS#"$ROOT"/}"
