@@ -91,11 +91,15 @@ extension Simulation {
             profile.producePause = .milliseconds(100)
         case .controllerUnconfirmed:
             standStill(&profile)
-            profile.traffic.admins = 4
+            // The controller must be paused while it has no proposal in flight, so there is one slow admin and many pauses.
+            profile.misfortunes = [.freeze]
+            profile.duration = .seconds(40)
+            profile.faultPause = .milliseconds(2500)
+            profile.traffic.admins = 1
             profile.traffic.adminOperationsMax = 500
-            profile.traffic.adminPause = .milliseconds(10)
+            profile.traffic.adminPause = .milliseconds(40)
             profile.traffic.probeChance = 0
-            profile.traffic.watchers = 2
+            profile.traffic.watchers = 6
         case .coordinatorUnconfirmed:
             standStill(&profile)
             profile.limits.groups.shards = 1
