@@ -28,6 +28,8 @@ public final class Node: Sendable {
     let questions: PeerQuestions
     let members: NodeMemberDesk
     let elections: ElectionLog
+    /// What is wrong on this node now.
+    public let problems = NodeProblems()
     /// Whether clients' addresses lead to their nodes.
     public let addresses: AddressDesk
     /// The members that other nodes are now, as they say themselves.
