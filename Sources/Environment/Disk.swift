@@ -51,8 +51,15 @@ public protocol DiskFile: AnyObject, Sendable {
     func writeOut(from offset: Int64, count: Int) throws(DiskError)
     /// Whether the system has these bytes in memory, as far as it tells: who reads them does not wait for the disk.
     func isInMemory(from offset: Int64, count: Int) -> Bool
+    /// Advises the system that these bytes will not be read again soon.
+    func dropFromMemory(from offset: Int64, count: Int)
     /// The POSIX descriptor, for `sendfile`; nil in the simulator.
     var descriptor: Int32? { get }
+}
+
+extension DiskFile {
+    /// For a file without a page cache.
+    public func dropFromMemory(from offset: Int64, count: Int) {}
 }
 
 public struct DiskError: Error, Sendable, CustomStringConvertible {
@@ -75,6 +82,9 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
         self.operation = operation
         self.path = path
     }
+
+    /// The device could not return stored bytes.
+    public var isReadFailure: Bool { if case .io = kind { operation == "read" } else { false } }
 
     public var description: String {
         switch kind {

@@ -26,6 +26,10 @@ public enum Mutant: String, CaseIterable, Sendable {
     case segmentNotSynced
     /// What a segment has beyond the last checkpoint is kept when it is opened, though the journal brings it again.
     case segmentTailKept
+    /// Records are served from a segment file without being verified.
+    case damagedRecordsServed
+    /// A repair accepts records from a replica that is less compacted, which brings back values that were replaced.
+    case repairRevivesRecords
     /// A snapshot is taken as whole when the first piece of its records has come.
     case snapshotSuffixLost
     /// An installed snapshot is answered before its data are on disk.

@@ -121,6 +121,9 @@ public final class Node: Sendable {
     /// What the journal had of a group when it was opened; given out once.
     func takeRecovered(_ group: GroupID) -> RecoveredGroup { recovered.withLock { $0.removeValue(forKey: group) } ?? RecoveredGroup() }
 
+    /// Returns what ``takeRecovered(_:)`` gave, for a group that cannot be opened yet.
+    func restoreRecovered(_ group: GroupID, _ journaled: RecoveredGroup) { recovered.withLock { $0[group] = journaled } }
+
     /// Whether the journal had anything of a group that has not been opened yet.
     func hasRecovered(_ group: GroupID) -> Bool { recovered.withLock { $0[group] != nil } }
 

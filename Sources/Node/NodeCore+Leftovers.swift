@@ -21,7 +21,8 @@ extension NodeCore {
     func isMissing(_ partition: PartitionRecord) -> Bool {
         let (own, group) = (node.configuration.id, partition.group)
         guard node.hasCaughtUp, postponed[group] == nil, partition.replicas.contains(own), replication.replica(group) == nil,
-            !replication.leaving.contains(group), let leader = gateway.shared.leaders.leader(of: group)
+            !replication.leaving.contains(group), !selfRepair.lostManifests.contains(group),
+            let leader = gateway.shared.leaders.leader(of: group)
         else { return false }
         return leader.node != own
     }

@@ -105,7 +105,7 @@ extension NodeCore {
     func openPartition(
         _ record: PartitionRecord, of topic: String, _ image: MetadataImage, isNewcomer: Bool = false
     ) throws(StartError) {
-        guard engine.partition(record.group) == nil else { return }
+        guard engine.partition(record.group) == nil, !selfRepair.lostManifests.contains(record.group) else { return }
         guard let topic = image.topics[topic] else { return }
         let group = record.group
         if postpones(group) { return }
@@ -117,9 +117,14 @@ extension NodeCore {
         do throws(RecordLogError) {
             opened = try PartitionLog.open(
                 node.environment.disk, directory: directory, configuration: Partition.logConfiguration(settings, node.configuration),
-                replayableFrom: journaled.released.index.rawValue + 1)
+                replayableFrom: journaled.released.index.rawValue + 1, toleratesDamage: true)
         } catch {
-            throw .group(group, error.description)
+            guard error.isManifestLoss, record.replicas != [node.configuration.id], !journaled.isForgotten else {
+                throw .group(group, error.description)
+            }
+            node.environment.log(.error, "partition \(topic.name)-\(settings.place.partition) cannot be opened on this node: \(error)")
+            node.restoreRecovered(group, journaled)
+            return selfRepair.lostManifests.add(group, at: settings.place, released: journaled.released.index.rawValue, cause: error)
         }
         if opened.applied != .none, journaled.isForgotten {
             // A live group's place always stands in the journal. This is what an earlier replica left: it goes first, see ``openMissing(_:of:_:)``.
@@ -148,7 +153,8 @@ extension NodeCore {
             group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
             firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
         partition.replica = replica
-        if record.replicas.first == node.configuration.id { replica.campaign() }
+        selfRepair.segments.watch(partition)
+        if record.replicas.first == node.configuration.id, !opened.log.isDamaged { replica.campaign() }
     }
 
     /// Those that all partitions of a topic have.

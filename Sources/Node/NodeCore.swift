@@ -14,6 +14,7 @@ public final class NodeCore: CoreBody {
     public let replication: ReplicationCore
     public let gateway: GatewayCore
     public let engine = EmbeddedEngine()
+    let selfRepair: SelfRepair
     var hasLookedForLeftovers = false
     private var hasNotedFullDisk = false
     var upkeep: UpkeepSchedule
@@ -54,6 +55,7 @@ public final class NodeCore: CoreBody {
             index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
             mutant: node.configuration.mutant)
+        selfRepair = SelfRepair(node, core: index, replication: replication)
         gateway = GatewayCore(index: index, shared: node.gateway, engine: engine, budget: node.budget)
         if index == GatewayShared.owner(of: .metadata, cores: node.environment.cores.coreCount) {
             try openMetadata()
@@ -78,6 +80,7 @@ public final class NodeCore: CoreBody {
         let gatewayNext = gateway.endTurn(at: now)
         keepUp(at: now)
         cleanLogs(at: now)
+        let repairNext = selfRepair.turn(of: self, at: now)
         let archivingNext = Instant.earliest(Instant.earliest(archiveLogs(at: now), copyOffsets(at: now)), publishLogs(at: now))
         noteMemory(at: now)
         if replication.waitsForSpace != hasNotedFullDisk {
@@ -85,7 +88,7 @@ public final class NodeCore: CoreBody {
             node.note(waitsForSpace: hasNotedFullDisk, on: index)
         }
         return Instant.earliest(
-            Instant.earliest(coordinatorsNext, replicationNext),
+            Instant.earliest(Instant.earliest(coordinatorsNext, replicationNext), repairNext),
             Instant.earliest(
                 peersNext,
                 Instant.earliest(
@@ -174,6 +177,8 @@ public final class NodeCore: CoreBody {
             node.environment.crash("a partition of \(topic), Raft group \(partition.group): \(error)")
         }
     }
+
+    public var selfRepairCounts: SelfRepairCounts { selfRepair.counts }
 
     func owns(_ group: GroupID) -> Bool { node.gateway.owner(of: group) == index }
 }

@@ -16,6 +16,8 @@ public enum RecordLogError: Error, Sendable {
     case segmentMissing(file: String, offset: Int64)
     /// The manifest does not read.
     case manifestCorrupt(file: String, reason: String)
+    /// The manifest is intact, but a newer release wrote it.
+    case manifestUnsupported(file: String, reason: String)
     /// There is no manifest (or an older one), and the journal no longer has the entries from which the log could be rebuilt.
     case notReplayable(directory: String, needs: UInt64, journalBegins: UInt64)
 
@@ -36,6 +38,7 @@ extension RecordLogError: CustomStringConvertible {
             "\(file) (from offset \(offset)) has \(size) bytes, but \(durable) were synced"
         case .segmentMissing(let file, let offset): "\(file) (from offset \(offset)) is missing"
         case .manifestCorrupt(let file, let reason): "\(file) is damaged: \(reason)"
+        case .manifestUnsupported(let file, let reason): "\(file) cannot be read: \(reason)"
         case .notReplayable(let directory, let needs, let journalBegins):
             "the log in \(directory) needs entries from index \(needs), but the journal starts at \(journalBegins)"
         }

@@ -35,6 +35,8 @@ public final class Replica {
     var announcedRole = GroupRole.follower(leader: nil)
     /// Who gave the leadership to this node, and when.
     var giver: (node: NodeID, at: Instant)?
+    /// Until when the leadership is not handed back to a node whose replica is damaged.
+    var withheldUntil: [NodeID: Instant] = [:]
     /// A checkpoint's work is on the background lane.
     var checkpointing = false
     /// The mark of the newest checkpoint in force.
@@ -71,6 +73,9 @@ public final class Replica {
     public var term: Term { raft.term }
     public var leader: VoterID? { raft.leader }
     public var applied: LogIndex { raft.applied }
+    /// The last applied entry, and the members in force there.
+    public var appliedMark: SnapshotMark? { raft.mark(at: raft.applied) }
+    public var hasCheckpoint: Bool { checkpointed.index > .zero }
     public var configuration: Configuration { raft.configuration }
     /// The cluster's, as far as this node has heard: says in which version records and images are written (``FormatVersions``).
     public var featureLevel: Int16 { core.featureLevel }

@@ -6,6 +6,8 @@ extension Simulation {
     public static func catches(_ mutant: Mutant) -> Bool {
         switch mutant {
         case .commitOlderTerm, .newcomerVotes: false
+        // A scripted test shows this.
+        case .repairRevivesRecords: false
         // Scripted regression tests show these.
         case .learnerNeverAsksForLeader, .fetchedHeadEvicted, .staleHeadRequestedAgain, .snapshotsFetchedByGroupID,
             .lostSnapshotRecordsAwaited, .checkpointNameNotSynced, .epochEntryNotCounted, .emptyPartitionAcceptsAnySequence,
@@ -23,7 +25,12 @@ extension Simulation {
         profile.duration = .seconds(15)
         profile.disk.syncFailureChance = 0
         profile.traffic.transactors = 0
+        profile.hasBitRot = mutant == .damagedRecordsServed
         switch mutant {
+        case .damagedRecordsServed:
+            profile.resize(to: 3)
+            profile.limits.recordLog.tailBytesMax = 0
+            profile.traffic.guests = 1
         case .voteNotSynced, .doubleVote, .commitOlderTerm:
             profile.resize(to: 3)
             profile.faultPause = .milliseconds(300)

@@ -192,6 +192,14 @@ extension Metric {
         .counter, "martlet_raft_snapshots_installed_total", help: "Snapshots that have brought replicas on this node up to date.")
     static let snapshotBytesSent = Metric(
         .counter, "martlet_raft_snapshot_sent_bytes_total", help: "Bytes of snapshots that this node has sent to other nodes.")
+    static let scrubbedBytes = Metric(.counter, "martlet_scrub_read_bytes_total", help: "Bytes of segments that the scrubber has verified.")
+    static let scrubPasses = Metric(.counter, "martlet_scrub_passes_total", help: "Complete passes of the scrubber over this node's data.")
+    static let damageFound = Metric(
+        .counter, "martlet_damage_found_total",
+        help: "Damaged or missing parts of segments, manifests and checkpoints found on this node. A rising value indicates a failing disk."
+    )
+    static let repairedSegments = Metric(
+        .counter, "martlet_repaired_segments_total", help: "Damaged segments that this node has rewritten from a healthy copy.")
     static let journalSync = Metric(
         .histogram, "martlet_journal_sync_duration_seconds",
         help: "Time that the disk takes to sync the journal. Every write waits for this sync.")
@@ -202,7 +210,7 @@ extension Metric {
 
     static let replication = [
         raftGroups, underReplicated, elections, termMax, commitDuration, followerLag, snapshotsComing, snapshotsInstalled,
-        snapshotBytesSent, journalSync, journalWritten,
+        snapshotBytesSent, scrubbedBytes, scrubPasses, damageFound, repairedSegments, journalSync, journalWritten,
         journalBytes, journalPending,
     ]
 

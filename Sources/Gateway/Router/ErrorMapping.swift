@@ -24,6 +24,8 @@ extension ErrorCode {
             case .endUnknown, .notHereYet: .offsetNotAvailable
             // Consumers ask again.
             case .diskFull, .corrupt, .archiveUnavailable: .kafkaStorageError
+            // Consumers report this one to the application, instead of retrying silently for ever.
+            case .recordsLost: .corruptMessage
             case .fencedLeaderEpoch: .fencedLeaderEpoch
             case .unknownLeaderEpoch: .unknownLeaderEpoch
             }

@@ -14,6 +14,7 @@ public struct CoreReport: Sendable {
     public var groups: [GroupsReport]
     /// Of the shards of transactions that it leads.
     public var transactions: [(image: TransactionsImage, tally: TransactionTally)]
+    public var selfRepair: SelfRepairCounts
     public var rebalanceJoins: DurationHistogram
     public var rebalanceSyncs: DurationHistogram
 }
@@ -26,6 +27,7 @@ extension NodeCore {
             replication: replication.report(),
             groups: gateway.coordinators.all.filter(\.isLeading).map { $0.logic.report($0.image) },
             transactions: gateway.transactions.all.filter(\.isLeading).map { ($0.logic.shown, $0.logic.tally) },
+            selfRepair: selfRepairCounts,
             rebalanceJoins: rebalances.joins,
             rebalanceSyncs: rebalances.syncs)
     }

@@ -85,6 +85,11 @@ public final class PosixFile: DiskFile {
         }
     }
 
+    public func dropFromMemory(from offset: Int64, count: Int) {
+        // A length of 0 would mean the rest of the file. This is only advice, so a failure does not matter.
+        if count > 0 { _ = posix_fadvise(file.number, off_t(offset), off_t(count), POSIX_FADV_DONTNEED) }
+    }
+
     /// - Returns: 0, or the errno.
     private func writeOne(at offset: Int64, _ piece: UnsafeRawBufferPointer) -> Int32 {
         var done = 0

@@ -17,6 +17,11 @@ extension PartitionLog {
         return LogCopy(searches: searches, offset: offset, endOffset: endOffset, bytesMax: bytesMax)
     }
 
+    /// Takes over what the reads of a copy have learned, including damage.
+    public func adopt(_ copy: LogCopy) {
+        for search in copy.searches { adopt(search) }
+    }
+
     /// About how many bytes stand from an offset on.
     public func byteCount(from offset: Int64) -> Int64 {
         var sum: Int64 = 0
@@ -34,7 +39,7 @@ extension PartitionLog {
 
 /// Successive batches of a log that are to stand elsewhere, too. Taken on the log's core, read on a lane.
 public struct LogCopy: Sendable {
-    private var searches: [LogSearch]
+    fileprivate var searches: [LogSearch]
     /// From where on.
     public let offset: Int64
     private let endOffset: Int64

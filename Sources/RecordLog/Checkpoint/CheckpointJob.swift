@@ -54,7 +54,7 @@ public struct CheckpointJob: Sendable {
         do throws(RecordLogError) {
             return try reader.encodedIndex()
         } catch {
-            if case .disk(let failure) = error { throw failure }
+            if case .disk(let failure) = error, error.damagedFile == nil { throw failure }
             return nil
         }
     }

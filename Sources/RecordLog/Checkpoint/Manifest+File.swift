@@ -1,3 +1,5 @@
+import Environment
+
 /// The manifest file, big-endian:
 ///
 ///     0 magic "MMAN" | 4 version 2 | 6 reserved 2 | applied index 8, term 8 | startOffset 8 | endOffset 8
@@ -47,14 +49,25 @@ extension Manifest {
         return writer.finishedWithChecksum()
     }
 
-    /// - Throws: ``RecordLogError/manifestCorrupt(file:reason:)`` unless it is undamaged, of a known version and consistent in itself.
+    /// A manifest longer than this is taken as damaged.
+    private static let fileBytesMax = 1 << 30
+
+    init(readingFrom disk: any Disk, directory: String) throws(RecordLogError) {
+        let path = "\(directory)/\(SegmentFiles.manifest)"
+        guard let bytes = try onDisk({ () throws(DiskError) in try disk.contents(path, max: Self.fileBytesMax) }) else {
+            throw .manifestCorrupt(file: path, reason: "it exceeds the maximum size of a manifest")
+        }
+        try self.init(decoding: bytes, file: path)
+    }
+
+    /// - Throws: unless it is undamaged, of a known version and consistent in itself.
     init(decoding bytes: [UInt8], file: String) throws(RecordLogError) {
         guard var reader = ByteReader(checksummed: bytes) else { throw .manifestCorrupt(file: file, reason: "its checksum does not match") }
         guard reader.read(UInt32.self) == Self.magic, let version = reader.read(UInt16.self), reader.read(UInt16.self) != nil else {
             throw .manifestCorrupt(file: file, reason: "it is not a manifest")
         }
         guard Self.versions.contains(version) else {
-            throw .manifestCorrupt(
+            throw .manifestUnsupported(
                 file: file,
                 reason:
                     "it has format version \(version), but this version of Martlet supports only versions up to \(Self.versions.upperBound)"

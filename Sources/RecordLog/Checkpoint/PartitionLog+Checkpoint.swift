@@ -40,7 +40,7 @@ extension PartitionLog {
             segment(reader.id)?.mayHaveIndexFile = true
         }
         guard result.isDurable else { return }
-        isDirectoryDurable = true
+        (isDirectoryDurable, hasManifest) = (true, true)
         checkpointed = result.applied
         durablyCleanedUpTo = result.cleanedUpTo
         for (id, size) in result.sizes { segment(id)?.durableSize = size }

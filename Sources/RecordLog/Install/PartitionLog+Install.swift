@@ -67,7 +67,7 @@ extension PartitionLog {
         obsolete = (obsolete + gone).filter { !result.removed.contains($0) }
         tail = TailCache()
         cursors = ReadCursors()
-        isDirectoryDurable = true
+        (isDirectoryDurable, hasManifest) = (true, true)
         checkpointed = snapshot.applied
     }
 

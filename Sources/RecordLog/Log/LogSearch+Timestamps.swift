@@ -89,7 +89,9 @@ extension BatchScanner.Frame {
     ) throws(RecordLogError) -> Bool {
         let bytes = try SegmentRegion(file: file, position: position, count: size).readBytes()
         do throws(RecordsError) {
-            try look(RecordBatch(parsing: bytes))
+            let batch = try RecordBatch(parsing: bytes)
+            guard batch.hasValidChecksum else { throw .corrupt("the batch's checksum does not match") }
+            try look(batch)
             return true
         } catch {
             if case .tooLarge = error { return false }

@@ -33,25 +33,34 @@ public struct LogSearch: Sendable {
         isOfLog = false
     }
 
+    /// A search that also verifies the batches that are new, or were verified recently.
+    public var distrustingMemory: LogSearch {
+        var search = self
+        for number in segments.indices { search.segments[number].distrustMemory() }
+        return search
+    }
+
     /// See ``PartitionLog/read(from:upTo:maxBytes:minOneBatch:)``.
     public mutating func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) throws(RecordLogError) -> LogRead {
         guard !segments.isEmpty, offset < limit else { return .empty(at: offset) }
         let maxBytes = max(0, maxBytes)
         let hint = hint
         let segment = segments[0]
-        var found = LogRead.empty(at: offset)
-        var cursor: ReadCursors.Cursor?
-        try segments[0].searching { index, file throws(RecordLogError) in
+        // The batches before known damage are served.
+        let intactEnd = segment.damagedOffsets.filter { $0 > offset }.min() ?? .max
+        let found = try segments[0].searching {
+            index, file throws(RecordLogError) -> (first: BatchScanner.Frame, end: Int64, next: Int64, file: any DiskFile)? in
             guard let first = try segment.batch(at: offset, hint: hint, index, file), first.header.nextOffset <= limit,
                 first.size <= maxBytes || minOneBatch
-            else { return }
-            let (end, next) = try segment.end(ofReadFrom: first, upTo: limit, maxBytes: maxBytes, index, file)
-            cursor = ReadCursors.Cursor(segment: segment.id, offset: next, position: end)
-            let region = SegmentRegion(file: file, position: first.position, count: Int(end - first.position))
-            found = LogRead(baseOffset: first.header.baseOffset, nextOffset: next, byteCount: region.count, body: .file(region))
+            else { return nil }
+            let (end, next) = try segment.end(ofReadFrom: first, upTo: min(limit, intactEnd), maxBytes: maxBytes, index, file)
+            return (first, end, next, file)
         }
-        if let cursor { ended = (offset, cursor) }
-        return found
+        guard let (first, end, next, file) = found else { return .empty(at: offset) }
+        try segments[0].verify(from: first, upTo: end, in: file)
+        ended = (offset, ReadCursors.Cursor(segment: segment.id, offset: next, position: end))
+        let region = SegmentRegion(file: file, position: first.position, count: Int(end - first.position))
+        return LogRead(baseOffset: first.header.baseOffset, nextOffset: next, byteCount: region.count, body: .file(region))
     }
 
     /// See ``PartitionLog/time(ofRecordAt:readingFiles:)``.
@@ -80,7 +89,8 @@ extension SegmentReader {
             next = baseOffset + Int64(hint.relativeOffset)
         }
         var scanner = BatchScanner(file, of: self, from: end, offset: next)
-        while scanner.position < endMax, let frame = try scanner.next(), frame.end <= endMax, frame.header.nextOffset <= limit {
+        while scanner.position < endMax, next < limit, let frame = try scanner.next(), frame.end <= endMax, frame.header.nextOffset <= limit
+        {
             end = frame.end
             next = frame.header.nextOffset
         }

@@ -12,6 +12,7 @@ extension PartitionLog {
     ///   a file lies beyond the log's end and is written over.
     public func append(_ batches: [LogBatch]) throws(RecordLogError) {
         if batches.isEmpty { return }
+        try openLastSegment()
         let runs = try runs(of: batches)
         var pieces: [TailPiece] = []
         for run in runs {
@@ -23,6 +24,17 @@ extension PartitionLog {
         for run in runs { commit(batches[run.batches], to: run.segment) }
         for piece in pieces { tail.append(piece) }
         tail.trim(to: configuration.limits.tailBytesMax)
+    }
+
+    /// If the last segment's file has disappeared, the log continues in a new segment.
+    private func openLastSegment() throws(RecordLogError) {
+        guard let last = segments.last, last.file == nil, !last.isClosed else { return }
+        do throws(RecordLogError) {
+            _ = try file(of: last)
+        } catch {
+            guard noteDamage(error) else { throw error }
+            hasDirectory = false
+        }
     }
 
     /// Successive batches for one segment.

@@ -19,10 +19,11 @@ extension PartitionLog {
     /// - Parameters:
     ///   - directory: of this partition alone, below the data directory.
     ///   - replayableFrom: the first Raft index that the journal can replay for this group; 1 if it has everything.
+    ///   - toleratesDamage: a segment file that is missing or too short is recorded in ``damage``, and is no error.
     /// - Throws: if a file has less than the last checkpoint made durable, if the manifest is damaged, or if it is older than the journal's
     ///   first entry. Nothing has been cut or deleted then.
     public static func open(
-        _ disk: any Disk, directory: String, configuration: LogConfiguration, replayableFrom: UInt64 = 1
+        _ disk: any Disk, directory: String, configuration: LogConfiguration, replayableFrom: UInt64 = 1, toleratesDamage: Bool = false
     ) throws(RecordLogError) -> Opened {
         let log = PartitionLog(disk, directory: directory, configuration: configuration)
         guard let names = try log.list() else {
@@ -35,10 +36,10 @@ extension PartitionLog {
             try log.removeLeftovers(names)
             return Opened(log: log, applied: .none, ownerState: ByteBuffer())
         }
-        let manifest = try log.readManifest()
+        let manifest = try Manifest(readingFrom: disk, directory: directory)
         let needs = manifest.applied.index + 1
         if replayableFrom > needs { throw .notReplayable(directory: directory, needs: needs, journalBegins: replayableFrom) }
-        try log.adopt(manifest)
+        try log.adopt(manifest, toleratesDamage: toleratesDamage)
         try log.removeLeftovers(names)
         return Opened(log: log, applied: manifest.applied, ownerState: ByteBuffer(bytes: manifest.ownerState))
     }
@@ -81,18 +82,8 @@ extension PartitionLog {
         }
     }
 
-    /// A manifest longer than this is taken as damaged.
-    private static let manifestBytesMax = 1 << 30
-
-    private func readManifest() throws(RecordLogError) -> Manifest {
-        let path = path(SegmentFiles.manifest)
-        guard let bytes = try onDisk({ () throws(DiskError) in try disk.contents(path, max: Self.manifestBytesMax) }) else {
-            throw .manifestCorrupt(file: path, reason: "it exceeds the maximum size of a manifest")
-        }
-        return try Manifest(decoding: bytes, file: path)
-    }
-
-    private func adopt(_ manifest: Manifest) throws(RecordLogError) {
+    private func adopt(_ manifest: Manifest, toleratesDamage: Bool) throws(RecordLogError) {
+        hasManifest = true
         startOffset = manifest.startOffset
         endOffset = manifest.endOffset
         epochs = manifest.epochs
@@ -105,16 +96,21 @@ extension PartitionLog {
         var longer: [(file: any DiskFile, size: Int64)] = []
         for entry in manifest.segments {
             let segment = Segment(entry)
-            let file = try open(segment)
-            let size = try onDisk { () throws(DiskError) in try file.size() }
-            if size < entry.size {
-                throw .segmentShort(file: file.path, size: size, durable: entry.size, offset: entry.id.baseOffset)
-            }
-            if size > entry.size {
-                if configuration.mutant == .segmentTailKept { segment.size = size }
-                longer.append((file, segment.size))
-            }
             segments.append(segment)
+            do throws(RecordLogError) {
+                let file = try open(segment)
+                let size = try onDisk { () throws(DiskError) in try file.size() }
+                if size < entry.size {
+                    throw .segmentShort(file: file.path, size: size, durable: entry.size, offset: entry.id.baseOffset)
+                }
+                if size > entry.size {
+                    if configuration.mutant == .segmentTailKept { segment.size = size }
+                    longer.append((file, segment.size))
+                }
+            } catch {
+                guard toleratesDamage, error.damagedFile != nil else { throw error }
+                noteDamage(error, in: segment)
+            }
         }
         for (file, size) in longer { try onDisk { () throws(DiskError) in try file.truncate(to: size) } }
     }

@@ -4,7 +4,7 @@ import KafkaRecords
 extension PartitionLog {
     /// Whole batches from the one that holds `offset` on, of one segment: from memory if it is among the newest, else where they lie in a file.
     ///
-    /// May read from the disk to find them, but reads no records. Cores use ``readInMemory(from:upTo:maxBytes:minOneBatch:)``, and for the rest a
+    /// May read from the disk to find and verify them. Cores use ``readInMemory(from:upTo:maxBytes:minOneBatch:)``, and for the rest a
     /// ``search(from:)`` on a lane.
     /// - Parameters:
     ///   - limit: no batch that reaches to this offset or beyond: the high watermark, or the last stable offset.

@@ -50,6 +50,11 @@ public final class PartitionLog {
     /// Whether the name of the partition's directory is known to be durable.
     var isDirectoryDurable = false
     var hasDirectory = false
+    /// A manifest was found at the start, or has been written since.
+    var hasManifest = false
+
+    /// Called when ``damage`` gets a new element.
+    public var damageFound: ((SegmentDamage) -> Void)?
 
     init(_ disk: any Disk, directory: String, configuration: LogConfiguration) {
         self.disk = disk

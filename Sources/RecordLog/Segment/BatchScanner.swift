@@ -1,3 +1,4 @@
+import CChecksums
 import Environment
 import KafkaRecords
 
@@ -7,6 +8,8 @@ struct BatchScanner {
     struct Frame {
         var position: Int64
         var header: RecordBatchHeader
+        /// The least base offset that the batch could have, by what precedes it.
+        var leastOffset: Int64
 
         var size: Int { header.sizeInBytes }
         var end: Int64 { position + Int64(header.sizeInBytes) }
@@ -66,11 +69,37 @@ struct BatchScanner {
         guard Int64(header.sizeInBytes) <= limit - position else {
             throw corrupt("a batch of \(header.sizeInBytes) bytes extends past the end of the segment at byte \(limit)")
         }
-        let frame = Frame(position: position, header: header)
+        let frame = Frame(position: position, header: header, leastOffset: offset)
         position = frame.end
         offset = header.nextOffset
         return frame
     }
+
+    /// The checksum of a batch as it is in the file.
+    mutating func checksum(of frame: Frame) throws(RecordLogError) -> UInt32 {
+        var checksum: UInt32 = 0
+        var next = frame.position + Self.uncheckedBytes
+        while next < frame.end {
+            if next < chunkStart || next >= chunkStart + Int64(chunkCount) {
+                try load(at: next, needing: frame.end - next, for: (frame.position, frame.leastOffset))
+            }
+            let start = Int(next - chunkStart)
+            let count = min(chunkCount - start, Int(frame.end - next))
+            checksum = chunk.withUnsafeBytes { martlet_crc32c(checksum, $0.baseAddress?.advanced(by: start), count) }
+            next += Int64(count)
+        }
+        return checksum
+    }
+
+    /// The base offset that the next batch declares; nil at the end of the segment.
+    mutating func nextBaseOffset() throws(RecordLogError) -> Int64? {
+        guard limit - position >= Int64(RecordBatchHeader.byteCount) else { return nil }
+        let start = try fill()
+        return chunk.withUnsafeBytes { Int64(bigEndian: $0.loadUnaligned(fromByteOffset: start, as: Int64.self)) }
+    }
+
+    /// Bytes at the start of a batch that its checksum does not cover, the checksum included.
+    private static let uncheckedBytes: Int64 = 21
 
     /// Reads on if the header of the next batch is not in the chunk.
     ///
@@ -79,20 +108,27 @@ struct BatchScanner {
         if position >= chunkStart, position + Int64(RecordBatchHeader.byteCount) <= chunkStart + Int64(chunkCount) {
             return Int(position - chunkStart)
         }
-        let wanted = Int(min(Int64(chunk.count), limit - position))
+        try load(at: position, needing: Int64(RecordBatchHeader.byteCount), for: (position, offset))
+        return 0
+    }
+
+    /// - Parameter batch: the batch that an error names.
+    private mutating func load(at start: Int64, needing: Int64, for batch: (position: Int64, offset: Int64)) throws(RecordLogError) {
+        let wanted = Int(min(Int64(chunk.count), limit - start))
         var failure: DiskError?
-        chunkStart = position
+        chunkStart = start
         chunkCount = chunk.withUnsafeMutableBytes { space in
             do throws(DiskError) {
-                return try file.read(at: position, into: UnsafeMutableRawBufferPointer(rebasing: space[..<wanted]))
+                return try file.read(at: start, into: UnsafeMutableRawBufferPointer(rebasing: space[..<wanted]))
             } catch {
                 failure = error
                 return 0
             }
         }
-        if let failure { throw .disk(failure) }
-        if chunkCount < wanted { throw corrupt("the file is shorter than the segment's \(limit) bytes") }
-        return 0
+        if let failure, !failure.isReadFailure { throw .disk(failure) }
+        guard chunkCount < min(wanted, Int(needing)) else { return }
+        let reason = failure?.description ?? "the file is shorter than the segment's \(limit) bytes"
+        throw .corrupt(file: file.path, position: batch.position, offset: batch.offset, reason: reason)
     }
 
     func corrupt(_ reason: String) -> RecordLogError { .corrupt(file: file.path, position: position, offset: offset, reason: reason) }

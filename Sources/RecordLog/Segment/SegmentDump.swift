@@ -1,4 +1,3 @@
-import CChecksums
 public import Environment
 public import KafkaRecords
 
@@ -12,7 +11,6 @@ public struct SegmentDump {
         public let checksumHolds: Bool
     }
 
-    private let file: any DiskFile
     private var scanner: BatchScanner
 
     /// - Parameters:
@@ -20,7 +18,6 @@ public struct SegmentDump {
     ///   - baseOffset: the least offset of the first batch.
     ///   - endOffset: behind the last batch, if that is known.
     public init(_ file: any DiskFile, size: Int64? = nil, baseOffset: Int64 = 0, endOffset: Int64 = .max) throws(RecordLogError) {
-        self.file = file
         let all = try onDisk { () throws(DiskError) in try file.size() }
         // A size beyond the end is not cut down: that bytes are missing is to be found.
         let limit = size ?? all
@@ -32,31 +29,6 @@ public struct SegmentDump {
     /// - Throws: ``RecordLogError/corrupt(file:position:offset:reason:)`` if no batch begins where the last one ended.
     public mutating func next() throws(RecordLogError) -> Batch? {
         guard let frame = try scanner.next() else { return nil }
-        return Batch(position: frame.position, header: frame.header, checksumHolds: try checksum(of: frame) == frame.header.crc)
-    }
-
-    /// The checksum of a batch as it lies in the file: of everything behind the checksum itself.
-    private func checksum(of frame: BatchScanner.Frame) throws(RecordLogError) -> UInt32 {
-        var checksum: UInt32 = 0
-        var position = frame.position + 21
-        var chunk = [UInt8](repeating: 0, count: min(64 << 10, frame.size))
-        while position < frame.end {
-            let wanted = Int(min(Int64(chunk.count), frame.end - position))
-            var failure: DiskError?
-            let count = chunk.withUnsafeMutableBytes { space in
-                do throws(DiskError) {
-                    let count = try file.read(at: position, into: UnsafeMutableRawBufferPointer(rebasing: space[..<wanted]))
-                    checksum = martlet_crc32c(checksum, space.baseAddress, count)
-                    return count
-                } catch {
-                    failure = error
-                    return 0
-                }
-            }
-            if let failure { throw .disk(failure) }
-            if count < wanted { throw scanner.corrupt("the file ends inside the batch at byte \(frame.position)") }
-            position += Int64(count)
-        }
-        return checksum
+        return Batch(position: frame.position, header: frame.header, checksumHolds: try scanner.checksum(of: frame) == frame.header.crc)
     }
 }

@@ -18,6 +18,17 @@ struct SegmentReader: Sendable {
     private(set) var index: SegmentIndex?
     private(set) var indexFileCovers: Int64
     private(set) var mayHaveIndexFile: Bool
+    /// Which leader epoch each batch must have. Empty if that is not known.
+    private(set) var epochs = EpochTable()
+    /// Where the known damage begins.
+    private(set) var damagedOffsets: [Int64] = []
+    /// See ``Segment/verified``.
+    private(set) var verified: Range<Int64>
+    /// The bytes from here on are the log's newest, and are not synced yet. Consumers at the end of the log read them without verification.
+    private var freshFrom = Int64.max
+    private var verifies = true
+    /// Why the last search failed.
+    private(set) var failure: RecordLogError?
 
     init(_ segment: Segment, of log: PartitionLog) {
         disk = log.disk
@@ -32,6 +43,11 @@ struct SegmentReader: Sendable {
         index = segment.index
         indexFileCovers = segment.indexFileCovers
         mayHaveIndexFile = segment.mayHaveIndexFile
+        epochs = log.epochs
+        damagedOffsets = segment.damage.map(\.offsets.lowerBound)
+        verified = segment.verified
+        if segment === log.segments.last, segment.damage.isEmpty { freshFrom = segment.durableSize }
+        verifies = log.configuration.mutant != .damagedRecordsServed
     }
 
     /// Of a copy that has no name on the disk.
@@ -49,24 +65,57 @@ struct SegmentReader: Sendable {
         index = object.index
         indexFileCovers = 0
         mayHaveIndexFile = false
+        verified = 0..<object.segment.size
     }
 
     var baseOffset: Int64 { id.baseOffset }
+    var indexPath: String { "\(directory)/\(SegmentFiles.index(id))" }
+
+    /// A reader that opens the files by name again, and so notices if they are gone.
+    var reopened: SegmentReader {
+        var reader = self
+        (reader.file, reader.mayHaveIndexFile) = (nil, true)
+        return reader
+    }
+
+    /// Has every later read verify its batches.
+    mutating func distrustMemory() { (verified, freshFrom) = (0..<0, .max) }
+
+    /// Verifies the batches from `first` up to a byte, unless they are known to be intact and are still in the page cache.
+    mutating func verify(from first: BatchScanner.Frame, upTo end: Int64, in file: any DiskFile) throws(RecordLogError) {
+        let start = first.position
+        let isTrusted = start >= freshFrom || start >= verified.lowerBound && end <= verified.upperBound
+        if !verifies || isTrusted && file.isInMemory(from: start, count: Int(end - start)) { return }
+        do throws(RecordLogError) {
+            var verifier = BatchVerifier(file, of: self, from: start, offset: first.leastOffset, bytes: end - start)
+            try verifier.verify(upTo: end)
+        } catch {
+            failure = error
+            throw error
+        }
+        let adjoins = start <= verified.upperBound && end >= verified.lowerBound
+        verified = adjoins ? min(start, verified.lowerBound)..<max(end, verified.upperBound) : start..<end
+    }
 
     /// Searches the segment with the help of its index. An index that leads to a place where no batch lies is made anew, once: only if the
     /// segment itself does not read is it damaged.
     mutating func searching<Value>(
         _ search: (SegmentIndex, any DiskFile) throws(RecordLogError) -> Value
     ) throws(RecordLogError) -> Value {
-        let file = try openFile()
         do throws(RecordLogError) {
-            return try search(completeIndex(in: file), file)
+            let file = try openFile()
+            do throws(RecordLogError) {
+                return try search(completeIndex(in: file), file)
+            } catch {
+                guard case .corrupt = error, mayHaveIndexFile, indexFileCovers > 0, damagedOffsets.isEmpty else { throw error }
+                // If this fails, the old index stays: it leads to the intact batches after the damage.
+                let rebuilt = try complete(SegmentIndex(interval: indexInterval), in: file)
+                (index, mayHaveIndexFile, indexFileCovers) = (rebuilt, false, 0)
+                return try search(rebuilt, file)
+            }
         } catch {
-            guard case .corrupt = error, mayHaveIndexFile, indexFileCovers > 0 else { throw error }
-            mayHaveIndexFile = false
-            indexFileCovers = 0
-            index = nil
-            return try search(completeIndex(in: file), file)
+            failure = error
+            throw error
         }
     }
 
@@ -102,10 +151,18 @@ struct SegmentReader: Sendable {
         return opened
     }
 
+    /// - Throws: also if the file is shorter than the segment.
+    mutating func openCompleteFile() throws(RecordLogError) -> any DiskFile {
+        let file = try openFile()
+        let found = try onDisk { () throws(DiskError) in try file.size() }
+        guard found >= size else { throw .segmentShort(file: file.path, size: found, durable: size, offset: baseOffset) }
+        return file
+    }
+
     /// The index, up to the segment's end.
     private mutating func completeIndex(in file: any DiskFile) throws(RecordLogError) -> SegmentIndex {
         if let index, index.coveredBytes == size { return index }
-        if index == nil { index = try readIndexFile() }
+        if index == nil { _ = try readIndexFile() }
         let complete = try complete(index ?? SegmentIndex(interval: indexInterval), in: file)
         index = complete
         return complete
@@ -123,18 +180,19 @@ struct SegmentReader: Sendable {
     }
 
     /// - Returns: nil if there is none, or it is damaged.
-    private mutating func readIndexFile() throws(RecordLogError) -> SegmentIndex? {
+    mutating func readIndexFile() throws(RecordLogError) -> SegmentIndex? {
         guard mayHaveIndexFile else { return nil }
         var index: SegmentIndex?
         do throws(DiskError) {
-            let bytes = try disk.contents("\(directory)/\(SegmentFiles.index(id))", max: SegmentIndex.fileBytesMax)
+            let bytes = try disk.contents(indexPath, max: SegmentIndex.fileBytesMax)
             index = bytes.flatMap { SegmentIndex(decoding: $0, baseOffset: baseOffset) }
         } catch {
-            if error.kind != .notFound { throw .disk(error) }
+            if error.kind != .notFound, !error.isReadFailure { throw .disk(error) }
         }
         mayHaveIndexFile = index != nil
         index?.cut(to: size)
         indexFileCovers = index?.coveredBytes ?? 0
+        if self.index == nil { self.index = index }
         return index
     }
 }

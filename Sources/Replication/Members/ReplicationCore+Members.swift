@@ -138,6 +138,7 @@ extension ReplicationCore {
 
     private func handOver(_ replica: Replica, to node: NodeID?) -> Bool {
         if let giver = replica.giver, giver.node == node, environment.clock.now < giver.at + Self.returnMin { return false }
+        if let node, let until = replica.withheldUntil[node], environment.clock.now < until { return false }
         guard let node, node != voter.node, presence.isHere(node),
             let target = replica.raft.replicas.first(where: { $0.id.node == node && $0.isVoter && $0.state == .replicate }),
             target.match.rawValue + Self.lagMax >= replica.raft.last.index.rawValue
@@ -145,7 +146,7 @@ extension ReplicationCore {
         return transfer(replica, to: target.id)
     }
 
-    private func transfer(_ replica: Replica, to target: VoterID) -> Bool {
+    func transfer(_ replica: Replica, to target: VoterID) -> Bool {
         do throws(TransferError) {
             try replica.raft.transferLeadership(to: target)
             markDirty(replica)

@@ -135,15 +135,17 @@ extension Partition {
         let (place, topic, mutant) = (settings.place, settings.archive?.topic ?? ArchivedTopic(), mutant)
         let copy = log.copy(from: archiveEnd, bytesMax: limits.archive.objectBytesMax)
         let (generation, isCompacted) = (mayCompactArchive ? archiving.nextGeneration() : nil, settings.compaction != nil)
-        replica.offCore(on: environment.archivingLane) { () -> Result<ArchivedSegment, StorageError> in
+        replica.offCore(on: environment.archivingLane) { () -> (Result<ArchivedSegment, StorageError>, LogCopy) in
+            var copy = copy
             do throws(StorageError) {
-                let object = try Self.object(of: copy, place, topic, epoch, generation, isCompacted: isCompacted)
+                let object = try Self.object(of: &copy, place, topic, epoch, generation, isCompacted: isCompacted)
                 try Self.send(object, to: store, mutant)
-                return .success(object.segment)
+                return (.success(object.segment), copy)
             } catch {
-                return .failure(error)
+                return (.failure(error), copy)
             }
-        } done: { [self] sent in
+        } done: { [self] sent, copy in
+            if case .failure = sent, !isRemoved { log.adopt(copy) }
             // Whoever leads now has sent the same, or will.
             guard leadership?.epoch == epoch, !isRemoved else { return done() }
             archiving.isBusy = false
@@ -208,9 +210,8 @@ extension Partition {
 
     /// Blocks.
     private static func object(
-        of copy: LogCopy, _ place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, _ generation: UInt32?, isCompacted: Bool
+        of copy: inout LogCopy, _ place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, _ generation: UInt32?, isCompacted: Bool
     ) throws(StorageError) -> ArchiveObject {
-        var copy = copy
         do {
             let batches = try copy.read()
             // A topic that is compacted no more still has its holes.

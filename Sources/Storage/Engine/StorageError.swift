@@ -38,6 +38,8 @@ public enum StorageError: Error, Equatable, Sendable {
     case unknownLeaderEpoch
     /// The log on disk gave bytes that are not what was written: names file and place.
     case corrupt(String)
+    /// The requested records are damaged here, and no replica or archived object has them intact. Not retriable.
+    case recordsLost(Range<Int64>)
 
     /// In words, for those that have some.
     var cause: String {

@@ -44,8 +44,10 @@ public struct CleaningTally: Hashable, Sendable {
     public var savedBytes: Int64 = 0
     /// Why it did not end well the last time.
     public var trouble: String?
-    /// The log is damaged: there is no use in another attempt.
+    /// An intact batch has records that cannot be decoded: there is no use in another attempt.
     var isHopeless = false
+    /// A damaged replica can use this one as its source only once it is compacted this far.
+    var wantedUpTo: Int64 = 0
 }
 
 /// How a replica's compaction stands.
@@ -91,9 +93,9 @@ extension Partition {
     /// How urgent a cleaning is; nil if it is not due.
     public func cleaningUrgency(at now: WallTime) -> Double? {
         guard let compaction = settings.compaction, let dirt = dirt(at: now), dirt.dirtyBytes > 0, !log.isCleaning, !cleanings.isHopeless,
-            !isRemoved, !replica.isFetchingSnapshot
+            !isRemoved, !replica.isFetchingSnapshot, !log.isDamaged
         else { return nil }
-        return compaction.urgency(dirt, at: now)
+        return cleanings.wantedUpTo > log.cleanedUpTo ? 2 : compaction.urgency(dirt, at: now)
     }
 
     func cleaningRules(_ compaction: CompactionSettings, at now: WallTime, _ means: CleaningMeans) -> CleaningRules {
@@ -130,7 +132,7 @@ extension Partition {
     private func note(_ failure: RecordLogError) {
         if cleanings.trouble == nil { environment.log(.warning, "Raft group \(group) cannot be compacted: \(failure)") }
         cleanings.trouble = "\(failure)"
-        if case .corrupt = failure { cleanings.isHopeless = true }
+        if !log.noteDamage(failure), case .corrupt(_, position: ..<0, _, _) = failure { cleanings.isHopeless = true }
     }
 
     // MARK: - What the members agree upon

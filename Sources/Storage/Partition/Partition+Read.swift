@@ -69,7 +69,7 @@ extension Partition {
         }
     }
 
-    /// - Parameter mayRepeat: whether a failure may come of segments that went meanwhile.
+    /// - Parameter mayRepeat: whether a second attempt may succeed: segments went meanwhile, or the first found damage after the requested batch.
     private func readFromDisk(
         _ request: ReadRequest, mayRepeat: Bool, _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void
     ) {
@@ -121,7 +121,9 @@ extension Partition {
                 switch found {
                 case .success(let found): if wantsRecords(request, outcome) { outcome.take(found, request, transactions, mutant) }
                 case .failure where mayRepeat: return readFromDisk(request, mayRepeat: false, done)
-                case .failure(let error): throw StorageError(error)
+                case .failure(let error):
+                    let lost = log.damage.first { $0.hasNoHealthyCopy && $0.offsets.contains(request.offset) }
+                    throw lost.map { .recordsLost($0.offsets) } ?? StorageError(error)
                 }
                 done(.success(outcome))
             } catch {

@@ -1,7 +1,7 @@
 public import KafkaProtocol
 import KafkaRecords
 public import NIOCore
-import RecordLog
+public import RecordLog
 
 extension Partition {
     /// Everything that is replicated but the records, as bytes: two replicas that have applied the same entries give the same. For checkers.
@@ -24,6 +24,12 @@ extension Partition {
 
     /// Whether this replica leads and serves.
     public var isLeading: Bool { leadership != nil }
+
+    /// The damage that this replica knows of. For checkers.
+    public var damage: [SegmentDamage] { log.damage }
+
+    /// Reads all segments and verifies their checksums. Blocks; for checkers.
+    public func verifySegments() throws(RecordLogError) { _ = try log.verify() }
 
     /// Whole committed batches from `offset`, whoever leads. For checkers.
     public func replicatedRecords(from offset: Int64, bytesMax: Int) throws(StorageError) -> RecordData {

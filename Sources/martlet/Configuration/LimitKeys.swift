@@ -32,6 +32,8 @@ enum LimitKeys {
         "limits.record-log.node-tail-bytes-max": .bytes(\.recordLog.nodeTailBytesMax),
         "limits.record-log.search-bytes-max": .bytes(\.recordLog.searchBytesMax),
         "limits.record-log.producers-max": .count(\.recordLog.producersMax),
+        "limits.scrub.bytes-per-second": .bytes(\.scrub.bytesPerSecond),
+        "limits.scrub.interval-ms": .duration(\.scrub.interval),
         "limits.metadata.partitions-max": .count(\.metadata.partitionsMax),
         "limits.metadata.partitions-per-request-max": .count(\.metadata.partitionsPerRequestMax),
         "limits.metadata.leader-wait-max-ms": .duration(\.metadata.leaderWaitMax),

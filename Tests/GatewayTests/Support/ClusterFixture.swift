@@ -24,7 +24,8 @@ final class ClusterFixture {
     private(set) var members: [Int32: Member] = [:]
     /// Frames from and to these nodes are dropped.
     var isolated: Set<Int32> = []
-    private var disks: [Int32: SimulatedDisk] = [:]
+    /// The disks of the nodes that were stopped.
+    private(set) var disks: [Int32: SimulatedDisk] = [:]
     private let voters: [VoterID]
     private let configure: (inout NodeConfiguration) -> Void
     private let network = Network()

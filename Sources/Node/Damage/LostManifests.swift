@@ -1,0 +1,125 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import NIOCore
+import RecordLog
+import Replication
+import Storage
+
+/// The replicas on one core that cannot be opened, because their manifest is damaged or missing.
+///
+/// Each gets another replica's manifest, and is then opened as after a snapshot. Until then it is down. Its Raft state stays in the journal, so it
+/// forgets no vote and no entry that it has acknowledged.
+final class LostManifests {
+    private struct Lost {
+        var topic: String
+        var partition: Int32
+        var cause: String
+        /// The journal has released the entries through this index.
+        var released: UInt64
+        /// Nil while a request or the installation is running.
+        var due: Instant? = .origin
+        var attempts = 0
+    }
+
+    private let link: RepairLink
+    private var lost: [GroupID: Lost] = [:]
+    /// Since the node started.
+    private(set) var foundCount: UInt64 = 0
+
+    /// Manifests requested at a time. Others wait.
+    private static let requestsMax = 4
+
+    init(link: RepairLink) { self.link = link }
+
+    func contains(_ group: GroupID) -> Bool { lost[group] != nil }
+
+    func add(_ group: GroupID, at place: ArchivePlace, released: UInt64, cause: RecordLogError) {
+        foundCount += 1
+        lost[group] = Lost(topic: place.topic, partition: place.partition, cause: cause.description, released: released)
+    }
+
+    var problem: NodeProblem? {
+        guard let first = lost.min(by: { $0.key < $1.key })?.value else { return nil }
+        return NodeProblem(
+            .damagedData,
+            "the replica of partition \(first.topic)-\(first.partition) is offline (\(first.cause))"
+                + (lost.count > 1 ? ", and so are \(lost.count - 1) more" : ""),
+            remedy:
+                "the node repairs this by itself while a healthy replica is running; check the disk, and replace it if this happens again")
+    }
+
+    /// - Returns: when more is due.
+    func turn(of core: NodeCore, at now: Instant) -> Instant? {
+        guard !lost.isEmpty else { return nil }
+        let due = lost.compactMap { group, entry in entry.due.flatMap { $0 <= now ? ($0, group) : nil } }.sorted { $0 < $1 }
+        let free = Self.requestsMax - lost.values.count { $0.due == nil }
+        for (_, group) in due.prefix(max(0, free)) { request(group, core) }
+        return lost.values.compactMap(\.due).filter { $0 > now }.min()
+    }
+
+    /// - Returns: nil if the partition is not in the current metadata.
+    private func record(of group: GroupID, _ core: NodeCore) -> PartitionRecord? {
+        guard let entry = lost[group], core.node.hasRecovered(group),
+            let record = core.gateway.metadata.partition(entry.topic, entry.partition), record.group == group
+        else { return nil }
+        return record
+    }
+
+    private func request(_ group: GroupID, _ core: NodeCore) {
+        // Deleting the topic takes the group's Raft state, and removes its files.
+        guard let entry = lost[group], core.node.hasRecovered(group) else { return end(group, core) }
+        let others = record(of: group, core)?.replicas.filter { $0 != core.node.configuration.id } ?? []
+        let leader = core.gateway.shared.leaders.leader(of: group)?.node
+        let candidates = (leader.map { $0 == core.node.configuration.id ? [] : [$0] } ?? []) + others
+        guard !candidates.isEmpty else { return retry(group, core) }
+        lost[group]?.due = nil
+        link.send(.manifest(atLeast: entry.released), of: group, to: candidates[entry.attempts % candidates.count]) {
+            [self, unowned core] response in
+            guard case .manifest(let bytes) = response, core.node.hasRecovered(group) else { return retry(group, core) }
+            do throws(RecordLogError) {
+                install(try ManifestCopy(bytes), group, core)
+            } catch {
+                retry(group, core, after: error.description)
+            }
+        }
+    }
+
+    private func install(_ copy: ManifestCopy, _ group: GroupID, _ core: NodeCore) {
+        let (environment, inbox) = (core.node.environment, core.node.inboxes[core.index])
+        environment.backgroundLane.run {
+            let result = Result { () throws(DiskError) in try copy.install(on: environment.disk, directory: NodeCore.directory(of: group)) }
+            if case .failure(let error) = result, error.kind == .syncFailed {
+                return environment.crash("replacing the manifest of Raft group \(group): \(error)")
+            }
+            inbox.post { $0.selfRepair.lostManifests.installed(group, result, $0) }
+        }
+    }
+
+    private func installed(_ group: GroupID, _ result: Result<Void, DiskError>, _ core: NodeCore) {
+        if case .failure(let error) = result { return retry(group, core, after: error.description) }
+        guard let entry = lost[group], let record = record(of: group, core) else { return retry(group, core) }
+        end(group, core)
+        core.node.environment.log(
+            .warning, "partition \(entry.topic)-\(entry.partition): replaced the manifest with that of another replica")
+        core.open(record, of: entry.topic, core.gateway.metadata)
+        core.shareTail()
+    }
+
+    private func retry(_ group: GroupID, _ core: NodeCore, after failure: String? = nil) {
+        guard var entry = lost[group] else { return }
+        if let failure, failure != entry.cause {
+            core.node.environment.log(.warning, "partition \(entry.topic)-\(entry.partition): cannot replace the manifest yet: \(failure)")
+            entry.cause = failure
+        }
+        entry.due = core.node.environment.clock.now + .milliseconds(min(2000, 50 * (entry.attempts + 1)))
+        entry.attempts += 1
+        lost[group] = entry
+        core.node.environment.cores.wake(core: core.index)
+    }
+
+    private func end(_ group: GroupID, _ core: NodeCore) {
+        lost[group] = nil
+        core.node.environment.cores.wake(core: core.index)
+    }
+}

@@ -1,0 +1,59 @@
+import Environment
+import Gateway
+import NIOCore
+import Replication
+import Storage
+
+/// Sends one core's repair requests to other nodes, and gives each a response, if need be after a timeout.
+final class RepairLink: RepairPeers {
+    private struct Pending {
+        var deadline: Instant
+        /// The number under which ``PeerQuestions`` awaits the response; nil if the request was not sent.
+        var number: UInt64?
+        var done: (RepairResponse) -> Void
+    }
+
+    private let node: Node
+    private let core: Int
+    private var pending: [UInt64: Pending] = [:]
+    private var nextID: UInt64 = 0
+
+    init(_ node: Node, core: Int) { (self.node, self.core) = (node, core) }
+
+    func send(_ request: RepairRequest, of group: GroupID, to peer: NodeID, done: @escaping (RepairResponse) -> Void) {
+        nextID += 1
+        let (id, inbox, now) = (nextID, node.inboxes[core], node.environment.clock.now)
+        pending[id] = Pending(deadline: now, done: done)
+        node.environment.cores.wake(core: core)
+        guard node.nodes.living.contains(peer) else { return }
+        pending[id]?.deadline = now + node.configuration.limits.snapshots.answerMax * 4
+        // An older release responds with something that cannot be decoded.
+        pending[id]?.number = node.questions.ask(
+            peer, RepairCoding.encode(request, of: group), endsWithNode: true, read: RepairCoding.response
+        ) { response in
+            inbox.post { $0.selfRepair.link.pending.removeValue(forKey: id)?.done(response ?? .unavailable) }
+        }
+    }
+
+    /// Ends the requests that have timed out.
+    /// - Returns: the next deadline.
+    func turn(at now: Instant) -> Instant? {
+        guard !pending.isEmpty else { return nil }
+        for id in pending.filter({ $0.value.deadline <= now }).keys.sorted() {
+            guard let request = pending.removeValue(forKey: id) else { continue }
+            if let number = request.number { node.questions.close(number) }
+            request.done(.unavailable)
+        }
+        return pending.values.map(\.deadline).min()
+    }
+
+    /// Responds to another node's request. Any thread.
+    static func respond(to bytes: ByteBuffer, number: UInt64, of peer: NodeID, on node: Node) {
+        guard let (group, request) = node.understood(bytes, from: peer, RepairCoding.request) else { return }
+        node.inboxes[node.gateway.owner(of: group)].post { [questions = node.questions] core in
+            func respond(_ response: RepairResponse) { questions.answer(number, of: peer, RepairCoding.encode(response)) }
+            guard let partition = core.engine.partition(group) else { return respond(.unavailable) }
+            RepairSource(partition).respond(to: request, of: peer, done: respond)
+        }
+    }
+}

@@ -1,0 +1,120 @@
+import ClusterMetadata
+import Coordination
+import Environment
+import Gateway
+import GroupCoordinator
+import Replication
+import Storage
+import TransactionCoordinator
+
+/// Verifies the files of all Raft groups of one core, at a bounded rate, so that damage is found while healthy copies still exist.
+final class Scrubber {
+    private let limits: ScrubLimits
+    /// The Raft groups that this pass has not begun, last first.
+    private var waiting: [GroupID] = []
+    private var current: (group: GroupID, scrub: PartitionScrub)?
+    private var passBegan: Instant?
+    /// Nil while a step is running.
+    private var due: Instant?
+
+    private(set) var bytesRead: UInt64 = 0
+    private(set) var passCount: UInt64 = 0
+    /// Damaged manifests and checkpoints that were found. Each is written again at once.
+    private(set) var rewrittenCount: UInt64 = 0
+
+    /// Bytes that one step verifies.
+    private static let stepBytes: Int64 = 1 << 20
+    /// What a step counts as at least, so that many small files are read at a bounded rate too.
+    private static let stepBytesMin: Int64 = 64 << 10
+    private static let firstDelay: Duration = .seconds(60)
+
+    init(_ limits: ScrubLimits, at now: Instant) {
+        self.limits = limits
+        due = now + min(Self.firstDelay, limits.interval)
+    }
+
+    /// - Returns: when the next step is due.
+    func turn(of core: NodeCore, at now: Instant) -> Instant? {
+        guard let due, due <= now else { return due }
+        self.due = nil
+        if passBegan == nil { beginPass(core, at: now) }
+        if let (group, scrub) = current {
+            step(scrub, of: group, core)
+        } else if let group = waiting.popLast() {
+            begin(group, core)
+        } else {
+            passCount += 1
+            self.due = max(now + .milliseconds(1), (passBegan.take() ?? now) + limits.interval)
+        }
+        return self.due
+    }
+
+    private func beginPass(_ core: NodeCore, at now: Instant) {
+        passBegan = now
+        // In a fixed order, a node that restarts more often than a pass takes would never reach the last groups.
+        var random = core.node.environment.random(for: "scrub")
+        waiting = core.replication.groups.shuffled(using: &random)
+    }
+
+    private func begin(_ group: GroupID, _ core: NodeCore) {
+        if let partition = core.engine.partition(group) {
+            let scrub = PartitionScrub(partition)
+            current = (group, scrub)
+            return step(scrub, of: group, core)
+        }
+        guard let replica = core.replication.replica(group), replica.hasCheckpoint else { return rest(after: 0, core) }
+        let (disk, isTransactions) = (core.node.environment.disk, core.gateway.transactions[group] != nil)
+        replica.offCore(on: core.node.environment.backgroundLane) {
+            Self.checkpointFailure(of: group, isTransactions: isTransactions, on: disk)
+        } done: { [self, unowned core] failure in
+            if let failure, core.replication.replica(group) === replica {
+                core.node.environment.log(.warning, "the checkpoint of Raft group \(group) is \(failure), and is written again")
+                rewriteCheckpoint(of: group, core)
+            }
+            rest(after: 0, core)
+        }
+    }
+
+    private func step(_ scrub: PartitionScrub, of group: GroupID, _ core: NodeCore) {
+        scrub.step(bytesMax: Self.stepBytes) { [self, unowned core] outcome in
+            switch outcome {
+            case .read(let bytes): return rest(after: bytes, core)
+            case .manifestLost: rewriteCheckpoint(of: group, core)
+            case .finished: current = nil
+            }
+            rest(after: 0, core)
+        }
+    }
+
+    private func rewriteCheckpoint(of group: GroupID, _ core: NodeCore) {
+        rewrittenCount += 1
+        core.replication.checkpoint([group], always: true)
+    }
+
+    private func rest(after bytes: Int64, _ core: NodeCore) {
+        let environment = core.node.environment
+        bytesRead += UInt64(bytes)
+        let rate = max(1, limits.bytesPerSecond / environment.cores.coreCount)
+        due = environment.clock.now + .seconds(Double(max(bytes, Self.stepBytesMin)) / Double(rate))
+        environment.cores.wake(core: core.index)
+    }
+
+    /// Blocks.
+    /// - Returns: nil if the checkpoint of the metadata or of a coordinator shard is intact.
+    private static func checkpointFailure(of group: GroupID, isTransactions: Bool, on disk: any Disk) -> String? {
+        do throws(ImageCheckpointError) {
+            let exists =
+                if group == .metadata {
+                    try MetadataCheckpoint.read(from: disk, directory: MetadataMachine.directory) != nil
+                } else if isTransactions {
+                    try CoordinatorShard<Transactions>.readCheckpoint(of: group, from: disk) != nil
+                } else {
+                    try CoordinatorShard<ConsumerGroups>.readCheckpoint(of: group, from: disk) != nil
+                }
+            return exists ? nil : "missing"
+        } catch {
+            if case .disk(let error) = error { return "unreadable (\(error))" }
+            return "damaged"
+        }
+    }
+}

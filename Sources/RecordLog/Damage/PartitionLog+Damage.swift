@@ -1,0 +1,79 @@
+import Environment
+
+extension PartitionLog {
+    /// The known damage, oldest segment first. Within a segment the most recently found comes last.
+    public var damage: [SegmentDamage] { segments.flatMap(\.damage) }
+
+    /// Of each damaged segment, the place that was found last.
+    public var newestDamage: [SegmentDamage] { segments.compactMap(\.damage.last) }
+
+    public var isDamaged: Bool { segments.contains { !$0.damage.isEmpty } }
+
+    /// Records the damage that an error reveals.
+    /// - Returns: false if the error says nothing about a current segment of this log.
+    @discardableResult
+    public func noteDamage(_ error: RecordLogError) -> Bool {
+        guard let file = error.damagedFile, let segment = segments.first(where: { path(SegmentFiles.log($0.id)) == file }) else {
+            return false
+        }
+        noteDamage(error, in: segment)
+        return true
+    }
+
+    func noteDamage(_ error: RecordLogError, in segment: Segment) {
+        var offsets = segment.baseOffset..<segment.endOffset
+        if case .corrupt(_, let position, let offset, _) = error, offsets.contains(offset) {
+            let next = segment.index?.entries.lazy.filter { Int64($0.position) > position }
+                .map { segment.baseOffset + Int64($0.relativeOffset) }.first { $0 > offset }
+            offsets = offset..<(next ?? segment.endOffset)
+        }
+        // A repair needs a segment that no longer grows.
+        segment.isClosed = true
+        segment.verified = 0..<0
+        var found = SegmentDamage(segment: segment.id, offsets: offsets, cause: error.description)
+        let known = segment.damage.firstIndex { $0.offsets.lowerBound == offsets.lowerBound }
+        if let known { found = segment.damage.remove(at: known) }
+        segment.damage = segment.damage.suffix(SegmentDamage.countMax - 1) + [found]
+        if known == nil { damageFound?(found) }
+    }
+
+    /// Records whether the search for another copy of damaged records has finally failed.
+    public func note(_ damage: SegmentDamage, hasNoHealthyCopy: Bool) {
+        guard let segment = segment(damage.segment), let place = segment.damage.firstIndex(where: { $0.offsets == damage.offsets })
+        else { return }
+        segment.damage[place].hasNoHealthyCopy = hasNoHealthyCopy
+    }
+
+    /// Captures a second look at damage: a read error may pass, and an operator may put the file back.
+    /// - Returns: nil if the segment is gone.
+    public func recheck(_ damage: SegmentDamage) -> DamageRecheck? {
+        guard let segment = segment(damage.segment) else { return nil }
+        return DamageRecheck(reader: SegmentReader(segment, of: self).reopened, offsets: damage.offsets)
+    }
+
+    /// The recheck found the records intact.
+    public func forget(_ damage: SegmentDamage) {
+        guard let segment = segment(damage.segment) else { return }
+        segment.damage.removeAll { $0.offsets == damage.offsets }
+        // The name may belong to a new file. Unsynced bytes are synced through either descriptor, because the recheck found them there.
+        segment.file = nil
+    }
+}
+
+/// Verifies a range of offsets that was found damaged before. Run on a worker thread.
+public struct DamageRecheck: Sendable {
+    let reader: SegmentReader
+    let offsets: Range<Int64>
+
+    /// Blocks.
+    /// - Throws: if the damage is still there.
+    public func run() throws(RecordLogError) {
+        var reader = reader
+        let file = try reader.openCompleteFile()
+        let (segment, offset) = (reader, offsets.lowerBound)
+        let first = try reader.searching { index, file throws(RecordLogError) in try segment.batch(at: offset, index, file) }
+        guard let first else { return }
+        var verifier = BatchVerifier(file, of: reader, from: first.position, offset: first.leastOffset)
+        while verifier.offset < offsets.upperBound, try verifier.next() {}
+    }
+}

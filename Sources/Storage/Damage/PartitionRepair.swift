@@ -1,0 +1,177 @@
+import Environment
+import NIOCore
+import RecordLog
+import Replication
+
+/// Repairs the damaged segments of one replica.
+///
+/// A *probe* looks for a healthy copy of one damaged place. It is repeated as long as there is damage: it moves the leadership to that copy, and keeps
+/// it there. After a successful probe, a *rewrite* makes the segment's next generation.
+final class PartitionRepair {
+    let partition: Partition
+    private let copies: HealthyCopies
+    /// Called when something has ended, so that the owner can start what is due.
+    private let changed: () -> Void
+
+    private(set) var isProbing = false
+    private(set) var nextProbe = Instant.origin
+    private var probes = 0
+    private var failedProbes = 0
+    /// The damage for which the last probe found a copy.
+    private var repairable: SegmentDamage?
+    private var source: NodeID?
+
+    private(set) var isRewriting = false
+    private var nextRewrite = Instant.origin
+    private var failedRewrites = 0
+    /// Why the last rewrite failed.
+    private(set) var trouble: String?
+
+    private static let probeIntervalMax: Duration = .seconds(5)
+    /// Requests share a connection with Raft's votes and heartbeats, so a response stays small.
+    private static let pieceBytesMax = 256 << 10
+
+    init(_ partition: Partition, peers: any RepairPeers, changed: @escaping () -> Void) {
+        (self.partition, self.changed) = (partition, changed)
+        copies = HealthyCopies(partition: partition, peers: peers)
+    }
+
+    private var now: Instant { partition.environment.clock.now }
+
+    /// New damage is probed at once.
+    func damageFound() { (nextProbe, failedProbes) = (.origin, 0) }
+
+    // MARK: - Probing
+
+    func probe() {
+        // One damaged place of each segment, and the segments in turn: one without a healthy copy must not block the others.
+        let candidates = partition.log.newestDamage
+        guard !candidates.isEmpty else { return }
+        let damage = candidates[probes % candidates.count]
+        (isProbing, probes) = (true, probes + 1)
+        nextProbe = now + Self.probeIntervalMax
+        let first = max(damage.offsets.lowerBound, partition.log.startOffset)
+        guard first < damage.offsets.upperBound else { return finishProbe(damage, isRepairable: true) }
+        // Another leader is asked first: it then knows not to hand the leadership back.
+        let preferred = partition.isLeading ? source : partition.leader
+        copies.fetch(first..<damage.offsets.upperBound, bytesMax: 1, first: preferred) { [self] response, node in
+            guard !partition.isRemoved else { return finishProbe(damage, isRepairable: false) }
+            partition.log.note(damage, hasNoHealthyCopy: response == .noHealthyCopy)
+            guard case .records = response else { return recheck(damage) }
+            source = node
+            if let node { partition.replica.giveLeadership(to: node) }
+            finishProbe(damage, isRepairable: true)
+        }
+    }
+
+    private func recheck(_ damage: SegmentDamage) {
+        guard !isRewriting, let recheck = partition.log.recheck(damage) else { return finishProbe(damage, isRepairable: false) }
+        partition.replica.offCore { () -> Result<Void, RecordLogError> in
+            Result { () throws(RecordLogError) in try recheck.run() }
+        } done: { [self] result in
+            if case .success = result, !partition.isRemoved {
+                partition.log.forget(damage)
+                partition.environment.log(.warning, "\(partition.name): \(damage.offsetsText) can be read again")
+            }
+            finishProbe(damage, isRepairable: false)
+        }
+    }
+
+    private func finishProbe(_ damage: SegmentDamage, isRepairable: Bool) {
+        isProbing = false
+        if isRepairable {
+            (repairable, failedProbes) = (damage, 0)
+        } else {
+            nextProbe = min(nextProbe, now + .milliseconds(100 << min(failedProbes, 6)))
+            failedProbes += 1
+        }
+        changed()
+    }
+
+    // MARK: - Rewriting
+
+    /// Starts a rewrite if one is possible now.
+    /// - Parameter repaired: called if it succeeds.
+    func rewrite(repaired: @escaping () -> Void) {
+        // Releases that do not know compaction cannot open a segment's next generation.
+        guard let damage = repairable, now >= nextRewrite, partition.replica.featureLevel >= PartitionImage.compactionLevel else { return }
+        // A snapshot that replaces the segments would give its files the same generation.
+        guard !partition.replica.isFetchingSnapshot else { return }
+        guard !partition.log.isCleaning else {
+            nextProbe = min(nextProbe, now + .milliseconds(200))
+            return partition.log.stopCleaning()
+        }
+        repairable = nil
+        guard let repair = partition.log.beginRepair(of: damage) else { return }
+        isRewriting = true
+        let reserve = partition.limits.journal.freeBytesReserve
+        run(repair, repaired) { repair throws(RecordLogError) in try repair.prepare(freeBytesMin: reserve) }
+    }
+
+    private func proceed(_ repair: SegmentRepair, _ repaired: @escaping () -> Void) {
+        guard !partition.isRemoved else { return endRewrite() }
+        switch repair.step {
+        case .done: finish(repair, repaired)
+        case .copy: run(repair, repaired) { repair throws(RecordLogError) in try repair.copy() }
+        case .fetch(let offsets):
+            let bytesMax = min(Self.pieceBytesMax, partition.limits.snapshots.pieceBytesMax)
+            copies.fetch(offsets, bytesMax: bytesMax, first: source) { [self] response, node in
+                guard case .records(let batches, let end) = response else {
+                    return abandon(repair, "no healthy copy of offset \(offsets.lowerBound) is available")
+                }
+                source = node ?? source
+                run(repair, repaired) { repair throws(RecordLogError) in try repair.fill(with: batches, through: end) }
+            }
+        }
+    }
+
+    private func run(
+        _ repair: SegmentRepair, _ repaired: @escaping () -> Void,
+        _ work: @escaping @Sendable (inout SegmentRepair) throws(RecordLogError) -> Void
+    ) {
+        // The files of a deleted partition are removed after the jobs that are waiting now, so no further job may create one.
+        guard !repair.isStopped else { return abandon(repair, nil) }
+        partition.replica.offCore(on: partition.environment.cleaningLane) { () -> (SegmentRepair, RecordLogError?) in
+            var repair = repair
+            do throws(RecordLogError) { try work(&repair) } catch { return (repair, error) }
+            return (repair, nil)
+        } done: { [self] repair, failure in
+            if let failure { abandon(repair, failure.description) } else { proceed(repair, repaired) }
+        }
+    }
+
+    private func finish(_ repair: SegmentRepair, _ repaired: () -> Void) {
+        (failedRewrites, trouble) = (0, nil)
+        defer { endRewrite() }
+        partition.log.finishRepair(repair)
+        partition.environment.log(
+            .warning, "\(partition.name): repaired \(repair.path), with \(repair.fetchedOffsetCount) offsets from a healthy copy")
+        nextProbe = .origin
+        repaired()
+    }
+
+    /// - Parameter reason: nil if the repair was stopped.
+    private func abandon(_ repair: SegmentRepair, _ reason: String?) {
+        if let reason, reason != trouble {
+            partition.environment.log(.warning, "\(partition.name): cannot repair \(repair.path) yet: \(reason)")
+        }
+        trouble = reason
+        // A rewrite copies the whole segment, so it is repeated less and less often: after five minutes at most.
+        nextRewrite = now + .milliseconds(300 << min(failedRewrites, 10))
+        failedRewrites += 1
+        guard !partition.isRemoved else { return endRewrite() }
+        partition.replica.offCore(on: partition.environment.cleaningLane) { () -> Result<Void, RecordLogError> in
+            Result { () throws(RecordLogError) in try repair.discard() }
+        } done: { [self] discarded in
+            if case .failure(let error) = discarded { partition.environment.log(.warning, "\(partition.name): \(error)") }
+            if !partition.isRemoved { partition.log.finishRepair(repair) }
+            nextProbe = min(nextProbe, nextRewrite)
+            endRewrite()
+        }
+    }
+
+    private func endRewrite() {
+        isRewriting = false
+        changed()
+    }
+}

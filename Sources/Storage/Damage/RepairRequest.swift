@@ -1,0 +1,27 @@
+public import Environment
+public import NIOCore
+
+/// What a replica with damaged files requests from another replica of the partition.
+public enum RepairRequest: Equatable, Sendable {
+    /// The first batches in a range of offsets.
+    /// - `cleanedUpTo`: the copy must be compacted at least this far. Older values and aborted records would otherwise come back.
+    case records(Range<Int64>, cleanedUpTo: Int64, bytesMax: Int)
+    /// A manifest that includes the Raft entry with this index.
+    case manifest(atLeast: UInt64)
+}
+
+public enum RepairResponse: Equatable, Sendable {
+    /// Verified batches. The copy has no other record between the requested offset and `end`.
+    case records(ByteBuffer, end: Int64)
+    case manifest(ByteBuffer)
+    /// This copy is damaged too, or has never had the records.
+    case noHealthyCopy
+    /// The copy cannot be used now, but perhaps later.
+    case unavailable
+}
+
+/// How a core reaches the other replicas.
+public protocol RepairPeers: AnyObject {
+    /// - Parameter done: called once, on this core and after this call has returned.
+    func send(_ request: RepairRequest, of group: GroupID, to node: NodeID, done: @escaping (RepairResponse) -> Void)
+}
