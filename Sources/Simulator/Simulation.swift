@@ -149,6 +149,7 @@ extension SimulatedWorld {
             throw SimulationFailure(.liveness, "client \(stuck), \(type(of: clients[stuck])), still waits for an acknowledgement")
         }
         try awaitFeatureLevel()
+        try bitRot?.awaitRepairs(in: self)
         try awaitFollowers()
         try compareReplicas()
         for group in groups { try verify(group) }

@@ -20,7 +20,7 @@ import Testing
     @Test(arguments: [
         Mutant.answerBeforeSync, .stalledEntriesDropped, .offsetsNotRebuilt, .leaveUnlogged, .answerBeforeQuorum, .newestRecordCleaned,
         .cleanedOffsetsMove, .fencedProducerHeard, .outcomeForgotten, .carriedForgotten, .outcomeOvertaken, .unarchivedDropped,
-        .unsentCountsAsArchived, .leftoversRestored,
+        .unsentCountsAsArchived, .leftoversRestored, .damagedRecordsServed,
     ])
     func isCaughtWithinFifteenSeeds(mutant: Mutant) { expectCaught(mutant, seeds: 15) }
 

@@ -67,6 +67,9 @@ public enum Coverage: String, CaseIterable, Sendable {
     case groupDescribed
     /// Offsets that were to be kept for a moment were there later, since the group had members.
     case offsetKept
+    /// A file of a partition was damaged on a running node.
+    case fileDamaged
+    case segmentRepaired
     case memberLeft
     /// The node that was told does not coordinate the group (any more), and passed it on.
     case memberLeftThroughAnother

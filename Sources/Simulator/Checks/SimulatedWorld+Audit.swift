@@ -10,6 +10,10 @@ extension SimulatedWorld {
     func audit() {
         if groups.isEmpty { createTopics() }
         check { () throws(SimulationFailure) in try compareReplicas() }
+        check { () throws(SimulationFailure) in try BitRot.checkHealthyDisks(in: self) }
+        var rot = bitRot
+        rot?.strike(in: self)
+        bitRot = rot
         queue.post(after: Self.auditPause, .audit)
     }
 

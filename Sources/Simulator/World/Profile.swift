@@ -13,6 +13,8 @@ struct Profile: Sendable {
     var indexIntervalBytes = 4096
     var retentionBytes: Int64?
     var disk = DiskFaults()
+    /// One node's files get damaged (``BitRot``). Needs three nodes.
+    var hasBitRot = false
 
     var producers = 2
     var consumers = 2

@@ -32,6 +32,7 @@ final class SimulatedWorld {
     private let upgradeAt: Int64
     /// A node has lost its disk.
     var hasLostDisk = false
+    var bitRot: BitRot?
     /// When a node's clock last jumped.
     var clockJumpedAt: Int64 = -1
     /// The partitions' groups, once the topics are there.
@@ -75,7 +76,14 @@ final class SimulatedWorld {
         if seed % 14 == 11, profile.traffic.carrying == .never { profile.traffic.carrying = .untilUpgrade }
         if seed.isMultiple(of: 7) { profile.traffic.guests = 1 }
         if seed % 5 == 2 { profile.traffic.isArchived = true }
+        profile.hasBitRot = seed % 6 == 3 && lost == nil
         adjust(&profile)
+        if profile.hasBitRot, profile.nodes > 2 {
+            // With a second bad disk, the last healthy copy of a record could go.
+            profile.misfortunes.removeAll { $0 == .lostDisk }
+            (profile.limits.scrub.interval, profile.limits.scrub.bytesPerSecond) = (.seconds(2), 100 << 20)
+            bitRot = BitRot(seed: seed, nodes: profile.nodes)
+        }
         profile.disk.copiesOnWrite = seed.isMultiple(of: 4)
         // A chance of its own, so that the rest of a seed's life does not depend on it.
         var chance = SeededRandom(seed: seed ^ 0x5550_4752_4144_4544)
