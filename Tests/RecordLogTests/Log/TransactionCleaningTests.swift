@@ -11,7 +11,7 @@ import Testing
 
     private func append(_ value: String?, by producer: Int64) throws {
         var options = RecordBatchBuilder.Options()
-        options.baseOffset = fixture.log.endOffset
+        (options.baseOffset, options.partitionLeaderEpoch) = (fixture.log.endOffset, 0)
         (options.producerID, options.producerEpoch, options.baseSequence, options.isTransactional) = (producer, 0, 0, true)
         var builder = RecordBatchBuilder(options)
         try builder.append(key: ByteBuffer(string: "key"), value: value.map { ByteBuffer(string: $0) }, timestamp: 1000)
@@ -21,7 +21,7 @@ import Testing
     private func end(_ marker: ControlMarker, by producer: Int64) throws {
         try append(
             try RecordBatch.endOfTransaction(
-                marker, producerID: producer, producerEpoch: 0, timestamp: 1000, baseOffset: fixture.log.endOffset))
+                marker, producerID: producer, producerEpoch: 0, timestamp: 1000, baseOffset: fixture.log.endOffset, leaderEpoch: 0))
     }
 
     private func append(_ bytes: ByteBuffer) throws {

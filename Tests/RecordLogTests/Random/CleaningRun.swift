@@ -78,7 +78,7 @@ final class CleaningRun {
 
     private func append() throws {
         var options = RecordBatchBuilder.Options()
-        options.baseOffset = Int64(records.count)
+        (options.baseOffset, options.partitionLeaderEpoch) = (Int64(records.count), 0)
         options.codec = random.chance(0.3) ? .gzip : .none
         var builder = RecordBatchBuilder(options)
         let count = Int.random(in: 1...5, using: &random)
