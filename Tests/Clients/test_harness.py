@@ -124,3 +124,47 @@ def test_a_second_run_leaves_the_results_of_the_first_alone(tmp_path: Path) -> N
     done = subprocess.run(["bash", "-c", script, ROOT, tmp_path / "results", start], capture_output=True, text=True)
     assert "another test run" in done.stderr and done.stdout.splitlines()[-1] == "6 passed, 3 failed"
     assert subprocess.run(["bash", "-c", start, ROOT, tmp_path / "results"]).returncode == 0
+
+
+def end_of_run(folder: Path, steps: str) -> list[str]:
+    """The lines that a failing run of these steps prints after its times."""
+    script = f"""source "$0/scripts/lib/common.sh"; source "$0/scripts/lib/steps.sh"; RESULTS=$1; start_run; {steps}; finish_run"""
+    done = subprocess.run(["bash", "-c", script, ROOT, folder / "results"], cwd=folder, capture_output=True, text=True)
+    assert done.returncode == 1 and not done.stderr
+    return done.stdout.partition(" s  in all\n")[2].splitlines()
+
+
+def test_a_run_ends_with_the_name_and_reason_of_each_failure(tmp_path: Path) -> None:
+    source = """pytestmark = pytest.mark.sleeps
+def test_passes(): pass
+def test_fails(): raise ValueError("the first reason")
+@pytest.fixture
+def tool(): raise OSError("the second reason")
+def test_has_no_tool(tool): pass"""
+    run_pytest(tmp_path, source, "--junit-xml=python.xml")
+    swift = '<testcase classname="RaftTests.Votes" name="once()"><failure message="Expectation failed: 1 == 2"/></testcase>'
+    (tmp_path / "swift.untimed.xml").write_text(f"<testsuites><testsuite>{swift}</testsuite></testsuites>")
+    steps = """step good echo 1 passed, 0 failed; step python junit count python.xml; step swift junit count swift.untimed.xml
+        step 'static checks' printf 'fine\\nFAILED: ruff\\na.py:1\\nFAILED: links\\n1 passed, 2 failed\\n'
+        step "Kafka's replay" bash -c 'seq 1000; echo crashed; exit 1'"""
+    lines = [line.strip() for line in end_of_run(tmp_path, steps)]
+    assert lines == [
+        *("", "The failures:"),
+        *("FAILED test_sample test_fails", "at test_sample.py:4", "ValueError: the first reason"),
+        *("FAILED test_sample test_has_no_tool", "at test_sample.py:6", 'failed on setup with "OSError: the second reason"'),
+        *("FAILED RaftTests.Votes once()", "Expectation failed: 1 == 2"),
+        *("FAILED step static checks", "FAILED: ruff", "a.py:1", "FAILED step static checks", "FAILED: links", "1 passed, 2 failed"),
+        *("FAILED step Kafka's replay", *map(str, range(987, 1001)), "crashed"),
+        *("", "3 passed, 6 failed"),
+    ]
+
+
+@pytest.mark.parametrize("count", [1, 30, 500])
+def test_the_list_of_failures_fits_into_the_lines_that_ci_keeps(tmp_path: Path, count: int) -> None:
+    message = "&#10;".join(["x" * 1000] * 30)
+    cases = "".join(f'<testcase classname="c" name="t{number}"><failure message="{message}"/></testcase>' for number in range(count))
+    (tmp_path / "many.xml").write_text(f"<testsuite>{cases}</testsuite>")
+    lines = end_of_run(tmp_path, "step many junit count many.xml")
+    assert len(lines) <= 104 and max(map(len, lines)) <= 300 and lines[-1] == f"0 passed, {count} failed"
+    assert sum(line.startswith("  FAILED c t") for line in lines) == min(count, 99)
+    assert ("  and 401 more" in lines) == (count == 500)

@@ -1,11 +1,31 @@
 """Reads the JUnit reports that pytest and Swift Testing write.
 
-    junit.py count REPORT          prints "N passed, N failed, N skipped"; a report that is missing or cut short counts as one failure
+    junit.py count REPORT          prints "report: REPORT" and "N passed, N failed, N skipped"; a report that is missing or cut short counts as one failure
     junit.py slowest REPORT...     prints the ten slowest tests
+    junit.py failures DIRECTORY    prints the name and the reason of each failed test and step of the run whose results are there (steps.sh)
 """
 
+import dataclasses
+import pathlib
+import re
 import sys
 import xml.etree.ElementTree as xml
+
+FAILURE_LINES = 100
+"""CI keeps the last 150 lines of the output. The times and the counts take about 30 of them."""
+REASON_LINES, LINE_LENGTH = 16, 300
+
+
+@dataclasses.dataclass(frozen=True)
+class Failure:
+    name: str
+    reason: list[str]
+    is_end_of_log: bool = False
+
+    def lines(self, room: int) -> list[str]:
+        """The name, and at most so many lines of the reason."""
+        kept = self.reason[max(0, len(self.reason) - room) :] if self.is_end_of_log else self.reason[:room]
+        return [f"  FAILED {self.name}", *(f"      {line}" for line in kept)]
 
 
 def cases(report: str) -> list[xml.Element]:
@@ -27,11 +47,52 @@ def slowest(reports: list[str]) -> str:
     return "\n".join(f"{seconds:7.0f} s  {name}" for seconds, name in sorted(times, reverse=True)[:10])
 
 
+def reason(problem: xml.Element) -> list[str]:
+    """The message, after the places in pytest's traceback. Swift Testing writes only a message."""
+    places = re.findall(r"^(\S+\.py:\d+):", problem.text or "", re.MULTILINE)
+    return [*([f"at {' > '.join(places[:8])}"] if places else []), *(problem.get("message") or problem.text or "").splitlines()]
+
+
+def failed_tests(report: pathlib.Path) -> list[Failure]:
+    try:
+        found = cases(str(report))
+    except (xml.ParseError, OSError):
+        return []  # The step is then reported with its log.
+    problems = [(case, [child for child in case if child.tag in ("failure", "error")]) for case in found]
+    return [Failure(f"{case.get('classname')} {case.get('name')}", [line for each in own for line in reason(each)]) for case, own in problems if own]
+
+
+def failed_step(results: pathlib.Path, name: str) -> list[Failure]:
+    """The failed tests in the step's report. Without any, the parts of its log that start with FAILED or a Swift crash, or else the log's end."""
+    log = results / f"{re.sub('[^A-Za-z0-9]+', '-', name)}.log"
+    text = re.sub(r"\x1b\[[0-9;]*m", "", log.read_text(errors="replace")) if log.exists() else ""
+    if tests := [test for report in re.findall(r"^report: (.*)", text, re.MULTILINE) for test in failed_tests(pathlib.Path(report))]:
+        return tests
+    lines = [line for line in text.splitlines() if line.strip()]
+    marked = [number for number, line in enumerate(lines) if line.startswith("FAILED") or "Fatal error" in line]
+    parts = [Failure(f"step {name}", lines[first:end]) for first, end in zip(marked, [*marked[1:], len(lines)])]
+    return parts or [Failure(f"step {name}", lines, is_end_of_log=True)]
+
+
+def failures(results: pathlib.Path) -> str:
+    """At most FAILURE_LINES lines: the more failures, the shorter their reasons."""
+    steps = [line.split("\t") for line in (results / "steps").read_text().splitlines()]
+    found = [failure for _, _, failed, _, name in steps if int(failed) for failure in failed_step(results, name)]
+    shown = found[: FAILURE_LINES - 1]
+    room = min(REASON_LINES, (FAILURE_LINES - 1) // max(1, len(shown)) - 1)
+    lines = [line for failure in shown for line in failure.lines(room)]
+    if len(found) > len(shown):
+        lines.append(f"  and {len(found) - len(shown)} more")
+    return "\n".join(line[:LINE_LENGTH] for line in lines)
+
+
 if __name__ == "__main__":
     match sys.argv[1:]:
         case ["count", report]:
-            print(count(report))
+            print(f"report: {report}\n{count(report)}")
         case ["slowest", *reports]:
             print(slowest(reports))
+        case ["failures", results]:
+            print(failures(pathlib.Path(results)))
         case _:
             sys.exit(__doc__)

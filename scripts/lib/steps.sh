@@ -36,17 +36,21 @@ step() {
     record "$name" $((SECONDS - began)) "$passed" "$failed" "$skipped"
 }
 
-# Prints the slowest tests, the time of each step and, last, the count. Fails unless tests ran and all passed.
+# Prints the slowest tests, the time of each step, the failures and, last, the count. Fails unless tests ran and all passed.
 finish_run() {
-    local reports
+    local reports failures
     mapfile -t reports < <(find "$RESULTS" -name '*.xml' ! -name '*.untimed.xml' -size +0)
     printf '\nThe slowest tests:\n'
     junit slowest "${reports[@]}" || say "a report in $RESULTS is cut short"
     printf '\nThe steps (logs in %s):\n' "${RESULTS#"$ROOT"/}"
-    awk -F'\t' -v total="$SECONDS" '
-        { printf "%7d s  %s%s\n", $1, $5, ($3 ? "  (" $3 " FAILED)" : ""); passed += $2; failed += $3; skipped += $4 }
+    awk -F'\t' '{ printf "%7d s  %s%s\n", $1, $5, ($3 ? "  (" $3 " FAILED)" : "") }' "$RESULTS/steps"
+    printf '%7d s  in all\n' "$SECONDS"
+    failures=$(junit failures "$RESULTS") || failures="  they cannot be listed"
+    [ -z "$failures" ] || printf '\nThe failures:\n%s\n' "$failures"
+    awk -F'\t' '
+        { passed += $2; failed += $3; skipped += $4 }
         END {
-            printf "%7d s  in all\n\n%d passed, %d failed%s\n", total, passed, failed, (skipped ? ", " skipped " skipped" : "")
+            printf "\n%d passed, %d failed%s\n", passed, failed, (skipped ? ", " skipped " skipped" : "")
             exit !(passed > 0 && failed == 0)
         }' "$RESULTS/steps"
 }
