@@ -29,7 +29,10 @@ load_cluster() {
 # Whether $1 is a number from $2 to $3.
 in_range() { [[ "$1" =~ ^[0-9]{1,6}$ ]] && [ "$1" -ge "$2" ] && [ "$1" -le "$3" ]; }
 
-# Parses --dir D, and leaves the other arguments in REST.
+# Prints the comment at the top of the running script.
+usage() { sed -n '2,/^$/s/^# \?//p' "$0"; }
+
+# Parses --dir D and --help, and leaves the other arguments in REST.
 take_dir() {
     REST=()
     while [ $# -gt 0 ]; do
@@ -38,6 +41,10 @@ take_dir() {
             [ $# -ge 2 ] || die "--dir needs a directory"
             DIR=$(realpath -m "$2")
             shift 2
+            ;;
+        -h | --help)
+            usage
+            exit 0
             ;;
         *)
             REST+=("$1")

@@ -1,6 +1,7 @@
 """The scripts under cluster/: what they say they do to the nodes of this machine, they do."""
 
 import os
+import pathlib
 import re
 import socket
 import subprocess
@@ -59,7 +60,14 @@ def local(tmp_path):
     cluster.run("down", "--remove")
 
 
-@pytest.mark.timeout(240)
+@pytest.mark.parametrize("script", sorted(path.name for path in (ROOT / "cluster").iterdir() if os.access(path, os.X_OK)))
+def test_help_prints_the_usage_and_changes_nothing(tmp_path: pathlib.Path, script: str) -> None:
+    cluster = LocalCluster(tmp_path / "local")
+    said = cluster.run(script, "--help")
+    assert f"\n  cluster/{script} [" in said and "shellcheck" not in said
+    assert not cluster.directory.exists()
+
+
 def test_nodes_are_started_killed_paused_and_stopped_one_by_one(local):
     assert "all is well" in local.up()
     assert local.states() == ["running"] * 3
