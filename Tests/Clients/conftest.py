@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import pytest
 
 from adapters.goprogram import program
-from harness import jvm
+from harness import jvm, load
 from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.disk import OWN_BOOKS_MB, SIZE_MB
@@ -45,6 +45,13 @@ def pytest_runtest_makereport(item, call):
     if report.failed:
         for node in item.stash.get(NODES, []):
             report.sections.append((f"node {node.address}", node.log_tail()))
+
+
+@pytest.fixture(autouse=True)
+def stop_loads() -> Iterator[None]:
+    yield
+    while load.RUNNING:
+        load.RUNNING.pop().stopping.set()
 
 
 @pytest.fixture(scope="session")

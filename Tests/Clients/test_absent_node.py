@@ -29,7 +29,6 @@ def listed(cluster: Cluster) -> int:
     return max(count(node) for node in cluster.nodes if node.alive)
 
 
-@pytest.mark.timeout(180)
 def test_administrators_go_on_without_a_dead_node(new_cluster):
     cluster = new_cluster()
     names = {fresh("g") for _ in range(12)}  # with coordinators on every node

@@ -1,6 +1,7 @@
 """Rules of who may do what: clients that have a right work, others are told what they lack; Kafka's own tools and ours administer the same rules."""
 
 import json
+import struct
 import time
 
 import pytest
@@ -22,7 +23,8 @@ from harness.cluster import Cluster
 from harness.logins import CLIENTS, SCRAM_256, SCRAM_512, Login, confluent
 from harness.node import Node
 from harness.records import Record, fresh
-from harness.wire import Wire
+from harness.waiting import DEADLINE, until
+from harness.wire import Wire, string
 
 pytestmark = pytest.mark.computes
 
@@ -72,17 +74,17 @@ def test_who_lacks_a_right_is_told_so(node):
     told: list[KafkaError] = []
     producer = Producer({"bootstrap.servers": bootstrap, **MALLORY.librdkafka})
     producer.produce(topic, "x", partition=0, on_delivery=lambda error, _: told.append(error))
-    assert producer.flush(20) == 0 and told[0].code() == KafkaError.TOPIC_AUTHORIZATION_FAILED
+    assert producer.flush(DEADLINE) == 0 and told[0].code() == KafkaError.TOPIC_AUTHORIZATION_FAILED
     # Alice may read the topic, but not in this group once it is denied.
     acls(node, "add", "alice", "--deny", "read", "--group", f"{topic}-no")
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": f"{topic}-no", **ALICE.librdkafka})
     consumer.subscribe([topic])
-    message = consumer.poll(20)
+    message = consumer.poll(DEADLINE)
     assert message is not None and message.error().code() == KafkaError.GROUP_AUTHORIZATION_FAILED
     consumer.close()
-    python = KafkaProducer(bootstrap_servers=bootstrap, max_block_ms=5000, **MALLORY.python)
+    python = KafkaProducer(bootstrap_servers=bootstrap, max_block_ms=DEADLINE * 1000, **MALLORY.python)
     with pytest.raises(TopicAuthorizationFailedError):
-        python.send(topic, b"x").get(20)
+        python.send(topic, b"x").get(DEADLINE)
     python.close()
     java = Java(bootstrap)
     java.settings = MALLORY.java
@@ -99,9 +101,9 @@ def test_other_clients_administer_the_same_rules(node):
     binding = AclBinding(
         ResourceType.TOPIC, topic, ResourcePatternType.PREFIXED, "User:bob", "10.0.0.0/8", AclOperation.WRITE, AclPermissionType.ALLOW
     )
-    admin.create_acls([binding])[binding].result(20)
+    admin.create_acls([binding])[binding].result(DEADLINE)
     anything = AclBindingFilter(ResourceType.TOPIC, topic, ResourcePatternType.ANY, None, None, AclOperation.ANY, AclPermissionType.ANY)
-    assert admin.describe_acls(anything).result(20) == [binding]
+    assert admin.describe_acls(anything).result(DEADLINE) == [binding]
     python = KafkaAdminClient(bootstrap_servers=node.address)
     try:
         everywhere = Pattern(Resource.ANY, None, PatternType.ANY)
@@ -114,7 +116,7 @@ def test_other_clients_administer_the_same_rules(node):
     assert {"permission": "allow", "operation": "Write", "resource": topic, "isPrefix": True, "principal": "User:bob"}.items() <= listed[0].items()
     assert "allowed: Write" in acls(node, "explain", "bob", "write", "--topic", f"{topic}-1", "--host", "10.1.2.3")
     assert "no ACL allows it" in acls(node, "explain", "bob", "write", "--topic", f"{topic}-1", "--host", "11.1.2.3")
-    assert admin.delete_acls([anything])[anything].result(20) == [binding]
+    assert admin.delete_acls([anything])[anything].result(DEADLINE) == [binding]
     assert json.loads(acls(node, "list", "--topic", topic, "--output", "json")) == []
 
 
@@ -146,7 +148,17 @@ def test_without_an_authorizer_there_are_no_rules(new_node):
     assert "authorizer.class.name" in acls(node, "add", "alice", "--allow", "read", "--topic", "orders", status=1)
 
 
-@pytest.mark.timeout(180)
+def wait_for_acls(cluster: Cluster, *, of_alice: bool) -> None:
+    """Until each running node has ACLs for alice, or has none. A command returns when the controller has committed its change."""
+
+    def has_them(node: Node) -> bool:
+        with Wire(node.host, node.port) as wire:
+            anything = struct.pack(">b", 1) + string(None) + struct.pack(">b", 1) + string(None) + string(None) + struct.pack(">bb", 1, 1)
+            return b"User:alice" in wire.call(29, 1, anything).data  # DescribeAcls
+
+    until("every node applies the change of ACLs", lambda: all(has_them(node) == of_alice for node in cluster.nodes if node.alive))
+
+
 def test_rules_are_the_whole_clusters(new_cluster):
     """What one node took holds at all, also while others are dead and when they start anew."""
     cluster: Cluster = new_cluster(3, CONFIG)
@@ -157,13 +169,15 @@ def test_rules_are_the_whole_clusters(new_cluster):
         other = cluster.nodes[(number + 1) % 3]
         node.kill()
         acls(other, "add", "alice", "--producer", "--consumer", "--topic", "shared", "--group", "*")
+        wait_for_acls(cluster, of_alice=True)
         assert confluent(f"127.0.0.1:{other.login_port}", "shared", b"first", ALICE) == b"first"
         acls(other, "remove", "alice", "--producer", "--consumer", "--topic", "shared", "--group", "*")
+        wait_for_acls(cluster, of_alice=False)
         node.start()
         told: list[KafkaError] = []
         producer = Producer({"bootstrap.servers": f"127.0.0.1:{node.login_port}", **ALICE.librdkafka})
-        deadline = time.monotonic() + 20
+        deadline = time.monotonic() + DEADLINE
         while not told and time.monotonic() < deadline:
             producer.produce("shared", "no", partition=0, on_delivery=lambda error, _: told.append(error))
-            producer.flush(10)
+            producer.flush(DEADLINE)
         assert told and told[0] is not None and told[0].code() == KafkaError.TOPIC_AUTHORIZATION_FAILED, told

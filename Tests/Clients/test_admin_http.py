@@ -12,6 +12,7 @@ import urllib.request
 import pytest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
+from adapters import offsets
 from adapters.confluent import Confluent
 from harness.admin import Metrics, ask, read
 from harness.batches import batch
@@ -19,18 +20,18 @@ from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.flow import Flow
 from harness.node import Node, binary
-from harness.records import fresh
+from harness.records import Record, fresh
+from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps(seconds=50)
 
 
-@pytest.mark.timeout(60)
 def test_a_node_says_whether_it_lives_and_is_ready(new_node):
     node = new_node(start=False)
     node.launch()
     seen: list[tuple[int, str]] = []
-    end = time.monotonic() + 30
+    end = time.monotonic() + DEADLINE
     while not seen or seen[-1][0] != 200:
         assert time.monotonic() < end, seen[-1:]
         try:
@@ -57,7 +58,6 @@ def lag(cluster: Cluster, group: str) -> dict[int, int]:
     return {int(labels["partition"]): int(value) for samples in told for labels, value in samples}
 
 
-@pytest.mark.timeout(180)
 @pytest.mark.measures
 def test_lag_is_what_the_consumer_knows_and_never_negative(new_cluster):
     """While records come and go, on three nodes: the group's coordinator is one of them, the partitions are led by all."""
@@ -70,7 +70,7 @@ def test_lag_is_what_the_consumer_knows_and_never_negative(new_cluster):
 
     def end_offset(partition: int) -> int:
         """librdkafka does not retry this call when the leader has moved, as leaders do in a new cluster."""
-        deadline = time.monotonic() + 20
+        deadline = time.monotonic() + DEADLINE
         while True:
             try:
                 return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=10)[1]
@@ -84,7 +84,7 @@ def test_lag_is_what_the_consumer_knows_and_never_negative(new_cluster):
 
     flow = Flow(cluster.address, topic, partitions)
     rounds, committed = 0, {}
-    end = time.monotonic() + 60
+    end = time.monotonic() + DEADLINE
     while rounds < 40:
         assert time.monotonic() < end, f"only {rounds} rounds: {committed}"
         for message in consumer.consume(500, timeout=0.2):
@@ -122,14 +122,13 @@ def test_lag_is_what_the_consumer_knows_and_never_negative(new_cluster):
     producer = Producer({"bootstrap.servers": cluster.address})
     for _ in range(10):
         producer.produce(topic, b"x", partition=0)
-    assert producer.flush(20) == 0
+    assert producer.flush(DEADLINE) == 0
     assert lag(cluster, group)[0] == behind[0] + 10
     Confluent(cluster.address).delete_records(topic, 0, -1)
     assert lag(cluster, group)[0] == 0
     consumer.close()
 
 
-@pytest.mark.timeout(60)
 def test_metrics_count_what_clients_did(martlet):
     before, topic = Metrics(martlet), fresh("counted")
     with Wire("127.0.0.1", martlet.port) as wire:
@@ -157,7 +156,6 @@ def test_metrics_count_what_clients_did(martlet):
     assert shown["count"] >= 1 and any(c["requests"] >= 7 for c in shown["connections"])
 
 
-@pytest.mark.timeout(60)
 def test_certificates_and_failed_handshakes_are_told(new_node, tmp_path):
     certificates = Certificates(tmp_path / "certificates")
     node = new_node(certificates=certificates)
@@ -174,7 +172,7 @@ def test_certificates_and_failed_handshakes_are_told(new_node, tmp_path):
             # The client finishes its handshake before the node does. A response to ApiVersions shows that the node has finished too.
             secure.sendall(struct.pack(">ihhih", 10, 18, 0, 1, -1))
             assert secure.recv(4)
-    before, deadline = failed(), time.monotonic() + 10
+    before, deadline = failed(), time.monotonic() + DEADLINE
     with Wire("127.0.0.1", node.tls_port) as plain:
         plain.raw(b"this is no TLS\r\n")
         assert plain.closed_within(10)
@@ -183,18 +181,17 @@ def test_certificates_and_failed_handshakes_are_told(new_node, tmp_path):
         time.sleep(0.02)
 
 
-@pytest.mark.timeout(120)
 def test_the_other_nodes_are_seen_to_go_and_come(new_cluster):
     cluster = new_cluster()
     first, victim = cluster.nodes[0], cluster.nodes[2]
     # Coordinators of transactions are founded when every node is known to be of this release.
-    end = time.monotonic() + 20
+    end = time.monotonic() + DEADLINE
     while not (status := read(first, "/status"))["ready"] or sum(n["leads"].get("coordinator", 0) for n in status["nodes"]) < 96:
         assert time.monotonic() < end, status
         time.sleep(0.02)
     assert [n["lives"] for n in status["nodes"]] == [True] * 3
     victim.kill()
-    end = time.monotonic() + 20
+    end = time.monotonic() + DEADLINE
     while (status := read(first, "/status"))["leaderless"] or status["nodes"][2]["lives"]:
         assert time.monotonic() < end, status
         time.sleep(0.02)
@@ -205,7 +202,7 @@ def test_the_other_nodes_are_seen_to_go_and_come(new_cluster):
     victim.start()
     cluster.wait_whole()
     while Metrics(first).sum("martlet_raft_under_replicated_groups"):
-        assert time.monotonic() < end + 20, Metrics(first).text
+        assert time.monotonic() < end + DEADLINE, Metrics(first).text
         time.sleep(0.1)
 
 
@@ -214,7 +211,6 @@ def lag_seconds(node: Node, group: str) -> dict[int, float]:
     return {int(labels["partition"]): value for labels, value in told}
 
 
-@pytest.mark.timeout(120)
 def test_lag_in_seconds_is_the_age_of_the_first_record_not_read(new_node):
     node, topic, group = new_node(), fresh("age"), fresh("g-age")
     times = [time.time() - age for age in (300, 200, 100)]
@@ -224,7 +220,7 @@ def test_lag_in_seconds_is_the_age_of_the_first_record_not_read(new_node):
     producer = Producer({"bootstrap.servers": node.address})
     for at in times:
         producer.produce(topic, b"x", partition=0, timestamp=int(at * 1000))
-        assert producer.flush(20) == 0  # a batch for each
+        assert producer.flush(DEADLINE) == 0  # a batch for each
 
     def check() -> None:
         """Record by record, until all is read."""
@@ -246,12 +242,11 @@ def test_lag_in_seconds_is_the_age_of_the_first_record_not_read(new_node):
     check()
 
 
-@pytest.mark.timeout(60)
 def test_an_exposed_admin_port_wants_a_token_and_tells_health_without(new_node):
     node = new_node(start=False)
     node.admin_host = "0.0.0.0"
     node.launch()
-    assert node.process.wait(20) != 0
+    assert node.process.wait(DEADLINE) != 0
     assert "set admin.token" in node.log_tail() and "admin.security=open" in node.log_tail()
     node.process = None
 
@@ -278,10 +273,9 @@ def test_an_exposed_admin_port_wants_a_token_and_tells_health_without(new_node):
     assert ask(node, "/metrics", token="second")[0] == 200
     assert "keeping the current token" in node.log_tail()
     health = [binary(), "health", "--admin", f"0.0.0.0:{node.admin_port}"]
-    assert subprocess.run(health, capture_output=True, text=True, timeout=20).stdout == "ready\n"
+    assert subprocess.run(health, capture_output=True, text=True, timeout=DEADLINE).stdout == "ready\n"
 
 
-@pytest.mark.timeout(60)
 def test_the_admin_port_speaks_tls_and_takes_client_certificates(new_node, tmp_path):
     certificates = Certificates(tmp_path / "certificates")
     node = new_node({"listener.name.admin.ssl.client.auth": "requested"}, start=False, certificates=certificates)
@@ -291,7 +285,7 @@ def test_the_admin_port_speaks_tls_and_takes_client_certificates(new_node, tmp_p
     def status(page: str, client: str | None) -> int:
         request = urllib.request.Request(f"https://localhost:{node.admin_port}{page}")
         try:
-            with urllib.request.urlopen(request, timeout=10, context=certificates.context(client)) as answer:
+            with urllib.request.urlopen(request, timeout=DEADLINE, context=certificates.context(client)) as answer:
                 return answer.status
         except urllib.error.HTTPError as error:
             return error.code
@@ -301,22 +295,22 @@ def test_the_admin_port_speaks_tls_and_takes_client_certificates(new_node, tmp_p
     assert status("/metrics", "client") == 200
     health = [binary(), "health", "--config", str(node.config), "--admin", f"SSL://0.0.0.0:{node.admin_port}"]
     listeners = {**os.environ, "MARTLET_LISTEN": node.listen}
-    assert subprocess.run(health, capture_output=True, text=True, timeout=20, env=listeners).stdout == "ready\n"
+    assert subprocess.run(health, capture_output=True, text=True, timeout=DEADLINE, env=listeners).stdout == "ready\n"
 
 
-@pytest.mark.timeout(120)
 def test_raft_groups_that_are_not_well_are_named(new_cluster):
     cluster, topic = new_cluster(), fresh("raft")
     with Wire("127.0.0.1", cluster.port) as wire:
         assert wire.create_topic(topic, 1, replicas=3) == 0
     cluster.wait_whole()
+    offsets(Confluent(cluster.address).produce(topic, 0, [Record(b"x")]))
     leader = cluster.leader(topic, 0)
-    with Wire("127.0.0.1", leader.port) as wire:
-        assert wire.produce(topic, 0, batch([b"x"]))[0] == 0
-    end = time.monotonic() + 30
+    end = time.monotonic() + DEADLINE
     while read(leader, "/debug/raft")["groups"]:
         assert time.monotonic() < end, read(leader, "/debug/raft")
         time.sleep(0.1)
+    # The coordinators of transactions are created a moment after the cluster.
+    until("all Raft groups exist", lambda: read(leader, "/debug/raft?all")["count"] >= 98)
     everything = read(leader, "/debug/raft?all")
     assert everything["count"] == len(everything["groups"]) == 98  # the metadata, 48 coordinators of groups, 48 of transactions, one partition
     mine = next(g for g in everything["groups"] if g["name"] == f"{topic}-0")

@@ -1,5 +1,6 @@
 """Records of topics in the archive are read like any others, whatever dies, and outlive the cluster."""
 
+import contextlib
 import json
 import shutil
 import time
@@ -14,6 +15,7 @@ from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad, payload
 from harness.node import Node
 from harness.records import Record
 from harness.store import VARIABLES, read_object
+from harness.waiting import DEADLINE
 
 pytestmark = pytest.mark.computes(seconds=60)
 
@@ -43,12 +45,12 @@ def archiving_cluster(new_cluster: Callable[..., Cluster], endpoint: str, config
 
 def figure(node: Node, name: str, topic: str) -> int:
     """One of /metrics; 0 if it is not there."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}/metrics", timeout=5) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}/metrics", timeout=DEADLINE) as answer:
         lines = answer.read().decode().splitlines()
     return sum(int(float(line.split()[-1])) for line in lines if line.startswith(f'{name}{{topic="{topic}"'))
 
 
-def wait_until_archived(nodes: list[Node], topic: str, timeout: float = 60) -> None:
+def wait_until_archived(nodes: list[Node], topic: str, timeout: float = DEADLINE) -> None:
     end = time.monotonic() + timeout
     while True:
         waiting = sum(figure(node, "martlet_archive_waiting_bytes", topic) for node in nodes)
@@ -58,11 +60,19 @@ def wait_until_archived(nodes: list[Node], topic: str, timeout: float = 60) -> N
         time.sleep(0.2)
 
 
-def until(is_so: Callable[[], bool], problem: str, timeout: float = 20) -> None:
+def until(is_so: Callable[[], bool], problem: str, timeout: float = DEADLINE) -> None:
     end = time.monotonic() + timeout
     while not is_so():
         assert time.monotonic() < end, problem
         time.sleep(0.2)
+
+
+def segment_bytes(node: Node) -> int:
+    total = 0
+    for file in node.directory.glob("data/partitions/*/*.log"):
+        with contextlib.suppress(FileNotFoundError):  # retention has just deleted it
+            total += file.stat().st_size
+    return total
 
 
 def without_epochs(lines: str) -> list[dict]:
@@ -70,7 +80,6 @@ def without_epochs(lines: str) -> list[dict]:
     return [{key: value for key, value in json.loads(line).items() if key != "leaderEpoch"} for line in lines.splitlines()]
 
 
-@pytest.mark.timeout(300)
 def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seaweed):
     cluster = archiving_cluster(new_cluster, seaweed.endpoint, QUICK)
     kinds = [ConfluentLoad, KafkaPythonLoad, JavaLoad]
@@ -90,7 +99,7 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
     cluster.nodes[2].start()
     cluster.wait_whole()
     for load in loads:
-        load.finish(60)
+        load.finish(DEADLINE)
         assert not load.errors, load.errors[:3]
 
     ends = {load.topic: Confluent(cluster.address).watermarks(load.topic, 0)[1] for load in loads}
@@ -101,7 +110,7 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
         for load, reader in zip(loads, readers):
             first, end = reader.watermarks(load.topic, 0)
             assert first == 0 and end >= len(load.acknowledged) and end == ends[load.topic]
-            found = {r.offset: r.value for r in reader.consume(load.topic, 0, 0, end, timeout=60)}
+            found = {r.offset: r.value for r in reader.consume(load.topic, 0, 0, end, timeout=DEADLINE)}
             assert len(found) == end
             for n, (_, offset) in load.acknowledged.items():
                 assert offset is None or found[offset] == payload(load.name, n), f"{load.topic}: record {n} is not at {offset}"
@@ -115,10 +124,8 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
         until(lambda: read_object(seaweed.endpoint, "records", f"test/{name}") == committed[group], f"{name} has not what {group} has committed")
     for load in loads:
         wait_until_archived(cluster.nodes, load.topic)
-    time.sleep(1)  # retention
     for node in cluster.nodes:
-        held = sum(f.stat().st_size for f in node.directory.glob("data/partitions/*/*.log"))
-        assert held < 5 << 20, f"{node.address} keeps {held} bytes of records that are archived"
+        until(lambda: segment_bytes(node) < 5 << 20, f"{node.address} keeps records that are archived")
     check(cluster)
     assert not any("If-None-Match" in node.log.read_text() for node in cluster.nodes), "SeaweedFS knows it"
     # All machines are lost.

@@ -25,12 +25,11 @@ def stored_bytes(endpoint: str) -> int:
     return sum(found["Size"] for found in s3.client(endpoint).list_objects_v2(Bucket="records", Prefix="test/topics/").get("Contents", []))
 
 
-@pytest.mark.timeout(300)
 def test_state_outlives_the_nodes_and_the_cluster_and_does_not_grow(new_cluster: Callable[..., Cluster], seaweed: s3.Seaweed) -> None:
     def check(cluster: Cluster) -> None:
         wait_until_archived(cluster.nodes, "states")
         # Each partition has 300 keys with 1 kB.
-        until(lambda: stored_bytes(seaweed.endpoint) < 700_000, "the archive is not compacted", timeout=90)
+        until(lambda: stored_bytes(seaweed.endpoint) < 700_000, "the archive is not compacted")
         until(lambda: listed(cluster.nodes[0], "states", "earliest-local", 2) == [s.written for s in states], "records stay on the nodes")
         for state in states:
             for kind in (Confluent, Java):

@@ -14,6 +14,7 @@ from harness.console import Api
 from harness.faulty_store import FAULTS, READ_FAULTS, FaultyStore
 from harness.node import Node, binary
 from harness.records import Record
+from harness.waiting import DEADLINE
 from test_archive import ARCHIVED, QUICK, archiving_node, until, wait_until_archived
 
 pytestmark = pytest.mark.sleeps(seconds=100)
@@ -28,7 +29,7 @@ def start(store: FaultyStore, new_node: Callable[..., Node]) -> Start:
 
 def archive(store: FaultyStore, *words: str, status: int = 0) -> str:
     command = [binary(), "archive", *words, "--archive", QUICK["archive"], "--archive-endpoint", store.endpoint]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=60, env={**os.environ, **s3.VARIABLES})
+    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE, env={**os.environ, **s3.VARIABLES})
     assert done.returncode == status, done.stdout + done.stderr
     return done.stdout + done.stderr
 
@@ -55,13 +56,12 @@ def reader(node: Node, places: list[tuple[str, int]]) -> Consumer:
     return consumer
 
 
-def next_record(consumer: Consumer) -> tuple[str, int, bytes]:
-    message = consumer.poll(20)
+def next_record(consumer: Consumer, timeout: float = DEADLINE) -> tuple[str, int, bytes]:
+    message = consumer.poll(timeout)
     assert message is not None and not message.error(), message and message.error()
     return message.topic(), message.partition(), message.value()
 
 
-@pytest.mark.timeout(180)
 def test_every_fault_of_a_store_is_outlasted(store: FaultyStore, start: Start) -> None:
     # As many partitions as faults: each waits longer with every failure of its own.
     node, count = start(), len(READ_FAULTS)
@@ -92,7 +92,7 @@ def test_new_records_do_not_wait_for_old_ones_in_the_same_fetch(store: FaultySto
     consumer = reader(node, [("cold", 0), ("hot", 0)])
     for value in (b"1", b"2", b"3"):
         client.produce("hot", 0, [Record(value)])
-        assert next_record(consumer) == ("hot", 0, value)
+        assert next_record(consumer, timeout=20) == ("hot", 0, value)
     store.awake.set()
     assert [next_record(consumer)[2] for _ in values] == values
     consumer.close()

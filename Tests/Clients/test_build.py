@@ -32,7 +32,6 @@ def test_the_precompiled_header_changes_neither_code_nor_symbols(tmp_path: Path,
     assert len(list(folder.glob("*.pch"))) == 1
 
 
-@pytest.mark.timeout(180)
 def test_quickstart_builds_quickly_until_there_is_an_optimised_build(tmp_path: Path) -> None:
     if shutil.which("martlet", path="/usr/sbin:/usr/bin"):
         pytest.skip("quickstart builds nothing where Martlet is installed")

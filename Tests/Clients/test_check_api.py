@@ -8,6 +8,7 @@ import sys
 import pytest
 
 from harness.node import ROOT
+from harness.waiting import DEADLINE
 
 pytestmark = pytest.mark.computes
 
@@ -39,12 +40,12 @@ SOURCES = {
 
 def build(directory: pathlib.Path, module: str, source: str) -> None:
     command = ["swiftc", "-emit-module", "-enable-testing", "-module-name", module, "-I", ".", "-o", f"{module}.swiftmodule", "-"]
-    subprocess.run(command, input=source, text=True, cwd=directory, check=True, timeout=100)
+    subprocess.run(command, input=source, text=True, cwd=directory, check=True, timeout=DEADLINE)
 
 
 def check_api(directory: pathlib.Path, *words: str) -> tuple[int, str]:
     command = [sys.executable, str(ROOT / "Tests/API/check_api.py"), "--library", "Library", "--modules", ".", *words]
-    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=100)
+    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=DEADLINE)
     assert not done.stderr
     return done.returncode, done.stdout
 

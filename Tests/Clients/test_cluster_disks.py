@@ -13,6 +13,7 @@ from harness.cluster import Cluster, is_well
 from harness.disk import SIZE_MB, produce, read_all
 from harness.load import ConfluentLoad, KafkaPythonLoad
 from harness.node import Node, binary
+from harness.waiting import DEADLINE
 from test_cluster import finish, start_loads, topic
 from test_kill import wait_for_progress
 
@@ -24,7 +25,6 @@ def leads_what_it_should(cluster: Cluster, topics: list[str]) -> bool:
     return all(p["leader"] == p["replicas"][0] for topic in topics for p in cluster.partitions(topic))
 
 
-@pytest.mark.timeout(240)
 def test_what_a_dead_node_had_moves_to_the_others(new_cluster):
     """And a node that comes back gets its leaderships back."""
     cluster = new_cluster()
@@ -36,7 +36,7 @@ def test_what_a_dead_node_had_moves_to_the_others(new_cluster):
     wait_for_progress(loads)
     back.start()
     cluster.wait_whole()
-    end = time.monotonic() + 30
+    end = time.monotonic() + DEADLINE
     while not leads_what_it_should(cluster, [load.topic for load in loads]):
         assert time.monotonic() < end, "leaderships do not come back"
         time.sleep(0.2)
@@ -61,7 +61,7 @@ def put(node: Node, data: pathlib.Path) -> None:
     shutil.copytree(data, node.directory / "data")
 
 
-def ends(node: Node, why: str, timeout: float = 20) -> None:
+def ends(node: Node, why: str, timeout: float = DEADLINE) -> None:
     """The node ends by itself, and says why."""
     node.launch()
     assert node.process.wait(timeout) != 0
@@ -69,7 +69,6 @@ def ends(node: Node, why: str, timeout: float = 20) -> None:
     node.stop()
 
 
-@pytest.mark.timeout(240)
 def test_a_copied_or_foreign_disk_is_refused(new_cluster, tmp_path: pathlib.Path):
     cluster, foreign = new_cluster(), new_cluster()
     foreign.end()
@@ -94,7 +93,7 @@ def test_a_copied_or_foreign_disk_is_refused(new_cluster, tmp_path: pathlib.Path
     third.launch()
     time.sleep(3)
     assert third.alive and not third.answers(1)
-    assert "node 3 belongs to cluster" in second.log_tail()
+    assert second.says("node 3 belongs to cluster")
     third.kill()
 
     # An empty one is a new voter's.
@@ -104,7 +103,6 @@ def test_a_copied_or_foreign_disk_is_refused(new_cluster, tmp_path: pathlib.Path
     finish(cluster, loads)
 
 
-@pytest.mark.timeout(240)
 def test_a_full_disk_of_one_node_stops_only_what_it_leads(new_cluster, small_disk):
     """The others are a majority. What the node itself leads waits for space; its producers try again, and lose nothing."""
     cluster = new_cluster(start=False)
@@ -123,13 +121,12 @@ def test_a_full_disk_of_one_node_stops_only_what_it_leads(new_cluster, small_dis
     small.kill()
     small.start()
     admin = AdminClient({"bootstrap.servers": cluster.address})
-    admin.delete_topics(["full"])["full"].result(20)
+    admin.delete_topics(["full"])["full"].result(DEADLINE)
     wait_for_progress(loads)
     cluster.wait_whole(60)
     finish(cluster, loads)
 
 
-@pytest.mark.timeout(240)
 def test_a_cluster_is_well_only_when_every_replica_is_complete(new_cluster):
     """Who replaces disks waits for `martlet cluster status` before the next one: from then on any node can go."""
     cluster = new_cluster()
@@ -141,7 +138,7 @@ def test_a_cluster_is_well_only_when_every_replica_is_complete(new_cluster):
     third.kill()
     shutil.rmtree(third.directory / "data")
     third.start()
-    end = time.monotonic() + 60
+    end = time.monotonic() + DEADLINE
     # Whoever is asked: those that lead the partition, and those that only heard of it.
     while not all(is_well(node) for node in (third, second, first)):
         assert time.monotonic() < end, "the node is not made whole again"
@@ -149,7 +146,6 @@ def test_a_cluster_is_well_only_when_every_replica_is_complete(new_cluster):
     assert len(read_all(cluster, "large", count - 1)) == count
 
 
-@pytest.mark.timeout(60)
 def test_a_disk_of_a_cluster_of_one_is_refused_by_a_node_of_several(new_cluster, tmp_path: pathlib.Path):
     """It would be a majority by itself, and take records that nobody else has."""
     cluster = new_cluster()

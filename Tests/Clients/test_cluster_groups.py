@@ -35,7 +35,6 @@ def committed(cluster: Cluster, group: Group) -> dict[int, int]:
     return cluster.committed(group.name, group.topic, list(range(group.partitions)))
 
 
-@pytest.mark.timeout(300)
 def test_consumers_go_on_while_every_node_dies_in_turn(new_cluster):
     cluster = new_cluster()
     groups, loads = [], []
@@ -54,7 +53,7 @@ def test_consumers_go_on_while_every_node_dies_in_turn(new_cluster):
             wait_for_progress(loads)
             for number, group in enumerate(groups):
                 before = [len(m.records()) for m in group.members]
-                group.wait_for("consuming again", lambda: all(len(m.records()) > b for m, b in zip(group.members, before)))
+                group.wait_for("consuming again", lambda: all(len(m.records()) > b for m, b in zip(group.members, before)), timeout=20)
                 now = committed(cluster, group)
                 assert all(now[p] >= seen[number][p] for p in now), f"{group.library}: committed offsets went from {seen[number]} to {now}"
                 seen[number] = now
@@ -80,7 +79,6 @@ def test_consumers_go_on_while_every_node_dies_in_turn(new_cluster):
             load.stopping.set()
 
 
-@pytest.mark.timeout(120)
 def test_who_asks_during_an_election_is_told_its_outcome(new_cluster):
     """Not that there is nobody: a client would come back only after its back-off, which is longer than an election."""
     cluster = new_cluster()
@@ -100,7 +98,6 @@ def test_who_asks_during_an_election_is_told_its_outcome(new_cluster):
         cluster.wait_whole()
 
 
-@pytest.mark.timeout(120)
 def test_members_leave_through_any_node(new_cluster):
     """A client that closes tells the coordinator that it knows, and asks for no better one."""
     cluster = new_cluster()
@@ -118,7 +115,6 @@ def test_members_leave_through_any_node(new_cluster):
             member.leave()
 
 
-@pytest.mark.timeout(180)
 def test_who_leaves_as_the_coordinator_changes_is_gone_at_once(new_cluster):
     """Their partitions would lie still until their sessions end."""
     cluster = new_cluster()

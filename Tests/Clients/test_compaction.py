@@ -11,6 +11,7 @@ from adapters.base import Client, ClientError
 from harness.cluster import Cluster
 from harness.node import Node
 from harness.records import Record
+from harness.waiting import DEADLINE, until
 from test_cluster_commands import run
 
 pytestmark = pytest.mark.computes(seconds=40)
@@ -22,6 +23,8 @@ COMPACTED = {
     "min.cleanable.dirty.ratio": "0.01",
     "delete.retention.ms": "500",
 }
+RECORDS_MIN = 6000
+"""About five segments. A slow machine would otherwise write too little for compaction to remove most of it."""
 
 
 class State:
@@ -44,19 +47,19 @@ class State:
             value = None if self.chance.random() < 0.1 else b"%d:" % self.written + self.chance.randbytes(1000)
             records.append(Record(value, key))
         codec = self.client.codecs[self.written // count % len(self.client.codecs)]
-        offsets(self.client.produce(self.topic, self.partition, records, codec=codec, idempotent=True, timeout=60))
+        offsets(self.client.produce(self.topic, self.partition, records, codec=codec, idempotent=True, timeout=DEADLINE))
         self.values.update((r.key, r.value) for r in records)
 
     def _work(self) -> None:
         try:
-            while not self.stopping.is_set():
+            while not self.stopping.is_set() or self.written < RECORDS_MIN:
                 self.write()
         except ClientError as e:  # the test reads it from here
             self.errors.append(f"{self.client.name}: {e}")
 
     def finish(self) -> None:
         self.stopping.set()
-        self.thread.join(90)
+        self.thread.join(DEADLINE)
         assert not self.thread.is_alive() and not self.errors, self.errors
 
     def check(self, reader: Client) -> int:
@@ -90,13 +93,12 @@ def lead(cluster: Cluster, node: Node, topic: str, partitions: int) -> None:
     """Has a node lead the whole topic, so that readers get what its replicas have."""
     number = str(cluster.nodes.index(node) + 1)
     run(cluster, "transfer", "--to", number, "--topic", topic)
-    end = time.monotonic() + 20
+    end = time.monotonic() + DEADLINE
     while any(cluster.leader(topic, p, node) is not node for p in range(partitions)):
         assert time.monotonic() < end, f"node {number} does not lead {topic}"
         time.sleep(0.05)
 
 
-@pytest.mark.timeout(240)
 def test_state_survives_every_node_and_does_not_grow(new_cluster):
     cluster = new_cluster(config=QUICK)
     clients = [Confluent(cluster.address), Java(cluster.address)]
@@ -107,6 +109,8 @@ def test_state_survives_every_node_and_does_not_grow(new_cluster):
     for node in cluster.nodes:
         lead(cluster, node, "states", 2)
         for state in states:
+            # Also keeps the cleaner from removing a tombstone in the middle of a slow read, which delete.retention.ms allows.
+            until(f"{node.address} compacts the partition", lambda: len(clients[0].replay("states", state.partition)) < state.written / 2, pause=0.2)
             for reader in clients:
                 read = state.check(reader)
                 # At most what has not been cleaned yet: the segment that is written to, and some before it.

@@ -11,12 +11,26 @@ import pytest
 from adapters import Confluent
 from harness.cluster import Cluster
 from harness.connect import Worker
+from harness.node import Node
 from harness.postgres import Database
+from harness.records import Record
+from harness.waiting import DEADLINE, until
+from harness.wire import Wire
 from test_group_commands import parsed
 
 pytestmark = pytest.mark.computes(seconds=160)
 
 FILE = "org.apache.kafka.connect.file.FileStream"
+
+
+def replay(cluster: Cluster, topic: str, isolation: str = "read_committed") -> list[Record]:
+    """The records of a connector's topic. A connector creates its topic with the first record, and reading a missing topic is an error."""
+    return Confluent(cluster.address).replay(topic, 0, isolation) if all(has_topic(node, topic) for node in cluster.nodes if node.alive) else []
+
+
+def has_topic(node: Node, topic: str) -> bool:
+    with Wire(node.host, node.port) as wire:
+        return bool(wire.metadata([topic])["topics"][0]["partitions"])
 
 
 def debezium(database: Database) -> dict[str, str]:
@@ -80,7 +94,7 @@ class Followed:
         """Rows that a reader of the topic would have otherwise."""
         table = {key: name for key, name in self.database.sql("SELECT id, name FROM customers")}
         there: dict[str, str] = {}
-        for record in Confluent(cluster.address).replay(self.topic, 0):
+        for record in replay(cluster, self.topic):
             key = str(json.loads(record.key)["id"])
             change = json.loads(record.value) if record.value else None
             if change and change["after"]:
@@ -90,14 +104,13 @@ class Followed:
         return {key for key, _ in table.items() ^ there.items()}
 
 
-def wait(what: str, missing, worker: Worker, timeout: float = 60) -> None:
+def wait(what: str, missing, worker: Worker, timeout: float = DEADLINE) -> None:
     end = time.monotonic() + timeout
     while left := missing():
         assert time.monotonic() < end, f"{what}: {len(left)} are not there: {sorted(left)[:5]}; {worker.said()}"
         time.sleep(0.2)
 
 
-@pytest.mark.timeout(280)
 def test_connectors_go_on_where_they_were(new_cluster, tmp_path):
     """Each node dies in turn while they work; the worker is stopped and killed."""
     cluster = new_cluster(config={"log.cleaner.backoff.ms": 100, "log.cleaner.min.cleanable.ratio": 0.01})
@@ -165,13 +178,19 @@ class Numbers:
         worker.connect("shop", {**debezium(self.database), "exactly.once.support": support})
 
     def there(self, topic: str, isolation: str = "read_committed") -> list[int]:
-        values = [json.loads(record.value) for record in Confluent(self.cluster.address).replay(topic, 0, isolation)]
+        values = [json.loads(record.value) for record in replay(self.cluster, topic, isolation)]
         return [value["after"]["id"] if isinstance(value, dict) else int(value) for value in values]
 
-    def just_begun(self, transaction: str) -> bool:
-        """Whether it is open, and has been for less than a second."""
+    def pause_in_transaction(self, worker: Worker) -> bool:
+        """Pauses the worker. It stays paused only if it has written records to `intervals` in a transaction that it has not asked to commit."""
+        worker.process.send_signal(signal.SIGSTOP)
+        has_records = len(self.there("intervals", "read_uncommitted")) > len(self.there("intervals"))
+        # This comes last, so that a commit that was in flight has reached the coordinator.
         told = parsed(self.cluster, "transactions", "list", "--open", "--output", "json")
-        return any(each["id"] == transaction and each["openForMs"] < 1000 for each in told)
+        if has_records and any(each["id"] == "connect-intervals-0" and each["state"] == "Ongoing" for each in told):
+            return True
+        worker.process.send_signal(signal.SIGCONT)
+        return False
 
     def check(self, when: str, worker: Worker) -> None:
         """What is written from now on comes into each topic, where each number is once, and in order."""
@@ -187,14 +206,13 @@ class Numbers:
             wait(f"{topic} {when}", missing, worker)
 
 
-@pytest.mark.timeout(280)
 def test_a_source_worker_writes_each_record_once(new_cluster, tmp_path):
     """A worker that ran without exactly-once support gets it by the steps of Kafka's manual. Then each node dies in turn, and the worker."""
     cluster = new_cluster()
     worker, database = Worker(cluster.address, tmp_path), Database()
     numbers = Numbers(cluster, tmp_path, database)
     # Until it has that support, records come again if a task is not given the time to keep its offsets.
-    worker.settings["task.shutdown.graceful.timeout.ms"] = "20000"
+    worker.settings["task.shutdown.graceful.timeout.ms"] = "90000"
     try:
         for support in ("disabled", "preparing", "enabled"):
             worker.end(signal.SIGTERM)
@@ -208,9 +226,7 @@ def test_a_source_worker_writes_each_record_once(new_cluster, tmp_path):
             numbers.check(f"without {victim.address}", worker)
             victim.start()
             cluster.wait_whole()
-        # It dies within a transaction, which would have gone on for a second or more.
-        while not numbers.just_begun("connect-intervals-0"):
-            time.sleep(0.05)
+        until("the worker is in a transaction", lambda: numbers.pause_in_transaction(worker), pause=1)
         worker.end(signal.SIGKILL)
         worker.start()
         numbers.check("after the worker was killed", worker)

@@ -10,9 +10,10 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from playwright.sync_api import Browser, Locator, Page, Response, expect
 
 from harness.cluster import Cluster
-from harness.console import TOKEN, Api, address, chromium, log_in, photograph, press, until
+from harness.console import TOKEN, Api, address, chromium, log_in, photograph, press
 from harness.flow import Flow
 from harness.node import NODES, Node
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes(seconds=100)
 
@@ -42,7 +43,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
         for number in range(6 * ORDERS):
             value = json.dumps({"order": number, "customer": 2**63 - 1, "items": ["tea", "milk"]})
             producer.produce("orders", value, f"order-{number}", number % 6, timestamp=BEGIN_MS + number // 6 * 1000 + number % 6)
-        assert producer.flush(30) == 0
+        assert producer.flush(DEADLINE) == 0
         commit(cluster, "audit", dict.fromkeys(range(6), 100))
         yield cluster
     finally:
@@ -53,10 +54,10 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 def stuck(cluster: Cluster) -> Producer:
     """A transaction that stays open. It begins early, since it counts as holding readers back only after ten seconds."""
     producer = Producer({"bootstrap.servers": cluster.address, "transactional.id": HOSTILE, "transaction.timeout.ms": 800_000})
-    producer.init_transactions(30)
+    producer.init_transactions(DEADLINE)
     producer.begin_transaction()
     producer.produce("ledger", b"open")
-    assert producer.flush(30) == 0
+    assert producer.flush(DEADLINE) == 0
     return producer
 
 
@@ -66,6 +67,7 @@ def page(request: pytest.FixtureRequest, browser: Browser, cluster: Cluster) -> 
     request.node.stash[NODES] = cluster.nodes
     faults: list[str] = []
     with browser.new_context(viewport={"width": 1280, "height": 800}, timezone_id="UTC") as context:
+        context.set_default_timeout(DEADLINE * 1000)
         page = context.new_page()
         page.on("pageerror", lambda error: faults.append(str(error)))
         page.on("console", lambda message: faults.append(message.text) if message.type == "error" else None)
@@ -199,10 +201,10 @@ def test_records_are_found_and_shown_as_json_text_and_hex(page: Page, cluster: C
     check_access(page, "search")
     press(page, str(1234 // 6))
     dialog, record = page.get_by_role("dialog"), {"order": 1234, "customer": 2**63 - 1, "items": ["tea", "milk"]}
-    assert dialog.locator("pre").last.inner_text() == json.dumps(record, indent=2)
+    expect(dialog.locator("pre").last).to_have_js_property("innerText", json.dumps(record, indent=2))
     photograph(page, "record")
     dialog.get_by_label("Show as").select_option("text")
-    assert dialog.locator("pre").last.inner_text() == json.dumps(record)
+    expect(dialog.locator("pre").last).to_have_js_property("innerText", json.dumps(record))
     dialog.get_by_label("Show as").select_option("hex")
     expect(dialog.locator("pre").first).to_contain_text(b"order-1234".hex(" "))
     with page.expect_download() as download:
@@ -266,7 +268,7 @@ def test_a_topic_is_made_written_followed_changed_and_deleted(page: Page, cluste
 def test_what_clients_have_named_stays_text(page: Page, cluster: Cluster) -> None:
     producer = Producer({"bootstrap.servers": cluster.address})
     producer.produce("odd", HOSTILE, b"\xff\x00", headers={HOSTILE: HOSTILE}, timestamp=2**62)
-    assert producer.flush(30) == 0
+    assert producer.flush(DEADLINE) == 0
     with member(cluster, f"{HOSTILE}\n\n\u202e", HOSTILE) as consumer:
         share(consumer)
         visit(page, cluster, "groups", search=HOSTILE)
@@ -311,7 +313,7 @@ def test_a_transaction_that_holds_readers_back_is_shown_and_aborted(page: Page, 
     press(page, f"Abort {HOSTILE}")
     press(page, "Abort")
     expect(page.get_by_text("No open transactions.")).to_be_visible()
-    assert json.loads(cluster.nodes[0].martlet("transactions", "list", "--open", "--output", "json")) == []
+    until("the abort completes", lambda: json.loads(cluster.nodes[0].martlet("transactions", "list", "--open", "--output", "json")) == [])
 
 
 def test_users_see_and_do_what_their_rules_allow(page: Page, new_node: Callable[..., Node]) -> None:

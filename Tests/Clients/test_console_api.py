@@ -13,10 +13,11 @@ from confluent_kafka import Producer
 from harness.admin import ask
 from harness.certificates import Certificates
 from harness.cluster import Cluster
-from harness.console import TOKEN, Api, until
+from harness.console import TOKEN, Api
 from harness.node import ROOT, Node, NodeDied
 from harness.provider import AUDIENCE, ISSUER, Provider
 from harness.records import fresh
+from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.computes
@@ -182,7 +183,7 @@ def test_pages_have_each_record_once_whatever_its_time_and_batch(martlet: Node) 
     topic, chance = fresh("console"), random.Random(1)
     martlet.martlet("topics", "create", topic, "--partitions", "4")
     producer = Producer({"bootstrap.servers": martlet.address, "transactional.id": topic, "compression.type": "zstd"})
-    producer.init_transactions(30)
+    producer.init_transactions(DEADLINE)
     producer.list_topics(topic, 30)
     written: dict[int, list[bytes]] = {0: [], 1: [], 2: []}
     for count in (1, 400, 3, 1, 150, 60, 2):
@@ -191,12 +192,12 @@ def test_pages_have_each_record_once_whatever_its_time_and_batch(martlet: Node) 
             partition, value = chance.randrange(3), bytes(chance.choices(b"aB", k=20))
             producer.produce(topic, value, partition=partition)
             written[partition].append(value)
-        producer.commit_transaction(30)
+        producer.commit_transaction(DEADLINE)
     careless = Producer({"bootstrap.servers": martlet.address, "enable.idempotence": True})
     for number in range(200):
         careless.produce(topic, b"%d" % number, partition=number % 3, timestamp=chance.randrange(1, 2**40))
         written[number % 3].append(b"%d" % number)
-    assert careless.flush(30) == 0
+    assert careless.flush(DEADLINE) == 0
     for start, step in (("oldest", 1), ("newest", -1)):
         for search in ("", "aabaaab"):
             found = all_records(Api(martlet), {"name": topic, "from": start, "search": search})
@@ -212,7 +213,7 @@ def test_a_search_through_large_records_stops_and_goes_on(martlet: Node) -> None
     values = [b"." * 900_000 + b"<%d>" % number for number in range(45)]
     for value in values:
         producer.produce(topic, value)
-    assert producer.flush(30) == 0
+    assert producer.flush(DEADLINE) == 0
     first = api.get("records", name=topic, search="<0>")
     assert first["records"] == [] and 0 < first["searched"] < 45
     [found] = all_records(api, {"name": topic, "search": "<0>"})
@@ -227,7 +228,7 @@ def test_headers_count_among_the_bytes_that_a_search_reads(martlet: Node) -> Non
     producer = Producer({"bootstrap.servers": martlet.address, "compression.type": "lz4"})
     for number in range(45):
         producer.produce(topic, headers=[("filler", b"." * 6000)] * 150 + [("number", b"<%d>" % number)])
-    assert producer.flush(30) == 0
+    assert producer.flush(DEADLINE) == 0
     assert 0 < api.get("records", name=topic, search="<0>")["searched"] < 45
     [found] = all_records(api, {"name": topic, "search": "<0>"})
     assert (found["offset"], len(found["headers"]), found["headerCount"]) == (0, 100, 151)
@@ -241,7 +242,7 @@ def test_a_quota_makes_pages_shorter_and_hides_no_record(new_node: NewNode) -> N
     producer = Producer({"bootstrap.servers": node.address, "batch.num.messages": 1})
     for _ in range(30):
         producer.produce("t", b"." * 100_000)
-    assert producer.flush(30) == 0
+    assert producer.flush(DEADLINE) == 0
     for start, step in (("oldest", 1), ("newest", -1)):
         assert [record["offset"] for record in all_records(api, {"name": "t", "from": start})] == list(range(30))[::step]
 

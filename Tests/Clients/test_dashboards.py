@@ -18,6 +18,7 @@ from harness.flow import Flow
 from harness.node import ROOT
 from harness.prometheus import Prometheus
 from harness.records import fresh
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps
@@ -134,11 +135,10 @@ class Life:
     def stop(self) -> None:
         self.stopping.set()
         for thread in self.threads:
-            thread.join(20)
+            thread.join(DEADLINE)
         assert self.failure is None, self.failure
 
 
-@pytest.mark.timeout(120)
 def test_every_query_shows_something(new_cluster, tmp_path):
     cluster = new_cluster(3, {"max.connections.per.ip.overrides": "127.0.0.2:0"})
     topic, group = fresh("shown"), fresh("g-shown")
@@ -155,7 +155,7 @@ def test_every_query_shows_something(new_cluster, tmp_path):
         expressions = [target["expr"] for path in DASHBOARDS for panel in panels(path) for target in panel.get("targets", [])]
         queries = {e.replace("$job", "martlet").replace("$group", ".*").replace("$__rate_interval", "4s") for e in expressions}
         assert len(queries) > 30 and not [query for query in queries if "$" in query]
-        missing, end = queries, time.monotonic() + 30
+        missing, end = queries, time.monotonic() + DEADLINE
         while missing := {query for query in missing if not prometheus.ever(query)}:
             if {query.replace('{job="martlet"}', "") for query in missing} <= RARE:
                 break

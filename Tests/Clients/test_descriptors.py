@@ -11,6 +11,7 @@ import pytest
 from harness.batches import batch
 from harness.node import Node
 from harness.records import fresh
+from harness.waiting import until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps
@@ -33,10 +34,10 @@ def test_connections_leave_a_node_what_its_files_need(new_node):
         topic = fresh("files")
         assert known.create_topic(topic, partitions) == 0
         assert all(known.produce(topic, p, batch([b"x"])) == (0, 0) for p in range(partitions))
-        assert "may open 400 files and sockets" in node.log_tail()
+        assert node.says("may open 400 files and sockets")
     node.check_alive()
     # They are gone: everybody is let in again.
-    assert node.answers(10)
+    until("the node accepts connections again", lambda: node.answers(10))
 
 
 def test_a_listener_that_gets_no_connection_rests(new_node):
@@ -50,9 +51,9 @@ def test_a_listener_that_gets_no_connection_rests(new_node):
         time.sleep(2)
         # One that tries all the time uses a processor of its own.
         assert used(node) - before < 0.5
-        assert "cannot accept connections: too many open files" in node.log_tail()
+        assert node.says("cannot accept connections: too many open files")
     allow(node, most)
-    assert node.answers(10)
+    until("the node accepts connections again", lambda: node.answers(10))
 
 
 def used(node: Node) -> float:

@@ -55,7 +55,6 @@ def drops(node: Node, proxy: Proxy, library: str, timing: str, everything: bool)
         assert [len(m.all("revoked", "lost")) for m in members] == taken, "somebody lost its partitions for a while"
 
 
-@pytest.mark.timeout(200)
 @pytest.mark.parametrize("everything", [False, True], ids=["heartbeats", "everything"])
 @pytest.mark.parametrize("timing", TIMINGS)
 @pytest.mark.parametrize("library", LIBRARIES)
@@ -63,7 +62,6 @@ def test_a_dropped_connection_costs_nobody_its_place(request, proxied, library, 
     together(request, lambda **case: drops(*proxied, **case), timeout=180)
 
 
-@pytest.mark.timeout(150)
 def test_who_dies_in_a_cluster_is_replaced_soon(new_cluster):
     """Before its heartbeats are known: that it has lost its connections to the other nodes too tells that it is dead. Sessions last 45 s."""
     cluster = new_cluster()

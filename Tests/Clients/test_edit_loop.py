@@ -9,7 +9,7 @@ import pytest
 
 from harness.node import ROOT
 
-pytestmark = [pytest.mark.computes(seconds=60), pytest.mark.timeout(600)]
+pytestmark = pytest.mark.computes(seconds=60)
 
 MANIFEST = """// swift-tools-version: 6.2
 import PackageDescription

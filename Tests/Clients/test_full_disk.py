@@ -11,6 +11,7 @@ from adapters import Confluent, offsets
 from harness.admin import Metrics
 from harness.disk import SIZE_MB, produce, read_all
 from harness.records import Record
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 from test_doctor import doctor, kinds
 
@@ -35,8 +36,8 @@ def test_a_full_disk_refuses_records_and_loses_none(new_node, small_disk):
     # Giving space back is enough: no restart, no repair.
     admin = AdminClient({"bootstrap.servers": node.address})
     for future in admin.delete_topics(["full"]).values():
-        future.result(20)
-    deadline = time.monotonic() + 30
+        future.result(DEADLINE)
+    deadline = time.monotonic() + DEADLINE
     again: list[int] = []
     while not again and time.monotonic() < deadline:
         again, _ = produce(node, "again", 10, 3)
@@ -60,7 +61,7 @@ def test_compaction_waits_for_room(new_node, small_disk):
         os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(small_disk).free - 2 * reserve)
     for _ in range(5):
         offsets(client.produce("states", 0, [Record(bytes(10_000), b"key-%d" % (n % 10)) for n in range(100)]))
-    deadline = time.monotonic() + 20
+    deadline = time.monotonic() + DEADLINE
     while kinds(doctor(node.address)) != [("notCompacted", 1)]:
         assert time.monotonic() < deadline, node.log.read_text()
     failing = "martlet_compaction_failing_partitions"

@@ -10,6 +10,7 @@ from confluent_kafka import Consumer, Producer
 from adapters.confluent import Confluent
 from harness.node import binary
 from harness.records import fresh
+from harness.waiting import DEADLINE
 
 pytestmark = pytest.mark.sleeps
 
@@ -40,7 +41,7 @@ def topic(martlet):
     producer = Producer({"bootstrap.servers": martlet.address})
     for number in range(100):
         producer.produce(name, b"%d" % number, partition=number % 2, timestamp=1_700_000_000_000 + number // 2 * 1000)
-    assert producer.flush(20) == 0
+    assert producer.flush(DEADLINE) == 0
     return name
 
 
@@ -50,7 +51,7 @@ def consumer(node, group, topic):
         {"bootstrap.servers": node.address, "group.id": group, "client.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False}
     )
     member.subscribe([topic])
-    assert member.poll(20) is not None
+    assert member.poll(DEADLINE) is not None
     return member
 
 
@@ -139,7 +140,7 @@ def test_a_consumer_goes_on_where_its_group_was_put(martlet, topic):
     run(martlet, "groups", "reset-offsets", group, "--topic", topic, "--to-offset", "48", "--execute")
     member = Consumer({"bootstrap.servers": martlet.address, "group.id": group, "auto.offset.reset": "error"})
     member.subscribe([topic])
-    values = {member.poll(20).value() for _ in range(4)}
+    values = {member.poll(DEADLINE).value() for _ in range(4)}
     member.close()
     assert values == {b"96", b"97", b"98", b"99"}
 

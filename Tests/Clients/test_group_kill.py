@@ -9,6 +9,7 @@ import pytest
 
 from harness.members import Group, MemberProcess, Trickle
 from harness.node import Node
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 pytestmark = pytest.mark.computes(seconds=40)
@@ -56,11 +57,10 @@ def members_of(node: Node, library: str, count: int, **options) -> Committers:
         m.wait("ready")
     for n, m in enumerate(members):
         m.tell("join")
-        group.wait_shared(members[: n + 1], timeout=40)
+        group.wait_shared(members[: n + 1])
     return Committers(group, members, stays=True)
 
 
-@pytest.mark.timeout(240)
 def test_acknowledged_commits_survive_sigkill_and_members_stay(new_node):
     seed = int(os.environ.get("MARTLET_SEED") or time.time_ns() % 1_000_000)
     print(f"again with MARTLET_SEED={seed}")
@@ -87,7 +87,7 @@ def test_acknowledged_commits_survive_sigkill_and_members_stay(new_node):
             for m in c.members:
                 m.tell("join" if not c.stays else "go")
 
-        def progress(timeout: float = 40) -> None:
+        def progress(timeout: float = DEADLINE) -> None:
             before = [c.count() for c in all_of_them]
             end = time.monotonic() + timeout
             while True:
@@ -123,7 +123,7 @@ def test_acknowledged_commits_survive_sigkill_and_members_stay(new_node):
                 m.tell("leave")
         for c in all_of_them:
             for m in c.members:
-                m.wait("left", 30)
+                m.wait("left")
         node.kill()
         node.start()
         for c in all_of_them:

@@ -40,7 +40,7 @@ def life(node: Node, library: str, assignor: str) -> None:
         group.wait_shared([a, b, c])
         time.sleep(0.5)
         b.leave()
-        group.wait_shared([a, c])
+        group.wait_shared([a, c], timeout=20)  # sooner than its session would end
         d.tell("join")
         group.wait_shared([a, c, d])
         ends = flow.stop()
@@ -120,10 +120,10 @@ def static_return(node: Node, library: str) -> None:
         b.kill()
         time.sleep(3.5)  # longer than the grace that a dynamic member would have
         again_b.tell("join")
-        group.wait_shared([a, again_b, c])
+        group.wait_shared([a, again_b, c], timeout=20)
         c.leave()
         again_c.tell("join")
-        group.wait_shared([a, again_b, again_c])
+        group.wait_shared([a, again_b, again_c], timeout=20)
         time.sleep(3.5)  # a heartbeat of each would tell of a rebalance by now
         assert again_b.owned() == owned[b] and again_c.owned() == owned[c] and a.owned() == owned[a]
         assert len(a.all("assigned", "revoked")) == before, "a member that was not concerned was disturbed"
@@ -188,7 +188,7 @@ def crossing(node: Node, mix: str) -> None:
             m.tell("join")
             group.wait_shared(members[: n + 1])
         members[0].leave()
-        group.wait_shared(members[1:])
+        group.wait_shared(members[1:], timeout=20)
         ends = flow.stop()
         group.wait_for("all consumed", lambda: group.all_consumed(ends))
         for m in members[1:]:

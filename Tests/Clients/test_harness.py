@@ -9,10 +9,13 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from confluent_kafka import KafkaException
 
 import behaviour
+from harness.flow import UNACKNOWLEDGED_MAX, Flow
 from harness.node import ROOT, Node
 from harness.pace import Pace
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps
 
@@ -33,6 +36,23 @@ def test_a_stall_of_the_node_is_late_and_a_stall_of_the_machine_is_not(new_node:
     with Pace() as pace:
         assert pace.late([stall(node.pid)], STALL / 2, steps=1)
         assert not pace.late([stall(pace.server.pid)], STALL / 2, steps=1)
+
+
+def test_a_flow_that_ends_early_fails_its_test(martlet: Node) -> None:
+    flow = Flow(martlet.address, "x" * 1000, 1)
+    flow.thread.join(DEADLINE)
+    with pytest.raises(KafkaException, match="INVALID_ARG"):
+        flow.stop()
+
+
+def test_a_flow_pauses_while_nothing_is_acknowledged(new_node: Callable[..., Node]) -> None:
+    node = new_node({"num.partitions": 100}, start=False)
+    flow = Flow(node.address, "flow", 100)
+    until("the flow reaches its limit", lambda: len(flow.producer) >= UNACKNOWLEDGED_MAX)
+    time.sleep(0.2)
+    assert len(flow.producer) < UNACKNOWLEDGED_MAX + 200
+    node.start()
+    flow.stop()
 
 
 def run_pytest(folder: Path, source: str, *arguments: str, ci: str = "") -> tuple[int, str]:

@@ -63,7 +63,7 @@ def lives_watched(node: Node, proxy: Proxy, pace: Pace, library: str, hurried: b
         group.wait_for("all consumed", lambda: group.all_consumed(ends))
         time.sleep(1 if hurried else 5)  # nothing but heartbeats: one of them is held for long
         b.leave()
-        group.wait_shared([a])
+        group.wait_shared([a], timeout=20)
         a.leave()
         group.check_ownership()
         group.check_quiet()
@@ -161,7 +161,6 @@ def rebalance_times(node: Node, library: str, index: int) -> list[tuple[str, flo
         return times
 
 
-@pytest.mark.timeout(600)
 @pytest.mark.parametrize("index", range(ROUNDS))
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_rebalances_take_milliseconds(request, martlet, pace, library, index):

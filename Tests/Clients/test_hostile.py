@@ -339,7 +339,6 @@ def bomb(codec: str) -> bytes:
 BOMBS = {"gzip": (1, zeros_gzip, 512 * MB), "zstd": (4, zeros_zstd, 1024 * MB)}
 
 
-@pytest.mark.timeout(180)
 @pytest.mark.parametrize("codec", BOMBS)
 @pytest.mark.parametrize("configs", [{}, {"compression.type": "lz4"}, {"message.timestamp.type": "LogAppendTime"}], ids=["plain", "recompress", "append-time"])
 def test_a_decompression_bomb_does_not_go_off(node, codec, configs):
@@ -377,7 +376,6 @@ def test_a_valid_record_with_acks_0_is_not_answered(node):
         assert w.list_offset(topic, 0, -1) == (0, -1, 1)  # the next answer is the next request's
 
 
-@pytest.mark.timeout(180)
 def test_mutated_requests_never_take_the_node_down(node):
     """Valid frames with bytes flipped, cut, doubled and lengthened; a fixed seed, so that a failure comes again."""
     chance = random.Random(20240607)

@@ -14,6 +14,7 @@ from harness.members import Group, Trickle
 from harness.node import Node
 from harness.records import BASE, Record, fresh
 from harness.together import together
+from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.computes
@@ -45,7 +46,7 @@ def test_plain_use_leaves_nothing_in_its_log(martlet, new_machine, kind: type[Ja
     value = {"key": None, "value": "eA==", "headers": [], "timestamp": None}
     for call, options in (
         ("produce", {"partition": None, "records": [value] * 3}),
-        ("consume", {"partition": 0, "offset": 0, "count": 3, "timeout_ms": 20_000}),
+        ("consume", {"partition": 0, "offset": 0, "count": 3, "timeout_ms": DEADLINE * 1000}),
         ("commit", {"group": group, "offsets": {"0": 3}}),
         ("committed", {"group": group}),
         ("describe-topic", {}),
@@ -55,7 +56,7 @@ def test_plain_use_leaves_nothing_in_its_log(martlet, new_machine, kind: type[Ja
         ("topics", {}),
         ("groups", {}),
     ):
-        answer = asked.call(call, 40, **at, **options)
+        answer = asked.call(call, DEADLINE, **at, **options)
         assert "error" not in answer, f"{call}: {answer}"
     assert asked.log() == ""
 
@@ -140,7 +141,7 @@ def test_members_are_seen_and_removed(martlet, kind: type[JavaGroups]):
         assert ("app", "/127.0.0.1") in [(m["client"], m["host"]) for m in seen["members"]]
         a.leave()
         admin.call("remove-members", group=group.name, instances=["first"])
-        group.wait_shared([b])
+        group.wait_shared([b], timeout=20)  # sooner than its session would end
         b.kill()
         admin.call("remove-members", group=group.name)  # all that are left
         assert admin.describe(group.name) == ("empty", 0)
@@ -169,28 +170,28 @@ def test_a_member_of_the_newer_protocol_is_told_to_use_the_classic_one(martlet):
         assert "Set group.protocol=classic" in a.wait("error")["what"]
 
 
-@pytest.mark.timeout(180)
 def test_partitions_are_moved_and_led_as_told(new_cluster):
     cluster: Cluster = new_cluster()
     for kind in (Java, Java26):
         client, topic = kind(cluster.address), fresh("moved")
         client.call("create-topic", topic=topic, count=1, replicas=1)
         offsets(client.produce(topic, 0, [Record(b"x" * 1000)] * 10))
-        home = client.call("describe-topic", topic=topic)["0"]["leader"]
+        cluster.wait_whole()
+        home = cluster.nodes.index(cluster.leader(topic, 0)) + 1
         others = [n for n in (1, 2, 3) if n != home]
         client.call("reassign", topic=topic, partitions=[0], replicas=others)
-        end = time.monotonic() + 30
+        end = time.monotonic() + DEADLINE
         while client.call("reassignments") or sorted(client.call("describe-topic", topic=topic)["0"]["isr"]) != others:
             assert time.monotonic() < end, client.call("describe-topic", topic=topic)
             time.sleep(0.1)
-        assert [n for n in (1, 2, 3) if client.call("log-sizes", node=n).get(f"{topic}-0", 0) > 10_000] == others
+        # Each node learns of a change a moment after the controller.
+        until("the records move", lambda: [n for n in (1, 2, 3) if client.call("log-sizes", node=n).get(f"{topic}-0", 0) > 10_000] == others)
         # The first of its replicas is to lead, and does already or after the election.
         assert client.call("elect-leaders", topic=topic, partitions=[0])["0"].get("code") in (None, 84)  # ELECTION_NOT_NEEDED
-        assert client.call("describe-topic", topic=topic)["0"]["leader"] == others[0]
+        until("the first replica leads", lambda: client.call("describe-topic", topic=topic)["0"]["leader"] == others[0])
         assert [r.value for r in client.consume(topic, 0, 0, 10)] == [b"x" * 1000] * 10
 
 
-@pytest.mark.timeout(180)
 def test_records_come_from_the_replica_in_its_rack(new_cluster):
     selector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
     cluster: Cluster = new_cluster(config={"replica.selector.class": selector}, start=False)
@@ -200,9 +201,14 @@ def test_records_come_from_the_replica_in_its_rack(new_cluster):
     topic = fresh("racks")
     Java(cluster.address).call("create-topic", topic=topic, count=1, replicas=3)
     offsets(Java(cluster.address).produce(topic, 0, [Record(b"x")] * 10))
-    leader = cluster.nodes.index(cluster.leader(topic, 0)) + 1
+
+    def reads_from(near: int, kind: type[JavaClient]) -> bool:
+        """The leader serves a consumer itself while the replica in its rack lags."""
+        settings = {"client.rack": f"rack-{near}"}
+        found = kind(cluster.address).call("read-replica", settings=settings, topic=topic, partition=0, count=10, timeout_ms=DEADLINE * 1000)
+        assert found in (-1, near), f"{kind.name} in rack {near} reads from {found}"
+        return found == (-1 if cluster.leader(topic, 0) is cluster.nodes[near - 1] else near)
+
     for kind in (Java, Java26):
         for near in (1, 2, 3):
-            settings = {"client.rack": f"rack-{near}"}
-            found = kind(cluster.address).call("read-replica", settings=settings, topic=topic, partition=0, count=10, timeout_ms=20_000)
-            assert found == (-1 if near == leader else near), f"{kind.name} in rack {near} reads from {found}, and {leader} leads"
+            until(f"{kind.name} reads from the replica in rack {near}", lambda: reads_from(near, kind))

@@ -56,7 +56,6 @@ def schema(number: int) -> str:
     return json.dumps({"type": "record", "name": "order", "fields": fields})
 
 
-@pytest.mark.timeout(240)
 @pytest.mark.skipif(not PROGRAM, reason="KARAPACE_PROGRAM does not name a karapace program")
 def test_schemas_stay(new_cluster, tmp_path):
     cluster = new_cluster(config={"log.cleaner.backoff.ms": 100, "log.cleaner.min.cleanable.ratio": 0.01, "log.segment.bytes": 1 << 20})

@@ -24,6 +24,7 @@ from harness.load import (
 )
 from harness.node import Node
 from harness.records import Record
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 pytestmark = pytest.mark.computes(seconds=50)
@@ -37,7 +38,7 @@ def contents(node: Node, load: Load) -> dict[tuple[int, int], int]:
     for p in range(load.partitions):
         low, high = reader.watermarks(load.topic, p)
         assert low == 0
-        for expected, r in enumerate(reader.consume(load.topic, p, 0, high, timeout=30)):
+        for expected, r in enumerate(reader.consume(load.topic, p, 0, high, timeout=DEADLINE)):
             assert r.offset == expected, f"{load.name}/{p}: offset {r.offset} where {expected} was due"
             n = number(r.value)
             assert r.value == payload(load.name, n), f"{load.name}/{p}@{r.offset}: other bytes than were sent as record {n}"
@@ -63,7 +64,7 @@ def verify(node: Node, load: Load, seen: dict[tuple[int, int], int]) -> dict[tup
     return there
 
 
-def wait_for_progress(loads: list[Load], timeout: float = 30) -> None:
+def wait_for_progress(loads: list[Load], timeout: float = DEADLINE) -> None:
     """Each client goes on by itself after a restart."""
     before = {load.name: len(load.acknowledged) for load in loads}
     end = time.monotonic() + timeout
@@ -79,7 +80,6 @@ GROUPS = {
 }
 
 
-@pytest.mark.timeout(240)
 @pytest.mark.parametrize("group", GROUPS)
 def test_what_was_acknowledged_survives_sigkill(new_node, group):
     seed = int(os.environ.get("MARTLET_SEED") or time.time_ns() % 1_000_000)
@@ -109,7 +109,7 @@ def test_what_was_acknowledged_survives_sigkill(new_node, group):
         for load in loads:
             load.stopping.set()
         for load in loads:
-            load.finish(60)
+            load.finish(DEADLINE)
     for load in loads:
         assert not load.errors, load.errors[:5]
         assert len(load.acknowledged) == load.sent > 300, f"{load.name}: {len(load.acknowledged)} of {load.sent} acknowledged"
@@ -124,7 +124,6 @@ def test_what_was_acknowledged_survives_sigkill(new_node, group):
         verify(node, load, seen[load.name])
 
 
-@pytest.mark.timeout(120)
 def test_a_graceful_stop_loses_nothing_and_restarts_quickly(new_node):
     node = new_node()
     client = Confluent(node.address)
@@ -140,7 +139,6 @@ def test_a_graceful_stop_loses_nothing_and_restarts_quickly(new_node):
         assert [r.value for r in client.consume("kept", p, 0, 1000)] == [payload("kept", n) for n in range(1000)]
 
 
-@pytest.mark.timeout(120)
 def test_an_idempotent_producer_is_known_again_after_sigkill(new_node):
     """A batch sent again after a restart is recognised, and a gap in the sequence is refused."""
     node = new_node()

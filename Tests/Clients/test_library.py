@@ -15,6 +15,7 @@ from harness.members import Group
 from harness.node import ROOT, Node
 from harness.records import fresh
 from harness.transforming import Transformation
+from harness.waiting import DEADLINE
 from test_acls import ALICE, CONFIG, acls, add_users
 
 pytestmark = pytest.mark.computes
@@ -50,7 +51,7 @@ class Lines:
         return {int(partition) for last in self.told("owns")[-1:] for partition in last}
 
     def wait(self, word: str, count: int = 1) -> "Lines":
-        end = time.monotonic() + 60
+        end = time.monotonic() + DEADLINE
         while len(self.told(word)) < count:
             assert self.process.poll() is None and time.monotonic() < end, self.said[-5:]
             time.sleep(0.01)
@@ -58,8 +59,8 @@ class Lines:
 
     def finish(self, status: int = 0) -> "Lines":
         self.process.stdin.close()
-        self.reader.join(60)
-        assert self.process.wait(10) == status, self.said[-5:]
+        self.reader.join(DEADLINE)
+        assert self.process.wait(DEADLINE) == status, self.said[-5:]
         return self
 
 
@@ -78,13 +79,11 @@ def lines() -> Iterator[Callable[..., Lines]]:
         run.process.wait()
 
 
-@pytest.mark.timeout(290)
 def test_another_package_gets_the_library_by_a_git_url() -> None:
-    done = subprocess.run([ROOT / "scripts/build-example", "--plan"], capture_output=True, text=True, timeout=280)
+    done = subprocess.run([ROOT / "scripts/build-example", "--plan"], capture_output=True, text=True, timeout=500)
     assert done.returncode == 0, done.stderr[-3000:]
 
 
-@pytest.mark.timeout(200)
 def test_members_share_a_group_with_other_libraries_and_outlive_its_coordinator(
     new_cluster: Callable[..., Cluster], lines: Callable[..., Lines]
 ) -> None:
@@ -97,7 +96,7 @@ def test_members_share_a_group_with_other_libraries_and_outlive_its_coordinator(
         for member in others:
             member.wait("ready")
             member.tell("join")
-        group.wait_for("shared", lambda: group.shared_by([ours, *others]), 60)
+        group.wait_for("shared", lambda: group.shared_by([ours, *others]))
         generations = [member.generation() for member in others]
 
         texts = [str(n) for n in range(600)]
@@ -108,7 +107,7 @@ def test_members_share_a_group_with_other_libraries_and_outlive_its_coordinator(
         assert [text for _, _, text in written] == texts
         assert sorted(lines(cluster.address, "read", group.topic).finish().records("read")) == sorted(written)
         ends = {partition: offset + 1 for partition, offset, _ in written}
-        group.wait_for("committed", lambda: cluster.committed(group.name, group.topic, list(ends)) == ends, 60)
+        group.wait_for("committed", lambda: cluster.committed(group.name, group.topic, list(ends)) == ends)
         assert [member.generation() for member in others] == generations and not ours.told("again")
 
         # Now another library leads, and a new member goes on at what was committed.
@@ -116,16 +115,15 @@ def test_members_share_a_group_with_other_libraries_and_outlive_its_coordinator(
         ours.finish()
         group.wait_shared(others, 30)
         later = lines(cluster.address, "consume", group.topic, group.name)
-        group.wait_for("shared again", lambda: group.shared_by([later, *others]), 60)
+        group.wait_for("shared again", lambda: group.shared_by([later, *others]))
         written += lines(cluster.address, "produce", group.topic).feed(*texts[:60]).finish().records("wrote")
 
         def consumed() -> list[tuple[int, int]]:
             return sorted(group.consumed() + [record[:2] for member in (ours, later) for record in member.records("read")])
 
-        group.wait_for("consumed once each", lambda: consumed() == sorted(record[:2] for record in written), 30)
+        group.wait_for("consumed once each", lambda: consumed() == sorted(record[:2] for record in written))
 
 
-@pytest.mark.timeout(200)
 def test_each_record_comes_through_once_though_coordinator_and_program_are_killed(
     new_cluster: Callable[..., Cluster], lines: Callable[..., Lines]
 ) -> None:
@@ -158,7 +156,7 @@ def test_only_committed_transactions_are_read_and_a_successor_fences(martlet: No
     assert "exceeds batchBytesMax" in lines(*words).feed("b", "x" * 600_000).finish(1).said[-1]
     ended = lines(*words).feed("ended").wait("wrote")
     ended.process.terminate()
-    assert ended.process.wait(30) == 1
+    assert ended.process.wait(DEADLINE) == 1
     zombie = lines(*words).feed("a", "fenced").wait("wrote", 2)
     assert read() == ["a", "b"]
     lines(*words).feed("a", "c").finish()

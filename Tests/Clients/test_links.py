@@ -32,7 +32,6 @@ CUTS = {
 """Whether another leads then, and what the leader (a) and the others can no longer send each other."""
 
 
-@pytest.mark.timeout(240)
 def test_a_leader_is_cut_off_and_clients_go_on(new_cluster, links):
     """Who still has a majority goes on leading; who has none is replaced."""
     cluster = new_cluster(links=links)

@@ -99,7 +99,6 @@ def test_nodes_are_started_killed_paused_and_stopped_one_by_one(local):
     local.write_and_read(by=2, told=3, count=5)
 
 
-@pytest.mark.timeout(120)
 def test_clients_speak_tls_where_nothing_else_is_allowed(local):
     assert "all is well" in local.up("--tls-only")
     assert local.states() == ["running"] * 3

@@ -13,6 +13,7 @@ from harness.cluster import Cluster
 from harness.logins import CLIENTS, PLAIN, QUESTIONS, SCRAM_256, SCRAM_512, Login, confluent
 from harness.node import Node
 from harness.records import fresh
+from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.computes
@@ -59,7 +60,7 @@ def test_librdkafka_says_why(node):
     admin = AdminClient({**settings, **Login(SCRAM_256, "alice", "wrong").librdkafka})
     with pytest.raises(KafkaException):
         admin.list_topics(timeout=3)
-    admin.poll(1)
+    until("the client reports the failure", lambda: admin.poll(0.1) >= 0 and any(e.code() == KafkaError._AUTHENTICATION for e in errors))
     assert any(e.code() == KafkaError._AUTHENTICATION and "invalid credentials" in e.str() for e in errors), errors
 
 
@@ -96,13 +97,13 @@ def test_clients_log_in_anew_and_lose_nothing(new_node):
     try:
         for number in range(count):
             producer.produce(topic, str(number))
-            assert producer.flush(20) == 0
+            assert producer.flush(DEADLINE) == 0
             message = consumer.poll(0.1)
             if message is not None:
                 assert message.error() is None, message.error()
                 read.append(int(message.value()))
         while len(read) < count:
-            message = consumer.poll(20)
+            message = consumer.poll(DEADLINE)
             assert message is not None and message.error() is None, message and message.error()
             read.append(int(message.value()))
     finally:
@@ -110,7 +111,6 @@ def test_clients_log_in_anew_and_lose_nothing(new_node):
     assert read == list(range(count))
 
 
-@pytest.mark.timeout(180)
 def test_users_are_the_whole_clusters(new_cluster):
     """A password that one node took counts at all, also when nodes are killed and start anew."""
     cluster: Cluster = new_cluster(3, CONFIG)
@@ -119,7 +119,7 @@ def test_users_are_the_whole_clusters(new_cluster):
     with Wire(cluster.host, cluster.port) as wire:
         assert wire.create_topic("shared", 1, replicas=3) == 0
     for number, node in enumerate(cluster.nodes):
-        deadline = time.monotonic() + 10
+        deadline = time.monotonic() + DEADLINE
         while "dora" not in users(node, "list"):
             assert time.monotonic() < deadline
         assert confluent(f"127.0.0.1:{node.login_port}", "shared", b"first", login) == b"first"

@@ -11,6 +11,7 @@ from confluent_kafka import Consumer
 from harness.batches import batch
 from harness.node import Node, binary
 from harness.records import fresh
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps
@@ -28,18 +29,18 @@ def number_of(node: Node) -> int:
     return int(node.arguments[node.arguments.index("--node-id") + 1])
 
 
-@pytest.mark.timeout(120)
 def test_rebalances_and_elections_are_told_once_with_cause_and_duration(new_cluster):
     cluster, topic, group = new_cluster(3, {"log-format": "json"}), fresh("t-log"), fresh("g-log")
     with Wire("127.0.0.1", cluster.port) as wire:
         assert wire.create_topic(topic, 3, replicas=3) == 0
     consumer = Consumer({"bootstrap.servers": cluster.address, "group.id": group, "auto.offset.reset": "earliest"})
     consumer.subscribe([topic])
-    end = time.monotonic() + 60
+    end = time.monotonic() + DEADLINE
     while not consumer.assignment():
         assert time.monotonic() < end
         consumer.poll(0.1)
     coordinator = cluster.coordinator(group)
+    assert coordinator.says(f"group {group} ")
     (rebalance,) = said(coordinator, f"group {group} ")
     assert re.fullmatch(rf"group {group} rebalanced after memberJoined \S+: generation 1, 1 members, \d+ ms", rebalance), rebalance
 
@@ -65,8 +66,8 @@ def test_rebalances_and_elections_are_told_once_with_cause_and_duration(new_clus
 
 
 def test_the_shell_completes_commands():
-    script = subprocess.run([binary(), "--generate-completion-script", "bash"], capture_output=True, text=True, check=True, timeout=20).stdout
+    script = subprocess.run([binary(), "--generate-completion-script", "bash"], capture_output=True, text=True, check=True, timeout=DEADLINE).stdout
     typed = 'COMP_WORDS=(martlet groups desc); COMP_CWORD=2; COMP_LINE="martlet groups desc"; COMP_POINT=${#COMP_LINE}'
     ask = typed + '; _martlet martlet desc groups; echo "${COMPREPLY[@]}"'
-    done = subprocess.run(["bash", "-c", f"{script}\n{ask}"], capture_output=True, text=True, timeout=20)
+    done = subprocess.run(["bash", "-c", f"{script}\n{ask}"], capture_output=True, text=True, timeout=DEADLINE)
     assert done.stdout.split() == ["describe"], done

@@ -10,6 +10,7 @@ import pytest
 from confluent_kafka import Consumer, Producer
 
 from harness.node import ROOT, Node, binary
+from harness.waiting import DEADLINE
 
 pytestmark = pytest.mark.sleeps
 
@@ -22,14 +23,14 @@ Clusters = tuple[Node, Node]
 
 def martlet(node: Node, *arguments: str) -> str:
     """What a command prints."""
-    done = subprocess.run([binary(), *arguments, "--bootstrap", node.address], capture_output=True, text=True, timeout=60)
+    done = subprocess.run([binary(), *arguments, "--bootstrap", node.address], capture_output=True, text=True, timeout=DEADLINE)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
 
 def copy(old: Node, new: Node, *topics: str) -> str:
     """What scripts/copy-records prints."""
-    done = subprocess.run([*COPY, old.address, new.address, *topics], capture_output=True, text=True, timeout=60)
+    done = subprocess.run([*COPY, old.address, new.address, *topics], capture_output=True, text=True, timeout=DEADLINE)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
@@ -40,7 +41,7 @@ def produce(node: Node, numbers: range) -> None:
     for n in numbers:
         value = b"%d" % n if n % 7 else None
         producer.produce("orders", value, b"k%d" % n, n % PARTITIONS, timestamp=1_700_000_000_000 + n, headers=[("n", b"%d" % n)])
-    assert producer.flush(20) == 0
+    assert producer.flush(DEADLINE) == 0
 
 
 def consume(node: Node, count: int) -> list[bytes]:
@@ -48,7 +49,7 @@ def consume(node: Node, count: int) -> list[bytes]:
     settings = {"bootstrap.servers": node.address, "group.id": "app", "auto.offset.reset": "earliest", "enable.auto.commit": False}
     consumer = Consumer(settings)
     consumer.subscribe(["orders"])
-    keys = [record.key() for record in consumer.consume(count, timeout=30)]
+    keys = [record.key() for record in consumer.consume(count, timeout=DEADLINE)]
     consumer.commit(asynchronous=False)
     consumer.close()
     return keys
@@ -102,6 +103,6 @@ def test_offsets_that_mean_other_records_in_the_new_cluster_are_told(clusters: C
 
 def test_a_topic_that_is_not_there_is_neither_copied_nor_made(clusters: Clusters) -> None:
     old, new = clusters
-    done = subprocess.run([*COPY, old.address, new.address, "absent"], capture_output=True, text=True, timeout=60)
+    done = subprocess.run([*COPY, old.address, new.address, "absent"], capture_output=True, text=True, timeout=DEADLINE)
     assert (done.returncode, "absent has 0 partitions in the old cluster" in done.stderr) == (1, True), done.stderr
     assert "absent" not in martlet(new, "topics", "list")

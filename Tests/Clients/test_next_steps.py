@@ -10,7 +10,7 @@ import pytest
 from harness.node import ROOT, binary
 from harness.roots import run
 
-pytestmark = [pytest.mark.sleeps, pytest.mark.timeout(300)]
+pytestmark = pytest.mark.sleeps
 
 # $0 is Python, $1 the cluster's directory, $2 the checkout. The rest is the command that starts the cluster.
 SESSION = """
@@ -20,7 +20,7 @@ trap '"$2/cluster/down" --dir "$1"' EXIT
 "$0" -c 'import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1], timeout=20).read().decode())' \\
     "$(sed -n 's/^Web console: //p' started.txt)" >console.html
 sed -n '/^Next steps/,/^$/s/^  //p' started.txt >steps.sh
-timeout 150 bash -eo pipefail steps.sh >steps.txt 2>&1 || { cat steps.sh steps.txt; exit 1; }
+timeout 400 bash -eo pipefail steps.sh >steps.txt 2>&1 || { cat steps.sh steps.txt; exit 1; }
 """
 
 

@@ -17,6 +17,7 @@ from harness.certificates import Certificates
 from harness.node import Node
 from harness.provider import AUDIENCE, ISSUER, Provider
 from harness.records import fresh
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes
 
@@ -146,8 +147,7 @@ def test_what_the_provider_does_not_vouch_for_is_refused(node, provider, tmp_pat
     admin = AdminClient({"bootstrap.servers": address, **late, "error_cb": errors.append})
     with pytest.raises(KafkaException):
         admin.list_topics(timeout=3)
-    admin.poll(1)
-    assert any(e.code() == KafkaError._AUTHENTICATION for e in errors), errors
+    until("the client reports the failure", lambda: admin.poll(0.1) >= 0 and any(e.code() == KafkaError._AUTHENTICATION for e in errors))
 
 
 def test_a_user_has_his_own_rights(node, provider):
@@ -170,8 +170,8 @@ def test_keys_change_and_the_provider_may_be_away(new_node):
         )
         return "invalid_token" not in said
 
-    def wait_for_login(seconds: float) -> None:
-        deadline = time.monotonic() + seconds
+    def wait_for_login() -> None:
+        deadline = time.monotonic() + DEADLINE
         while not logs_in(provider.token("alice")):
             assert time.monotonic() < deadline, node.log.read_text()
             time.sleep(0.2)
@@ -180,12 +180,12 @@ def test_keys_change_and_the_provider_may_be_away(new_node):
         assert not logs_in(provider.token("alice"))
         assert node.says("returned status 503"), node.log_tail()
         provider.is_well = True
-        wait_for_login(5)
+        wait_for_login()
         old = provider.token("alice")
         provider.key = provider.new_key("second")
         provider.published = [provider.key]
         # The first token by the new key has the keys asked for anew, though they are read only once an hour.
-        wait_for_login(20)
+        wait_for_login()
         assert not logs_in(old)
         provider.is_well = False
         assert logs_in(provider.token("alice"))
@@ -211,12 +211,12 @@ def test_clients_log_in_anew_before_their_token_ends(new_node, tmp_path):
     try:
         for number in range(count):
             producer.produce(topic, str(number))
-            assert producer.flush(20) == 0
+            assert producer.flush(DEADLINE) == 0
             message = consumer.poll(0.2)
             if message is not None and message.error() is None:
                 read.append(int(message.value()))
         while len(read) < count:
-            message = consumer.poll(20)
+            message = consumer.poll(DEADLINE)
             assert message is not None and message.error() is None, message and message.error()
             read.append(int(message.value()))
     finally:

@@ -62,7 +62,7 @@ def test_the_admin_api_lists_offsets(martlet, ladder, kind):
 @pytest.mark.parametrize("offset", [201, 10_000])
 def test_an_offset_out_of_range_is_refused(martlet, ladder, kind, offset):
     with pytest.raises(ClientError) as error:
-        kind(martlet.address).consume(ladder, 0, offset, 1, timeout=8)
+        kind(martlet.address).consume(ladder, 0, offset, 1)
     assert error.value.code in (1, -140, None)  # librdkafka's own word for a reset that was forbidden is -140
     assert "timed out" not in str(error.value)
 

@@ -47,12 +47,12 @@ def test_zstd_is_not_given_to_those_who_cannot_read_it(martlet, kind):
         judge.create_topic(kept, 1, {"compression.type": "zstd"})
         offsets(judge.produce(kept, 0, [Record(b"z" * 1000, b"k")], codec="none"))
         with pytest.raises(ClientError) as error:
-            client.consume(kept, 0, 0, 1, timeout=5)
+            client.consume(kept, 0, 0, 1)
         assert error.value.code == 76
         return
     offsets(judge.produce(topic, 0, [Record(b"z" * 1000, b"k")], codec="zstd"))
     with pytest.raises(ClientError) as error:
-        client.consume(topic, 0, 0, 1, timeout=5)
+        client.consume(topic, 0, 0, 1)
     assert error.value.code == 76
     offsets(judge.produce(topic, 0, [Record(b"plain", b"k")], codec="none"))
     assert client.consume(topic, 0, 1, 1)[0].value == b"plain"

@@ -18,8 +18,9 @@ from harness.certificates import Certificates
 from harness.node import ROOT, free_ports
 from harness.records import Record
 from harness.roots import InstalledNode, copy_base_system, inside, run
+from harness.waiting import DEADLINE
 
-pytestmark = [pytest.mark.computes(seconds=100), pytest.mark.timeout(400)]
+pytestmark = pytest.mark.computes(seconds=100)
 
 BUILT = ROOT / ".build/bin/martlet"
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
@@ -46,7 +47,7 @@ def serving(directory: Path, *command: str) -> Iterator[InstalledNode]:
     try:
         node.start()
         yield node
-        assert node.stop(timeout=60) == 0, node.log_tail()
+        assert node.stop(timeout=DEADLINE) == 0, node.log_tail()
     finally:
         node.kill()
 

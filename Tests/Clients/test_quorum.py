@@ -8,6 +8,7 @@ from kafka.errors import InvalidUpdateVersionError, KafkaConnectionError
 
 from harness.cluster import Cluster
 from harness.node import Node
+from harness.waiting import until
 
 pytestmark = pytest.mark.sleeps
 
@@ -27,11 +28,16 @@ def ends(partition: dict) -> dict[int, int]:
     return {voter["replica_id"]: voter["log_end_offset"] for voter in partition["current_voters"]}
 
 
-@pytest.mark.timeout(120)
+def caught_up(told: dict) -> dict | None:
+    partition = told["topics"][0]["partitions"][0]
+    return told if set(ends(partition).values()) == {partition["high_watermark"]} else None
+
+
 def test_every_node_tells_how_the_quorum_stands(new_cluster):
     cluster: Cluster = new_cluster()
     for node in cluster.nodes:
-        told = quorum(node)
+        # A new cluster still appends to its metadata log.
+        told = until("all voters have the whole log", lambda: caught_up(quorum(node)))
         partition = told["topics"][0]["partitions"][0]
         assert partition["leader_id"] in (1, 2, 3)
         assert sorted(ends(partition)) == [1, 2, 3] and partition["observers"] == []
@@ -39,8 +45,12 @@ def test_every_node_tells_how_the_quorum_stands(new_cluster):
         assert sorted(n["node_id"] for n in told["nodes"]) == [1, 2, 3]
         assert all(voter["last_caught_up_timestamp"] > 0 for voter in partition["current_voters"])
     cluster.nodes[2].kill()
-    partition = quorum(cluster.nodes[0])["topics"][0]["partitions"][0]
-    assert ends(partition)[3] == -1 and partition["leader_id"] in (1, 2, -1)
+
+    def is_missed() -> bool:
+        partition = quorum(cluster.nodes[0])["topics"][0]["partitions"][0]
+        return ends(partition)[3] == -1 and partition["leader_id"] in (1, 2, -1)
+
+    until("node 3 is neither a leader nor has a known log end", is_missed)
 
 
 def test_the_feature_level_is_shown_and_never_goes_back(martlet):

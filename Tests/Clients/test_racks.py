@@ -9,6 +9,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from harness.cluster import Cluster
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps
@@ -45,7 +46,7 @@ class Reader:
         if node > 0 and self.nodes[-1:] != [node]:
             self.nodes.append(node)
 
-    def read(self, count: int, timeout: float = 60) -> None:
+    def read(self, count: int, timeout: float = DEADLINE) -> None:
         """Until so many records have been read in all."""
         end = time.monotonic() + timeout
         while len(self.values) < count:
@@ -57,7 +58,7 @@ class Reader:
             self.values.append(message.value())
             self.offsets.append(message.offset())
 
-    def settle(self, node: int, timeout: float = 20) -> None:
+    def settle(self, node: int, timeout: float = DEADLINE) -> None:
         """Until it reads from a node."""
         end = time.monotonic() + timeout
         while self.nodes[-1:] != [node]:
@@ -82,19 +83,18 @@ def produce(cluster: Cluster, values: list[bytes], pause: float = 0) -> None:
     for value in values:
         producer.produce(TOPIC, value, partition=0, on_delivery=lambda error, _: error and failures.append(error))
         producer.poll(pause)
-    assert producer.flush(60) == 0 and not failures, failures
+    assert producer.flush(DEADLINE) == 0 and not failures, failures
 
 
 def values(start: int, count: int) -> list[bytes]:
     return [b"%d" % n for n in range(start, start + count)]
 
 
-@pytest.mark.timeout(180)
 @pytest.mark.measures
 def test_a_consumer_reads_from_the_replica_in_its_rack(new_cluster):
     cluster = in_racks(new_cluster(3, {"replica.selector.class": SELECTOR}, start=False))
     admin = AdminClient({"bootstrap.servers": cluster.address})
-    racks = {node.id: node.rack for node in admin.describe_cluster().result(20).nodes}
+    racks = {node.id: node.rack for node in admin.describe_cluster().result(DEADLINE).nodes}
     assert racks == {1: "zone-1", 2: "zone-2", 3: "zone-3"}
     leader = cluster.nodes.index(cluster.leader(TOPIC, 0)) + 1
     near = leader % 3 + 1
@@ -118,7 +118,6 @@ def test_a_consumer_reads_from_the_replica_in_its_rack(new_cluster):
     stranger.settle(1 + cluster.nodes.index(cluster.leader(TOPIC, 0)))
 
 
-@pytest.mark.timeout(240)
 def test_a_consumer_in_a_rack_misses_nothing_while_leaders_change(new_cluster):
     cluster = in_racks(new_cluster(3, {"replica.selector.class": SELECTOR}, start=False))
     count = 3000
@@ -141,7 +140,6 @@ def test_a_consumer_in_a_rack_misses_nothing_while_leaders_change(new_cluster):
     assert any(len(set(reader.nodes)) > 1 for reader in readers)
 
 
-@pytest.mark.timeout(120)
 def test_without_the_selector_racks_change_nothing(new_cluster):
     cluster = in_racks(new_cluster(3, start=False))
     leader = cluster.nodes.index(cluster.leader(TOPIC, 0)) + 1

@@ -26,6 +26,7 @@ from harness.released import ARCHIVE, RELEASES, V0_2, Release, restore_archive
 from harness.store import VARIABLES
 from harness.transactional import ConfluentWriter, TransactionalLoad
 from harness.upgrading import Upgrade
+from harness.waiting import DEADLINE
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
@@ -64,7 +65,6 @@ def test_everything_that_users_write_against_the_release_is_there(release: Relea
 
 
 @each_release
-@pytest.mark.timeout(240)
 def test_the_data_of_a_released_node_opens_whole(new_node: Callable[..., Node], release: Release) -> None:
     node = new_node(release.config, start=False)
     release.start_node(node)
@@ -76,7 +76,6 @@ def test_the_data_of_a_released_node_opens_whole(new_node: Callable[..., Node], 
 
 
 @each_release
-@pytest.mark.timeout(240)
 def test_the_data_of_released_nodes_opens_whole(new_cluster: Callable[..., Cluster], release: Release) -> None:
     cluster = new_cluster(config=release.config, start=False)
     release.start_cluster(cluster)
@@ -94,8 +93,8 @@ def test_the_stored_user_authenticates_and_the_stored_acls_apply(new_node: Calla
         records = read_to_end(address, [("ledger", 0)], "read_committed", {**alice, "group.id": "ledger-app"})
         assert summary(records["ledger", 0]).items() <= stored.items()
         admin = AdminClient({"bootstrap.servers": address, **alice})
-        assert list(admin.list_topics(timeout=30).topics) == ["ledger"]
-        assert admin.delete_topics(["ledger"])["ledger"].exception(30).args[0].code() == KafkaError.TOPIC_AUTHORIZATION_FAILED
+        assert list(admin.list_topics(timeout=DEADLINE).topics) == ["ledger"]
+        assert admin.delete_topics(["ledger"])["ledger"].exception(DEADLINE).args[0].code() == KafkaError.TOPIC_AUTHORIZATION_FAILED
     del admin  # or it reconnects for as long as the traceback below keeps this frame
     with pytest.raises(KafkaPythonError):
         ask_kafka_python(address, Login(SCRAM_256, "alice", "another-secret"))
@@ -112,7 +111,7 @@ def test_a_stored_transactional_id_keeps_its_producer_id_and_continues(new_node:
     writer = ConfluentWriter(node.address, "ledger", "ledger-1")
     writer.transact(["aborted"], commit=False)
     writer.transact(["committed"], commit=True)
-    deadline = time.monotonic() + 20
+    deadline = time.monotonic() + DEADLINE
     while (found := transactions()) != [("ledger-1", 1002, "CompleteCommit")]:
         assert time.monotonic() < deadline, found
     *old, new = read_to_end(node.address, [("ledger", 0)], "read_committed")["ledger", 0]
@@ -120,7 +119,6 @@ def test_a_stored_transactional_id_keeps_its_producer_id_and_continues(new_node:
     assert new.value() == b"committed"
 
 
-@pytest.mark.timeout(240)
 def test_a_released_node_reads_from_its_archive(new_node: Callable[..., Node], store: FaultyStore) -> None:
     node = new_node(V0_2.archive_config(store.endpoint), start=False)
     V0_2.start_with_archive(node, store.endpoint, with_data=True)
@@ -131,12 +129,11 @@ def test_a_released_node_reads_from_its_archive(new_node: Callable[..., Node], s
     assert_stored(node, V0_2, "archived")
 
 
-@pytest.mark.timeout(240)
 def test_a_released_archive_is_restored_into_an_empty_node(new_node: Callable[..., Node], store: FaultyStore) -> None:
     node = new_node(V0_2.archive_config(store.endpoint), start=False)
     V0_2.start_with_archive(node, store.endpoint, with_data=False)
     verify = [binary(), "archive", "verify", "--archive", ARCHIVE, "--archive-endpoint", store.endpoint]
-    subprocess.run(verify, env=VARIABLES, check=True, timeout=60)
+    subprocess.run(verify, env=VARIABLES, check=True, timeout=DEADLINE)
     restore_archive(node, store.endpoint)
     stored, found = V0_2.stored("archived"), contents(node.address)
     assert found["topics"]["ledger"]["partitions"] == stored["topics"]["ledger"]["partitions"]
@@ -161,21 +158,10 @@ class Commits:
                 for partition, offset in event["offsets"].items():
                     acknowledged[int(partition)] = max(offset, acknowledged.get(int(partition), 0))
         self.group.wait_for("committing", lambda: all(len(m.all("ack")) > b for m, b in zip(self.members, before)))
-        there = self.committed()
+        there = self.cluster.committed(self.group.name, self.group.topic, list(range(self.group.partitions)))
         lost = {p: (o, there[p]) for p, o in acknowledged.items() if there[p] < o or there[p] < self.seen.get(p, 0)}
         assert not lost, f"commits lost or gone back (acknowledged, there): {lost}"
         self.seen = there
-
-    def committed(self, timeout: float = 20) -> dict[int, int]:
-        """As the coordinator tells; it may move between the question who it is and the next."""
-        end = time.monotonic() + timeout
-        while True:
-            try:
-                return self.cluster.committed(self.group.name, self.group.topic, list(range(self.group.partitions)))
-            except (AssertionError, OSError):
-                if time.monotonic() > end:
-                    raise
-            time.sleep(0.1)
 
 
 def supported_feature_level(node: Node) -> int:
@@ -185,7 +171,6 @@ def supported_feature_level(node: Node) -> int:
 
 
 @each_release
-@pytest.mark.timeout(400)
 def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path, release: Release) -> None:
     level = release.feature_level
     # From the program, so that this test needs no change when a feature level is added.

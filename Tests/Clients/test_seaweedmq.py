@@ -11,6 +11,7 @@ from adapters import Java
 from harness.load import ConfluentLoad, JavaLoad, payload
 from harness.queue import SeaweedQueue
 from harness.store import weed
+from harness.waiting import DEADLINE
 
 pytestmark = pytest.mark.sleeps(seconds=120)
 
@@ -23,7 +24,6 @@ def queue():
     queue.end()
 
 
-@pytest.mark.timeout(330)
 def test_every_record_arrives_in_order_whoever_is_killed() -> None:
     """SeaweedMQ's broker listens on all addresses, whatever it is told. So the test runs in a network of its own, which has loopback alone."""
     weed()
@@ -32,7 +32,6 @@ def test_every_record_arrives_in_order_whoever_is_killed() -> None:
     assert subprocess.run(command).returncode == 0
 
 
-@pytest.mark.timeout(300)
 def isolated_kills(new_cluster, queue):
     cluster = new_cluster(config={"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer})
     kinds = [ConfluentLoad, JavaLoad]
@@ -49,7 +48,7 @@ def isolated_kills(new_cluster, queue):
         time.sleep(2)
     cluster.wait_whole()
     for load in loads:
-        load.finish(60)
+        load.finish(DEADLINE)
         assert not load.errors, load.errors[:3]
 
     def missing(load) -> int | None:
@@ -68,9 +67,9 @@ def isolated_kills(new_cluster, queue):
     written = {}
     for load in loads:
         first, end = Java(cluster.address).watermarks(load.topic, 0)
-        written[load.topic] = Java(cluster.address).consume(load.topic, 0, first, end - first, timeout=60)
+        written[load.topic] = Java(cluster.address).consume(load.topic, 0, first, end - first, timeout=DEADLINE)
         assert {payload(load.name, n) for n in load.acknowledged} <= {r.value for r in written[load.topic]}
-    end = time.monotonic() + 90
+    end = time.monotonic() + DEADLINE
     while left := [(load.topic, n) for load in loads if (n := missing(load)) is not None]:
         assert time.monotonic() < end, f"not published: {left}"
         time.sleep(1)
@@ -81,5 +80,5 @@ def test_a_topic_says_where_it_goes_and_a_node_that_knows_no_queue_says_so(new_n
     said = node.martlet("topics", "create", "orders", "--config", "seaweedmq.topic=orders", status=None)
     assert "NAMESPACE/NAME" in said, said
     node.martlet("topics", "create", "orders", "--config", "seaweedmq.topic=kafka/orders")
-    assert node.says("publishing orders-0 failed", timeout=20), node.log_tail()
+    assert node.says("publishing orders-0 failed"), node.log_tail()
     assert node.says("set seaweedmq.broker")

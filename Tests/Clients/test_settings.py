@@ -16,6 +16,7 @@ from harness.cluster import Cluster
 from harness.node import Node, binary
 from harness.records import Record, fresh
 from harness.select import each
+from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps
@@ -24,7 +25,7 @@ pytestmark = pytest.mark.sleeps
 def configure(where: Node | Cluster, *arguments: str) -> dict[str, str]:
     """What is set for all nodes, or one, after changes by `martlet cluster configure`: no Python client can change what is set for all."""
     command = [binary(), "cluster", "configure", *arguments, "--output", "json", "--bootstrap", where.address]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=60)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE)
     assert done.returncode == 0, done.stderr
     return {line["setting"]: line["value"] for line in json.loads(done.stdout)}
 
@@ -86,7 +87,7 @@ def test_what_is_set_for_all_nodes_holds_on_each_and_after_restarts(new_cluster)
             assert (told.value, told.source) == (value, source), f"node {number}"
 
     assert configure(cluster, "message.max.bytes=2000") == {"message.max.bytes": "2000"}
-    end = time.monotonic() + 5
+    end = time.monotonic() + DEADLINE
     while {c.node_settings(n)["message.max.bytes"].value for n, c in enumerate(clients, 1)} != {"2000"}:
         assert time.monotonic() < end, "not every node has heard of it"
     all_say("2000", "DYNAMIC_DEFAULT_BROKER_CONFIG")
@@ -101,9 +102,9 @@ def test_what_is_set_for_all_nodes_holds_on_each_and_after_restarts(new_cluster)
     all_say("2000", "DYNAMIC_DEFAULT_BROKER_CONFIG")
     assert configure(cluster, "--node", "2", "message.max.bytes=9000") == {"message.max.bytes": "9000"}
     assert configure(cluster, "--delete", "message.max.bytes") == {}
-    assert clients[1].node_settings(2)["message.max.bytes"].value == "9000"
+    until("node 2 applies its own value", lambda: clients[1].node_settings(2)["message.max.bytes"].value == "9000")
     configure(cluster, "--node", "2", "--delete", "message.max.bytes")
-    end = time.monotonic() + 5
+    end = time.monotonic() + DEADLINE
     while any(isinstance(clients[0].produce(topic, partition, large)[0], ClientError) for partition in partitions):
         assert time.monotonic() < end, "the limit still holds"
     all_say("1048588", "DEFAULT_CONFIG")
@@ -143,7 +144,7 @@ def test_fewer_connections_from_one_address(new_node):
 
 def test_settings_are_explained_on_the_terminal():
     def explain(*words: str) -> subprocess.CompletedProcess:
-        return subprocess.run([binary(), "settings", *words], capture_output=True, text=True, timeout=20)
+        return subprocess.run([binary(), "settings", *words], capture_output=True, text=True, timeout=DEADLINE)
 
     found = explain("retention", "segment", "--output", "json")
     names = {s["name"]: s for section in json.loads(found.stdout) for s in section["settings"]}

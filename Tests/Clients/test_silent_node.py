@@ -34,7 +34,6 @@ SETTLED = 8
 """Seconds. How long the nodes of a new cluster divide among them who leads what."""
 
 
-@pytest.mark.timeout(280)
 def test_nobody_loses_a_partition_to_a_node_that_falls_silent(new_cluster):
     cluster = new_cluster()
     time.sleep(SETTLED)

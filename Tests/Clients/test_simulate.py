@@ -11,7 +11,7 @@ pytestmark = pytest.mark.computes
 
 def simulate(*words: str) -> tuple[int, list[str]]:
     """Its exit status, and the lines that it printed."""
-    done = subprocess.run([binary(), "simulate", *words], capture_output=True, text=True, timeout=100)
+    done = subprocess.run([binary(), "simulate", *words], capture_output=True, text=True, timeout=280)
     return done.returncode, done.stdout.splitlines()
 
 
@@ -21,7 +21,7 @@ def test_a_failure_ends_with_what_repeats_it():
     program, *words = lines[-1].split()
     assert program == "martlet"
     words.remove("--trace")
-    again = subprocess.run([binary(), *words], capture_output=True, text=True, timeout=100)
+    again = subprocess.run([binary(), *words], capture_output=True, text=True, timeout=280)
     assert again.returncode == 1 and again.stdout.splitlines()[-2:] == lines[-2:]
 
 

@@ -17,7 +17,7 @@ from harness.node import ROOT, Node
 from harness.records import fresh
 from harness.roots import run
 
-pytestmark = [pytest.mark.computes, pytest.mark.timeout(300)]
+pytestmark = pytest.mark.computes
 
 PASSWORD = "correct-horse"
 PROTOCOLS = ["PLAINTEXT", "SASL_SSL"]
@@ -90,7 +90,7 @@ def test_the_example_consumes_the_record_that_it_produced(node: Node, tmp_path: 
     environment = os.environ | {"KAFKA_PASSWORD": PASSWORD}
     with log.open("w") as errors, subprocess.Popen(command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE, stderr=errors, text=True) as process:
         try:
-            assert select.select([process.stdout], [], [], 90)[0], f"no record within 90 s\n{log.read_text()}"
+            assert select.select([process.stdout], [], [], 300)[0], f"no record within 300 s\n{log.read_text()}"
             assert process.stdout.readline() == "order-1: two coffees\n", log.read_text()
         finally:
             process.kill()

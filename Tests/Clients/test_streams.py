@@ -13,6 +13,7 @@ import pytest
 from adapters import Confluent, offsets
 from harness.node import ROOT, binary
 from harness.records import Record, fresh
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 pytestmark = pytest.mark.computes(seconds=100)
@@ -38,7 +39,7 @@ class Counter:
             if number.isdigit():
                 self.counts[word] = int(number)
 
-    def wait_for(self, counts: dict[str, int], timeout: float = 60) -> None:
+    def wait_for(self, counts: dict[str, int], timeout: float = DEADLINE) -> None:
         end = time.monotonic() + timeout
         while any(self.counts.get(word, 0) < number for word, number in counts.items()):
             assert self.process.poll() is None, f"the program has ended: {self.said()}"
@@ -52,13 +53,12 @@ class Counter:
     def stop(self) -> None:
         self.process.send_signal(signal.SIGTERM)
         try:
-            self.process.wait(30)
+            self.process.wait(DEADLINE)
         finally:
             self.process.kill()
             self.process.wait()
 
 
-@pytest.mark.timeout(240)
 @pytest.mark.parametrize("program", ["faust", "quix"])
 def test_counts_go_on_after_restarts(new_cluster, tmp_path, program):
     """With a node killed under the program, the program restarted, and all nodes restarted beneath it."""
@@ -70,7 +70,7 @@ def test_counts_go_on_after_restarts(new_cluster, tmp_path, program):
 
     def write(times: int) -> None:
         records = [Record(word.encode(), word.encode()) for word in WORDS] * times
-        offsets(client.produce(topic, 0, records, idempotent=True, timeout=60))
+        offsets(client.produce(topic, 0, records, idempotent=True))
         written.update(WORDS * times)
 
     counter = Counter(program, cluster.address, topic, tmp_path)
@@ -90,7 +90,7 @@ def test_counts_go_on_after_restarts(new_cluster, tmp_path, program):
         counter = Counter(program, cluster.address, topic, tmp_path)
         # Of what comes while it starts, Faust passes over a record now and then: its client library has read it, and the agent never sees it.
         while "probe" not in counter.counts:
-            offsets(client.produce(topic, 0, [Record(b"probe", b"probe")], timeout=60))
+            offsets(client.produce(topic, 0, [Record(b"probe", b"probe")]))
             time.sleep(0.5)
         write(2)
         counter.wait_for(written)

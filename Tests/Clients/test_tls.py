@@ -18,6 +18,7 @@ from harness.node import Node
 from harness.pace import Pace
 from harness.records import fresh, noise
 from harness.secure import CLIENTS, QUESTIONS, ask_java, ask_sarama, librdkafka
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps(seconds=50)
@@ -40,7 +41,7 @@ def lines(node: Node) -> list[str]:
 
 def the_line(node: Node, port: int) -> str:
     """The one line about the client that had this port."""
-    end = time.monotonic() + 5
+    end = time.monotonic() + DEADLINE
     while time.monotonic() < end:
         found = [x for x in lines(node) if f"client 127.0.0.1:{port} on " in x]
         if found:
@@ -195,7 +196,7 @@ def test_tls_1_1_is_refused_with_its_cause(node, certificates):
         timeout=10,
     )
     assert done.returncode != 0
-    end = time.monotonic() + 5
+    end = time.monotonic() + DEADLINE
     while not lines(node) and time.monotonic() < end:
         time.sleep(0.02)
     assert [x for x in lines(node) if "it offers no TLS version that is allowed here" in x]

@@ -9,6 +9,7 @@ from adapters.confluent import Confluent
 from harness import batches
 from harness.records import Record, fresh
 from harness.select import each
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 pytestmark = pytest.mark.computes
@@ -78,9 +79,9 @@ def test_a_deleted_topic_is_gone_and_its_name_is_free(martlet, kind):
     other.create_topic(name, 1)
     offsets(other.produce(name, 0, [Record(b"old")]))
     client.delete_topic(name)
-    end = time.monotonic() + 20
+    end = time.monotonic() + DEADLINE
     while topic_of(martlet, name)["error"] != 3:
-        assert time.monotonic() < end, "still there after 20 s"
+        assert time.monotonic() < end, "the topic is still there"
         time.sleep(0.05)
     other.create_topic(name, 1)
     assert other.watermarks(name, 0) == (0, 0)
@@ -163,7 +164,7 @@ def test_a_consumer_of_an_unknown_topic_is_told_and_does_not_make_it(martlet):
     name = fresh("unknown")
     consumer = Confluent(martlet.address).consumer()
     try:
-        assert consumer.list_topics(name, timeout=10).topics[name].error.code() == 3
+        assert consumer.list_topics(name, timeout=DEADLINE).topics[name].error.code() == 3
     finally:
         consumer.close()
     assert topic_of(martlet, name)["error"] == 3

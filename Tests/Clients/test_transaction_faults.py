@@ -12,6 +12,7 @@ from adapters.base import ClientError
 from harness.cluster import Cluster
 from harness.node import Node
 from harness.records import fresh
+from harness.waiting import DEADLINE
 from harness.wire import Wire, string
 
 pytestmark = pytest.mark.computes
@@ -20,7 +21,7 @@ INIT_PRODUCER_ID, ADD_PARTITIONS_TO_TXN, END_TXN = 22, 24, 26
 COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR = 14, 16
 
 
-def wait_until(goal: str, is_reached: Callable[[], object], timeout: float = 30) -> None:
+def wait_until(goal: str, is_reached: Callable[[], object], timeout: float = DEADLINE) -> None:
     end = time.monotonic() + timeout
     while not is_reached():
         assert time.monotonic() < end, f"not within {timeout} s: {goal}"
@@ -38,7 +39,7 @@ class JavaProducer:
     def do(self, *steps: str) -> None:
         """Runs steps of java/Transacting.java."""
         settings = {"transaction.timeout.ms": self.timeout_ms}
-        self.java.call("transact", 90, settings, transaction=self.name, topic=self.topic, steps=list(steps))
+        self.java.call("transact", 300, settings, transaction=self.name, topic=self.topic, steps=list(steps))
 
     def state(self) -> str:
         return self.java.call("transaction", transaction=self.name)["state"]

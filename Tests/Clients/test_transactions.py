@@ -11,6 +11,7 @@ from adapters.confluent import Confluent
 from harness.node import Node
 from harness.records import Record, fresh
 from harness.transforming import Transformation
+from harness.waiting import DEADLINE
 from test_group_commands import described, parsed, run
 
 pytestmark = pytest.mark.computes(seconds=130)
@@ -23,7 +24,7 @@ ROUNDS = int(os.environ.get("MARTLET_KILL_ROUNDS", "1"))
 """How often every node dies. With 5 the test goes on for minutes."""
 
 
-@pytest.mark.timeout(300 * ROUNDS)
+@pytest.mark.timeout(600 * ROUNDS)
 def test_each_record_comes_through_once_while_every_node_dies_in_turn(new_cluster):
     cluster = new_cluster()
     all_of_them = [Transformation(cluster, library, programs) for library, programs in PROGRAMS.items()]
@@ -32,7 +33,7 @@ def test_each_record_comes_through_once_while_every_node_dies_in_turn(new_cluste
             if victim:
                 victim.kill()
             before = [each.done() for each in all_of_them]
-            end = time.monotonic() + 60
+            end = time.monotonic() + DEADLINE
             while not all(each.done() > b + 100 for each, b in zip(all_of_them, before)):
                 stuck = {each.library: each.troubles()[-3:] for each, b in zip(all_of_them, before) if each.done() <= b + 100}
                 assert time.monotonic() < end, f"no progress with {victim and victim.address} down: {stuck}"

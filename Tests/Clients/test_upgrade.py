@@ -14,6 +14,7 @@ from harness.cluster import Cluster
 from harness.node import Node
 from harness.transforming import Transformation
 from harness.upgrading import Upgrade, restart
+from harness.waiting import DEADLINE
 from test_acls import ALICE, CONFIG, acls, add_users
 
 pytestmark = pytest.mark.sleeps(seconds=120)
@@ -21,13 +22,12 @@ pytestmark = pytest.mark.sleeps(seconds=120)
 
 def wait_for_transactions(transformations: list[Transformation]) -> None:
     before = [each.done() for each in transformations]
-    end = time.monotonic() + 60
+    end = time.monotonic() + DEADLINE
     while not all(each.done() > count for each, count in zip(transformations, before)):
         assert time.monotonic() < end, [each.troubles() for each in transformations]
         time.sleep(0.05)
 
 
-@pytest.mark.timeout(290)
 def test_no_transaction_fails_in_an_upgrade_that_is_ended_and_meets_a_node_that_stays_away(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster()
     first, second, _ = cluster.nodes

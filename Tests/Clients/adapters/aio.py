@@ -10,6 +10,7 @@ from aiokafka.errors import KafkaError
 
 from adapters.base import Client, ClientError
 from harness.records import Record
+from harness.waiting import DEADLINE
 
 ACKS = {"all": "all", 1: 1, 0: 0}
 
@@ -50,7 +51,7 @@ class AioKafka(Client):
         "offsets limit-size timestamp-type".split()
     )
 
-    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=20.0):
+    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=DEADLINE):
         async def work():
             producer = AIOKafkaProducer(
                 bootstrap_servers=self.bootstrap,
@@ -118,7 +119,7 @@ class AioKafka(Client):
 
         return complete(whole())
 
-    def consume(self, topic, partition, offset, count, timeout=20.0):
+    def consume(self, topic, partition, offset, count, timeout=DEADLINE):
         at = TopicPartition(topic, partition)
 
         async def work(consumer):

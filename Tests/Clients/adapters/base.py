@@ -4,6 +4,7 @@ import abc
 import dataclasses
 
 from harness.records import Record
+from harness.waiting import DEADLINE
 
 
 class ClientError(Exception):
@@ -45,12 +46,12 @@ class Client(abc.ABC):
 
     @abc.abstractmethod
     def produce(
-        self, topic: str, partition: int | None, records: list[Record], *, codec="none", acks="all", idempotent=False, timeout=20.0
+        self, topic: str, partition: int | None, records: list[Record], *, codec="none", acks="all", idempotent=False, timeout=DEADLINE
     ) -> list[tuple[int, int | None] | ClientError]:
         """Sends all; for each record its partition and offset (None where the client cannot tell), or its error."""
 
     @abc.abstractmethod
-    def consume(self, topic: str, partition: int, offset: int, count: int, timeout=20.0) -> list[Record]:
+    def consume(self, topic: str, partition: int, offset: int, count: int, timeout=DEADLINE) -> list[Record]:
         """Reads count records of a partition from an offset on, by assignment."""
 
     def replay(self, topic: str, partition: int) -> list[Record]:

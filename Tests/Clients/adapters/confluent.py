@@ -26,15 +26,22 @@ from confluent_kafka.admin import (
 
 from adapters.base import Client, ClientError, Setting
 from harness.records import Record
+from harness.waiting import DEADLINE
 
 ACKS = {"all": -1, 1: 1, 0: 0}
+
+LEADER_CHANGES = {
+    *(KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.LEADER_NOT_AVAILABLE, KafkaError.OFFSET_NOT_AVAILABLE, KafkaError.FENCED_LEADER_EPOCH),
+    *(KafkaError.UNKNOWN_LEADER_EPOCH, KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN),
+}
+"""What ListOffsets may fail with while a partition changes its leader."""
 
 
 def raised(error: KafkaError) -> ClientError:
     return ClientError(error.str(), error.code())
 
 
-def answer(futures: dict, timeout=20):
+def answer(futures: dict, timeout=DEADLINE):
     """The results of admin futures; KafkaException becomes ClientError."""
     try:
         return {k: f.result(timeout) for k, f in futures.items()}
@@ -71,7 +78,7 @@ class Confluent(Client):
         }
         return Producer({**config, **extra})
 
-    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=20.0):
+    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=DEADLINE):
         answers: list = [None] * len(records)
 
         def delivered(index):
@@ -111,7 +118,7 @@ class Confluent(Client):
         }
         return Consumer({**config, **extra})
 
-    def consume(self, topic, partition, offset, count, timeout=20.0):
+    def consume(self, topic, partition, offset, count, timeout=DEADLINE):
         consumer = self.consumer()
         try:
             consumer.assign([TopicPartition(topic, partition, offset)])
@@ -133,7 +140,7 @@ class Confluent(Client):
         consumer = self.consumer(**{"enable.partition.eof": True, "auto.offset.reset": "earliest", "isolation.level": isolation})
         try:
             consumer.assign([TopicPartition(topic, partition, OFFSET_BEGINNING)])
-            end, read = time.monotonic() + 60, []
+            end, read = time.monotonic() + DEADLINE, []
             while time.monotonic() < end:
                 message = consumer.poll(0.2)
                 if message is None:
@@ -149,14 +156,14 @@ class Confluent(Client):
 
     def watermarks(self, topic, partition):
         consumer = self.consumer()
-        end = time.monotonic() + 10
+        end = time.monotonic() + DEADLINE
         try:
             while True:
                 try:
                     return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=10)
                 except KafkaException as e:
-                    # The library does not ask again by itself when a leader has moved.
-                    if e.args[0].code() != KafkaError.NOT_LEADER_FOR_PARTITION or time.monotonic() > end:
+                    # The library does not ask again by itself when a leader has moved or died.
+                    if e.args[0].code() not in LEADER_CHANGES or time.monotonic() > end:
                         raise raised(e.args[0]) from None
                     time.sleep(0.05)
         finally:
@@ -165,7 +172,7 @@ class Confluent(Client):
     def offset_for_time(self, topic, partition, timestamp):
         consumer = self.consumer()
         try:
-            found = consumer.offsets_for_times([TopicPartition(topic, partition, timestamp)], timeout=10)[0]
+            found = consumer.offsets_for_times([TopicPartition(topic, partition, timestamp)], timeout=DEADLINE)[0]
             if found.error:
                 raise raised(found.error)
             return found.offset
@@ -179,7 +186,7 @@ class Confluent(Client):
         return self._admin
 
     def topics(self):
-        return {t.topic: len(t.partitions) for t in self.admin().list_topics(timeout=10).topics.values()}
+        return {t.topic: len(t.partitions) for t in self.admin().list_topics(timeout=DEADLINE).topics.values()}
 
     def create_topic(self, name, partitions, configs=None):
         answer(self.admin().create_topics([NewTopic(name, partitions, 1, config=configs or {})]))
@@ -226,5 +233,5 @@ class Confluent(Client):
         return found[at].offset
 
     def describe_cluster(self):
-        found = self.admin().describe_cluster(request_timeout=10).result(20)
+        found = self.admin().describe_cluster(request_timeout=DEADLINE).result(DEADLINE)
         return sorted(f"{n.host}:{n.port}" for n in found.nodes)

@@ -8,6 +8,7 @@ import subprocess
 
 from adapters.base import Client, ClientError
 from harness.records import Record
+from harness.waiting import DEADLINE
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 ACKS = {"all": -1, 1: 1, 0: 0}
@@ -35,7 +36,7 @@ def line(index: int, r: Record) -> str:
     return json.dumps({"index": index, "key": encoded(r.key), "value": encoded(r.value), "headers": headers, "timestamp": r.timestamp})
 
 
-def run(arguments: list[str], data: str = "", timeout: float = 30) -> list[dict]:
+def run(arguments: list[str], data: str = "", timeout: float = DEADLINE) -> list[dict]:
     """Runs a program; its JSON lines. A line with only an error, or a failing status, becomes ClientError."""
     try:
         done = subprocess.run(arguments, input=data.encode(), capture_output=True, timeout=timeout + 5)
@@ -78,7 +79,7 @@ class Sarama(Client):
         arguments = [program("sarama-client"), name, "-brokers", self.bootstrap, "-version", self.version]
         return arguments + [f"-{k.replace('_', '-')}={str(v).lower() if isinstance(v, bool) else v}" for k, v in flags.items()]
 
-    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=20.0):
+    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=DEADLINE):
         command = self.command(
             "produce",
             topic=topic,
@@ -91,7 +92,7 @@ class Sarama(Client):
         lines = run(command, "\n".join(line(i, r) for i, r in enumerate(records)), timeout)
         return acknowledgements(lines, len(records), True)
 
-    def consume(self, topic, partition, offset, count, timeout=20.0):
+    def consume(self, topic, partition, offset, count, timeout=DEADLINE):
         command = self.command("consume", topic=topic, partition=partition, offset=offset, count=count, timeout=f"{timeout}s")
         return [record(x) for x in run(command, timeout=timeout)]
 
@@ -167,12 +168,12 @@ class KafkaGo(Client):
         arguments = [program("kafkago-client"), name, "-broker", self.bootstrap]
         return arguments + [f"-{k.replace('_', '-')}={v}" for k, v in flags.items()]
 
-    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=20.0):
+    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=DEADLINE):
         command = self.command("produce", topic=topic, partition=partition, codec=codec, acks=ACKS[acks], timeout=f"{timeout}s")
         lines = run(command, "\n".join(line(i, r) for i, r in enumerate(records)), timeout)
         return acknowledgements(lines, len(records), False)
 
-    def consume(self, topic, partition, offset, count, timeout=20.0):
+    def consume(self, topic, partition, offset, count, timeout=DEADLINE):
         command = self.command("consume", topic=topic, partition=partition, offset=offset, count=count, timeout=f"{timeout}s")
         return [record(x) for x in run(command, timeout=timeout)]
 

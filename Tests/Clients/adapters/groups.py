@@ -18,6 +18,7 @@ from adapters.base import ClientError
 from adapters.confluent import raised as confluent_raised
 from adapters.goprogram import program, run
 from adapters.java import JavaCalls
+from harness.waiting import DEADLINE
 
 
 class Groups(abc.ABC):
@@ -83,7 +84,7 @@ class ConfluentGroups(Groups):
     @staticmethod
     def result(futures: dict):
         try:
-            return next(iter(futures.values())).result(20)
+            return next(iter(futures.values())).result(DEADLINE)
         except KafkaException as e:
             raise confluent_raised(e.args[0]) from None
 
@@ -96,11 +97,11 @@ class ConfluentGroups(Groups):
 
     def committed(self, group, topic, partitions):
         with self.consumer(group) as consumer:
-            found = consumer.committed([TopicPartition(topic, p) for p in partitions], timeout=10)
+            found = consumer.committed([TopicPartition(topic, p) for p in partitions], timeout=DEADLINE)
             return {p.partition: (max(p.offset, -1), "") for p in found}
 
     def groups(self):
-        return {g.group_id for g in self.admin.list_consumer_groups().result(20).valid}
+        return {g.group_id for g in self.admin.list_consumer_groups().result(DEADLINE).valid}
 
     def describe(self, group):
         found = self.result(self.admin.describe_consumer_groups([group]))

@@ -4,6 +4,7 @@ from adapters.base import Client, ClientError, Setting
 from adapters.goprogram import ACKS, decoded, encoded
 from harness.jvm import machine
 from harness.records import Record
+from harness.waiting import DEADLINE
 
 
 class JavaCalls:
@@ -14,7 +15,7 @@ class JavaCalls:
     settings: dict[str, str] = {}
     """The library's own, for every call."""
 
-    def call(self, call: str, timeout: float = 30, settings: dict | None = None, **options):
+    def call(self, call: str, timeout: float = DEADLINE, settings: dict | None = None, **options):
         """The result of a call; `options` are those of java/Calls.java and java/AdminCalls.java."""
         answer = machine(self.name).call(call, timeout + 5, bootstrap=self.bootstrap, settings={**self.settings, **(settings or {})}, **options)
         if "error" in answer:
@@ -44,7 +45,7 @@ class JavaClient(JavaCalls, Client):
         "offsets limit-size timestamp-type".split()
     )
 
-    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=20.0):
+    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=DEADLINE):
         settings = {
             "compression.type": codec,
             "acks": ACKS[acks],
@@ -56,12 +57,12 @@ class JavaClient(JavaCalls, Client):
         answers = self.call("produce", 2 * timeout, settings, topic=topic, partition=partition, records=[sent(r) for r in records])
         return [ClientError(x["error"], x.get("code")) if "error" in x else (x["partition"], x["offset"]) for x in answers]
 
-    def consume(self, topic, partition, offset, count, timeout=20.0):
+    def consume(self, topic, partition, offset, count, timeout=DEADLINE):
         options = {"topic": topic, "partition": partition, "offset": offset, "count": count, "timeout_ms": int(timeout * 1000)}
         return [read(x) for x in self.call("consume", timeout, **options)]
 
     def replay(self, topic, partition):
-        return [read(x) for x in self.call("replay", 60, topic=topic, partition=partition, timeout_ms=60_000)]
+        return [read(x) for x in self.call("replay", topic=topic, partition=partition, timeout_ms=DEADLINE * 1000)]
 
     def watermarks(self, topic, partition):
         low, high = self.call("watermarks", topic=topic, partition=partition)

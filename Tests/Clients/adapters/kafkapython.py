@@ -10,6 +10,7 @@ from kafka.protocol.consumer import OffsetSpec
 
 from adapters.base import Client, ClientError, Setting
 from harness.records import Record
+from harness.waiting import DEADLINE
 
 ACKS = {"all": "all", 1: 1, 0: 0}
 
@@ -39,7 +40,7 @@ class KafkaPython(Client):
     def producer(self, **extra) -> KafkaProducer:
         return KafkaProducer(bootstrap_servers=[self.bootstrap], max_request_size=10_000_000, **extra)
 
-    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=20.0):
+    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=DEADLINE):
         with closing(
             self.producer(
                 compression_type=None if codec == "none" else codec,
@@ -80,7 +81,7 @@ class KafkaPython(Client):
             max_partition_fetch_bytes=4 << 20,
         )
 
-    def consume(self, topic, partition, offset, count, timeout=20.0):
+    def consume(self, topic, partition, offset, count, timeout=DEADLINE):
         at = TopicPartition(topic, partition)
         with closing(self.consumer()) as consumer:
             consumer.assign([at])

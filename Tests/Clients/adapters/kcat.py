@@ -7,6 +7,7 @@ import subprocess
 
 from adapters.base import Client, ClientError
 from harness.records import Record
+from harness.waiting import DEADLINE
 
 END = b"\x01<end of record>\x02"
 KEY = b"\x01<end of key>\x02"
@@ -38,7 +39,7 @@ class Kcat(Client):
         code = next((c for words, c in CODES.items() if words in text), None)
         return ClientError(text.strip()[-500:], code)
 
-    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=20.0):
+    def produce(self, topic, partition, records, *, codec="none", acks="all", idempotent=False, timeout=DEADLINE):
         # Delivery reports come in order within a partition; without a fixed one they cannot be told apart.
         answers: list = []
         # One process sends records that agree in what only its options can say.
@@ -66,7 +67,7 @@ class Kcat(Client):
                 answers += told
         return answers
 
-    def consume(self, topic, partition, offset, count, timeout=20.0):
+    def consume(self, topic, partition, offset, count, timeout=DEADLINE):
         form = "%p %o %T %K %S\n%k%s%h" + END.decode()
         arguments = ["-C", "-t", topic, "-p", str(partition), "-o", str(offset), "-c", str(count), "-f", form, "-q"]
         arguments += ["-X", "fetch.wait.max.ms=100", "-X", "topic.auto.offset.reset=error"]
@@ -88,7 +89,7 @@ class Kcat(Client):
         return read
 
     def _query(self, topic: str, partition: int, timestamp: int) -> int:
-        stdout, stderr, status = self._run(["-Q", "-t", f"{topic}:{partition}:{timestamp}"], 10)
+        stdout, stderr, status = self._run(["-Q", "-t", f"{topic}:{partition}:{timestamp}"], DEADLINE)
         found = re.search(rb"\[\d+\] offset (-?\d+)", stdout)
         if status != 0 or not found:
             raise self._error(stderr + stdout)
@@ -101,7 +102,7 @@ class Kcat(Client):
         return self._query(topic, partition, timestamp)
 
     def _metadata(self, *more: str) -> dict:
-        stdout, stderr, status = self._run(["-L", "-J", *more], 10)
+        stdout, stderr, status = self._run(["-L", "-J", *more], DEADLINE)
         if status != 0:
             raise self._error(stderr)
         return json.loads(stdout)

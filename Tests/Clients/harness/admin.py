@@ -6,12 +6,13 @@ import urllib.error
 import urllib.request
 
 from harness.node import ROOT, Node
+from harness.waiting import DEADLINE
 
 PROMTOOL = ROOT / ".build/clients-tools/promtool"
 """Of Debian's prometheus; scripts/setup-clients puts it there."""
 
 
-def ask(node: Node, path: str, method: str = "GET", body: str | None = None, timeout: float = 10, token: str | None = None) -> tuple[int, str]:
+def ask(node: Node, path: str, method: str = "GET", body: str | None = None, timeout: float = DEADLINE, token: str | None = None) -> tuple[int, str]:
     """Status and text of a page."""
     data = None if body is None else body.encode()
     request = urllib.request.Request(f"http://127.0.0.1:{node.admin_port}{path}", data=data, method=method)
@@ -59,5 +60,5 @@ class Metrics:
 
     def lint(self) -> str:
         """What promtool has against it."""
-        done = subprocess.run([PROMTOOL, "check", "metrics"], input=self.text, capture_output=True, text=True, timeout=30)
+        done = subprocess.run([PROMTOOL, "check", "metrics"], input=self.text, capture_output=True, text=True, timeout=DEADLINE)
         return done.stdout + done.stderr if done.returncode else ""

@@ -8,7 +8,8 @@ import time
 from harness.certificates import Certificates
 from harness.links import Links
 from harness.node import Node, binary, free_ports
-from harness.wire import Wire
+from harness.waiting import DEADLINE, until
+from harness.wire import CoordinatorMoved, Wire
 
 
 class Cluster:
@@ -61,7 +62,7 @@ class Cluster:
         """The same for clients with certificates."""
         return ",".join(f"localhost:{node.mutual_port}" for node in self.nodes)
 
-    def start(self, timeout: float = 60) -> None:
+    def start(self, timeout: float = DEADLINE) -> None:
         """Starts those that do not run, and waits until each answers and all is well."""
         fresh = [node for node in self.nodes if node.process is None]
         for node in fresh:
@@ -80,7 +81,7 @@ class Cluster:
         node.start()
         return node
 
-    def wait_whole(self, timeout: float = 30) -> None:
+    def wait_whole(self, timeout: float = DEADLINE) -> None:
         """Until every running node lists every node, a controller, and a leader and all replicas for each partition."""
         end = time.monotonic() + timeout
         while True:
@@ -120,14 +121,14 @@ class Cluster:
 
     def partitions(self, topic: str) -> list[dict]:
         """As a running node tells of them."""
-        with Wire(self.host, self.port, 5) as wire:
+        with Wire(self.host, self.port) as wire:
             return wire.metadata([topic])["topics"][0]["partitions"]
 
-    def coordinator(self, name: str, *, of_transaction: bool = False, timeout: float = 20) -> Node:
+    def coordinator(self, name: str, *, of_transaction: bool = False, timeout: float = DEADLINE) -> Node:
         """The node that coordinates a consumer group, or a transactional id."""
         end = time.monotonic() + timeout
         while True:
-            with Wire(self.host, self.port, 5) as wire:
+            with Wire(self.host, self.port) as wire:
                 error, port = wire.transaction_coordinator(name) if of_transaction else wire.coordinator(name)
             if error == 0:
                 return next(node for node in self.nodes if node.port == port)
@@ -136,16 +137,26 @@ class Cluster:
 
     def committed(self, group: str, topic: str, partitions: list[int]) -> dict[int, int]:
         """The group's committed offsets, by partition, as its coordinator tells them."""
-        coordinator = self.coordinator(group)
-        with Wire(coordinator.host, coordinator.port) as wire:
-            return {p: offset for p, (offset, _) in wire.committed(group, topic, partitions).items()}
+        end = time.monotonic() + DEADLINE
+        while True:
+            coordinator = self.coordinator(group)
+            try:
+                with Wire(coordinator.host, coordinator.port) as wire:
+                    return {p: offset for p, (offset, _) in wire.committed(group, topic, partitions).items()}
+            except (CoordinatorMoved, ConnectionError, EOFError):  # It has moved, or the others have not noticed its death yet.
+                if time.monotonic() > end:
+                    raise
+            time.sleep(0.05)
 
     def leader(self, topic: str, partition: int, told_by: Node | None = None) -> Node:
         """The node that leads a partition, as a certain node or any that runs tells it."""
         node = told_by or next(node for node in self.nodes if node.alive)
-        with Wire(node.host, node.port, 5) as wire:
-            parts = wire.metadata([topic])["topics"][0]["partitions"]
-        return self.nodes[next(p["leader"] for p in parts if p["index"] == partition) - 1]
+
+        def elected() -> list[int]:
+            with Wire(node.host, node.port) as wire:
+                return [p["leader"] for p in wire.metadata([topic])["topics"][0]["partitions"] if p["index"] == partition and p["leader"] > 0]
+
+        return self.nodes[until(f"{node.address} knows a leader of {topic}-{partition}", elected)[0] - 1]
 
     def pause(self, node: Node) -> None:
         """SIGSTOP: the process stands still, its connections stay."""
@@ -164,5 +175,5 @@ class Cluster:
 
 def is_well(node: Node) -> bool:
     """Whether `martlet cluster status`, asked of this node, finds nothing missing."""
-    status = subprocess.run([binary(), "cluster", "status", "--bootstrap", node.address], capture_output=True, timeout=60)
+    status = subprocess.run([binary(), "cluster", "status", "--bootstrap", node.address], capture_output=True, timeout=DEADLINE)
     return status.returncode == 0

@@ -9,6 +9,7 @@ import urllib.error
 import urllib.request
 
 from harness.node import ROOT, free_ports
+from harness.waiting import DEADLINE
 
 PLACE = ROOT / ".build/connect"
 
@@ -28,6 +29,9 @@ class Worker:
             "key.converter.schemas.enable": "false",
             "value.converter.schemas.enable": "false",
             "offset.flush.interval.ms": "200",
+            "offset.flush.timeout.ms": "60000",
+            # By default, a worker that missed its heartbeats on a busy machine gets its connectors back only after five minutes.
+            "scheduled.rebalance.max.delay.ms": "0",
             "offset.storage.partitions": "3",
             "status.storage.partitions": "1",
             "listeners": f"http://127.0.0.1:{self.port}",
@@ -38,7 +42,7 @@ class Worker:
             self.settings[f"{kind}.storage.topic"] = f"connect-{kind}"
             self.settings[f"{kind}.storage.replication.factor"] = "-1"
 
-    def start(self, timeout: float = 60) -> None:
+    def start(self, timeout: float = 2 * DEADLINE) -> None:
         """Waits until the worker takes requests."""
         settings = self.directory / "worker.properties"
         settings.write_text("".join(f"{key}={value}\n" for key, value in self.settings.items()))
@@ -65,7 +69,7 @@ class Worker:
             request.data = json.dumps(body).encode()
             request.add_header("Content-Type", "application/json")
         try:
-            with urllib.request.urlopen(request, timeout=30) as answer:
+            with urllib.request.urlopen(request, timeout=DEADLINE) as answer:
                 return json.load(answer)
         except urllib.error.HTTPError as error:
             # 404, 409, 500: it begins, or its group rebalances.
@@ -74,14 +78,14 @@ class Worker:
             pass
         return None
 
-    def connect(self, name: str, settings: dict[str, str], timeout: float = 60) -> None:
+    def connect(self, name: str, settings: dict[str, str], timeout: float = DEADLINE) -> None:
         """Makes a connector."""
         end = time.monotonic() + timeout
         while self.ask(f"/connectors/{name}/config", settings) is None:
             assert time.monotonic() < end, f"{name} is not taken: {self.said()}"
             time.sleep(0.2)
 
-    def wait_running(self, names: list[str], timeout: float = 60) -> None:
+    def wait_running(self, names: list[str], timeout: float = DEADLINE) -> None:
         """Until these connectors and their tasks work."""
         end = time.monotonic() + timeout
         while True:
@@ -96,7 +100,7 @@ class Worker:
             return
         self.process.send_signal(with_signal)
         try:
-            self.process.wait(30)
+            self.process.wait(DEADLINE)
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()

@@ -6,17 +6,26 @@ import json
 import os
 import pathlib
 import shutil
-import time
 import urllib.parse
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from harness.admin import ask
 from harness.node import Node
+from harness.waiting import DEADLINE, until
 
 TOKEN = "the-admin-token"
+
+UNUSED_FEATURES = [
+    # Chromium renders its own toolbar and address bar as web pages, even without a window. They cost two CPU seconds for each context.
+    *("InitialWebUI", "PreloadTopChromeWebUI", "WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup", "WebUIOmniboxPopup", "WebUIReloadButton"),
+    "SpareRendererForSitePerProcess",
+    # This list replaces Playwright's, so it repeats the entries that matter here.
+    *("AimEnabled", "DestroyProfileOnBrowserClose", "HttpsUpgrades", "LensOverlay", "MediaRouter", "NetworkTimeServiceQuerying", "OptimizationHints"),
+    *("AvoidUnnecessaryBeforeUnloadCheckSync", "PaintHolding", "PreconnectToSearch"),
+]
 
 
 @contextlib.contextmanager
@@ -24,18 +33,14 @@ def chromium() -> Iterator[Browser]:
     """It finds no host but this machine."""
     program = shutil.which("chromium")
     assert program, "chromium is missing: run scripts/setup-clients"
-    expect.set_options(timeout=40_000)
+    expect.set_options(timeout=DEADLINE * 1000)
     with sync_playwright() as playwright:
         arguments = ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--no-proxy-server", "--disable-gpu"]
-        with playwright.chromium.launch(executable_path=program, args=arguments) as browser:
+        arguments.append(f"--disable-features={','.join(UNUSED_FEATURES)}")
+        # Playwright moves the browser's shared memory to the disk, where it waits for the writes of other tests. Containers often have no room elsewhere.
+        ignored = ["--disable-dev-shm-usage"] if shutil.disk_usage("/dev/shm").free > 1 << 30 else []
+        with playwright.chromium.launch(executable_path=program, args=arguments, ignore_default_args=ignored) as browser:
             yield browser
-
-
-def until(what: str, condition: Callable[[], object]) -> None:
-    end = time.monotonic() + 40
-    while not condition():
-        assert time.monotonic() < end, f"waited in vain until {what}"
-        time.sleep(0.05)
 
 
 def address(node: Node, view: str, **query: object) -> str:
@@ -70,7 +75,7 @@ class Api:
 
     def open(self, path: str, body: object = None, headers: dict[str, str] | None = None) -> http.client.HTTPResponse:
         """A POST if there is a body."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.node.admin_port, timeout=40)
+        connection = http.client.HTTPConnection("127.0.0.1", self.node.admin_port, timeout=DEADLINE)
         method, text = ("GET", None) if body is None else ("POST", json.dumps(body))
         connection.request(method, f"/console/api/{path}", text, {"Connection": "close", **self.headers, **(headers or {})})
         return connection.getresponse()

@@ -8,6 +8,9 @@ from typing import Any
 from confluent_kafka import OFFSET_BEGINNING, Consumer, ConsumerGroupTopicPartitions, KafkaError, Message, TopicCollection, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource, OffsetSpec
 
+from adapters.confluent import LEADER_CHANGES
+from harness.waiting import DEADLINE
+
 Partition = tuple[str, int]
 
 READER = "contents-reader"
@@ -21,7 +24,7 @@ def read_to_end(address: str, partitions: Iterable[Partition], isolation: str, s
     consumer = Consumer({"bootstrap.servers": address, "group.id": READER, "isolation.level": isolation, **reading, **(settings or {})})
     try:
         consumer.assign([TopicPartition(topic, index, OFFSET_BEGINNING) for topic, index in records])
-        unfinished, deadline = set(records), time.monotonic() + 60
+        unfinished, deadline = set(records), time.monotonic() + DEADLINE
         while unfinished:
             assert time.monotonic() < deadline, f"{isolation}: {sorted(unfinished)} cannot be read to the end"
             for message in consumer.consume(10_000, 0.05):
@@ -45,17 +48,26 @@ def summary(records: list[Message]) -> dict[str, Any]:
 
 
 def offsets(admin: AdminClient, partitions: list[Partition], which: OffsetSpec) -> dict[Partition, int]:
-    futures = admin.list_offsets({TopicPartition(*partition): which for partition in partitions}, request_timeout=30)
+    """librdkafka does not retry this call when a leader has moved, as leaders do after a start."""
+    end = time.monotonic() + DEADLINE
+    while True:
+        futures = admin.list_offsets({TopicPartition(*partition): which for partition in partitions}, request_timeout=DEADLINE)
+        errors = {error.args[0].code() for future in futures.values() if (error := future.exception())}
+        if not errors & LEADER_CHANGES or time.monotonic() > end:
+            break
+        time.sleep(0.1)
     return {(at.topic, at.partition): future.result().offset for at, future in futures.items()}
 
 
 def groups(admin: AdminClient) -> dict[str, list[list[Any]]]:
     """The committed offsets of every group, with their metadata."""
-    listed = admin.list_consumer_groups(request_timeout=30).result()
-    assert not listed.errors, listed.errors
+    end = time.monotonic() + DEADLINE
+    while (listed := admin.list_consumer_groups(request_timeout=DEADLINE).result()).errors:
+        assert all(error.code() == KafkaError.COORDINATOR_LOAD_IN_PROGRESS for error in listed.errors) and time.monotonic() < end, listed.errors
+        time.sleep(0.1)
     found = {}
     for name in sorted(group.group_id for group in listed.valid):
-        committed = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(name)], request_timeout=30)[name].result()
+        committed = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(name)], request_timeout=DEADLINE)[name].result()
         found[name] = sorted([each.topic, each.partition, each.offset, each.metadata or ""] for each in committed.topic_partitions)
     return found
 
@@ -66,7 +78,7 @@ def contents(address: str) -> dict[str, Any]:
     The listings lack the other two keys: `topic_ids`, and `read_uncommitted` for the partitions where that isolation level returns other records.
     """
     admin = AdminClient({"bootstrap.servers": address})
-    counts = {name: len(topic.partitions) for name, topic in sorted(admin.list_topics(timeout=30).topics.items())}
+    counts = {name: len(topic.partitions) for name, topic in sorted(admin.list_topics(timeout=DEADLINE).topics.items())}
     assert counts, f"{address} has no topics"
     partitions = [(name, index) for name, count in counts.items() for index in range(count)]
     starts, ends = offsets(admin, partitions, OffsetSpec.earliest()), offsets(admin, partitions, OffsetSpec.latest())
@@ -74,7 +86,7 @@ def contents(address: str) -> dict[str, Any]:
         {partition: summary(records) for partition, records in read_to_end(address, partitions, isolation).items()}
         for isolation in ("read_committed", "read_uncommitted")
     )
-    configs = admin.describe_configs([ConfigResource(ConfigResource.Type.TOPIC, name) for name in counts], request_timeout=30)
+    configs = admin.describe_configs([ConfigResource(ConfigResource.Type.TOPIC, name) for name in counts], request_timeout=DEADLINE)
     topics = {
         resource.name: {
             "partitions": [{"start": starts[at], "end": ends[at], **committed[at]} for at in partitions if at[0] == resource.name],
@@ -82,7 +94,7 @@ def contents(address: str) -> dict[str, Any]:
         }
         for resource, future in configs.items()
     }
-    described = admin.describe_topics(TopicCollection(list(counts)), request_timeout=30)
+    described = admin.describe_topics(TopicCollection(list(counts)), request_timeout=DEADLINE)
     return {
         "topics": topics,
         "groups": groups(admin),

@@ -15,6 +15,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 
 from harness.node import ROOT
+from harness.waiting import DEADLINE
 
 RELEASES = {"java": "current", "java-2.6": "former"}
 """The names of the client's releases in tests, and where scripts/setup-clients puts them."""
@@ -86,7 +87,7 @@ class Machine:
             news: queue.SimpleQueue[dict] = queue.SimpleQueue()
             number = self.host({**options, "group": f"first-{options['group']}", "instance": None}, news.put)
             self.command(number, "join")
-            while (event := news.get(timeout=90)["e"]) not in ("assigned", "ended"):
+            while (event := news.get(timeout=DEADLINE)["e"]) not in ("assigned", "ended"):
                 pass
             self.has_joined = event == "assigned"
             self.command(number, "leave")
@@ -100,7 +101,7 @@ class Machine:
 
     def end(self) -> None:
         self.process.kill()
-        self.process.wait(10)
+        self.process.wait(DEADLINE)
 
 
 STARTING = threading.Lock()

@@ -18,9 +18,12 @@ from adapters.goprogram import program
 from harness import jvm
 from harness.certificates import Certificates
 from harness.secure import java_settings, kafka_python_settings, librdkafka, sarama_flags
+from harness.waiting import DEADLINE
 
 PATIENCE = 120  # seconds a client goes on trying one record
-START = 60  # seconds that a program may take to start, beside busy neighbours
+
+RUNNING: list["Load"] = []
+"""Those of the current test. conftest.py stops them when it ends: after a failure they would otherwise slow down all later tests."""
 
 
 def payload(name: str, n: int) -> bytes:
@@ -55,6 +58,7 @@ class Load(abc.ABC):
         self.thread = threading.Thread(target=self._guarded, name=name, daemon=True)
 
     def start(self) -> "Load":
+        RUNNING.append(self)
         self.thread.start()
         return self
 
@@ -214,7 +218,7 @@ class ProcessLoad(Load):
         listener = threading.Thread(target=self.listen, args=(process,), daemon=True)
         listener.start()
         if self.starts_slowly:
-            self.ready.wait(START)
+            self.ready.wait(DEADLINE)
         try:
             for n in self.numbers():
                 process.stdin.write(self.entry(n))
@@ -282,7 +286,7 @@ class JavaLoad(LineLoad):
 
     def start(self):
         super().start()
-        assert self.ready.wait(START), f"{self.name} did not start within {START} s {self.errors}"
+        assert self.ready.wait(DEADLINE), f"{self.name} did not start within {DEADLINE} s {self.errors}"
         return self
 
     def command(self):

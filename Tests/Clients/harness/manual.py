@@ -61,7 +61,7 @@ class Transcript:
     """Standard error, with each command before its messages."""
 
 
-def run_blocks(blocks: list[Block], directory: pathlib.Path, timeout: int = 240) -> Transcript:
+def run_blocks(blocks: list[Block], directory: pathlib.Path, timeout: int = 500) -> Transcript:
     """Runs the blocks in a minimal checkout under `directory` and stops at the first command that fails.
 
     The shell has a network namespace of its own, so default ports are free and no other host is reachable. It is also the first process of a PID

@@ -15,6 +15,7 @@ from harness import jvm
 from harness.batches import batch
 from harness.node import Node, binary
 from harness.records import fresh
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 HERE = pathlib.Path(__file__).resolve().parents[1]
@@ -84,7 +85,7 @@ class MemberProcess:
         with self.news:
             return [e for e in self.events if e["e"] in kinds]
 
-    def wait(self, kind: str, timeout: float = 30) -> dict:
+    def wait(self, kind: str, timeout: float = DEADLINE) -> dict:
         """The first event of this kind."""
         end = time.monotonic() + timeout
         with self.news:
@@ -156,10 +157,10 @@ class MemberProcess:
         """SIGKILL: nothing that it has is said to anybody."""
         self.process.send_signal(signal.SIGKILL)
         self.killed_at = time.time()
-        self.process.wait(10)
-        self.reader.join(10)
+        self.process.wait(DEADLINE)
+        self.reader.join(DEADLINE)
 
-    def leave(self, timeout: float = 20) -> None:
+    def leave(self, timeout: float = DEADLINE) -> None:
         """Closes its consumer, and ends."""
         self.tell("leave")
         self.wait("left", timeout)
@@ -167,15 +168,15 @@ class MemberProcess:
 
     def finish(self) -> None:
         """Waits for its end, which has begun."""
-        self.process.wait(10)
-        self.reader.join(10)
+        self.process.wait(DEADLINE)
+        self.reader.join(DEADLINE)
 
     def end(self) -> None:
         """By force, if it still runs."""
         if self.process.poll() is None:
             self.process.kill()
-            self.process.wait(10)
-        self.reader.join(10)
+            self.process.wait(DEADLINE)
+        self.reader.join(DEADLINE)
         for pipe in (self.process.stdin, self.process.stdout):
             pipe.close()
 
@@ -235,7 +236,7 @@ class Trickle:
     def stop(self) -> dict[int, int]:
         """Ends it. By partition, how many records there are."""
         self.stopping.set()
-        self.thread.join(20)
+        self.thread.join(DEADLINE)
         if self.failed:
             raise self.failed
         with Wire(self.node.host, self.node.port) as wire:
@@ -278,7 +279,7 @@ class Group:
             member.tell("go")
         return members
 
-    def wait_for(self, what: str, condition, timeout: float = 20) -> float:
+    def wait_for(self, what: str, condition, timeout: float = DEADLINE) -> float:
         """Until the condition holds; the wall-clock time then."""
         end = time.monotonic() + timeout
         while not condition():
@@ -295,7 +296,7 @@ class Group:
             return False
         return max(map(len, owned)) - min(map(len, owned)) <= 1
 
-    def wait_shared(self, members: list[MemberProcess], timeout: float = 20) -> float:
+    def wait_shared(self, members: list[MemberProcess], timeout: float = DEADLINE) -> float:
         """Until these share the partitions; when the last of them was told so."""
         self.wait_for(f"shared by {len(members)}", lambda: self.shared_by(members), timeout)
         return max(m.all("assigned")[-1]["t"] for m in members)
@@ -313,7 +314,7 @@ class Group:
     def rebalances(self) -> list[dict]:
         """Those that the coordinator remembers, as `martlet groups explain` tells of them."""
         command = [binary(), "groups", "explain", self.name, "--bootstrap", self.node.address, "--timeout", "20", "--output", "json"]
-        return json.loads(subprocess.run(command, capture_output=True, check=True, timeout=60).stdout)["rebalances"]
+        return json.loads(subprocess.run(command, capture_output=True, check=True, timeout=DEADLINE).stdout)["rebalances"]
 
     def rebalance_begun(self, after: int) -> float:
         """When the first rebalance after this generation began, as the coordinator tells it: how soon a member's process takes part is its own

@@ -12,6 +12,7 @@ import pytest
 
 from harness.certificates import Certificates
 from harness.ports import free_port
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -40,7 +41,7 @@ def binary() -> str:
 @functools.cache
 def options(program: str) -> str:
     """The help of `serve`, to see what this build can be told."""
-    return subprocess.run([program, "serve", "--help"], capture_output=True, text=True, timeout=20).stdout
+    return subprocess.run([program, "serve", "--help"], capture_output=True, text=True, timeout=DEADLINE).stdout
 
 
 def free_ports(count: int) -> list[int]:
@@ -112,7 +113,7 @@ class Node:
             return f"PLAINTEXT://{self.address}{logins}" if logins else self.address
         return f"PLAINTEXT://{self.address},SSL://127.0.0.1:{self.tls_port},MUTUAL://127.0.0.1:{self.mutual_port}{logins}"
 
-    def start(self, timeout: float = 30) -> float:
+    def start(self, timeout: float = DEADLINE) -> float:
         """Starts the process and waits until it answers Metadata with itself as a broker. Returns the seconds taken."""
         self.launch()
         return self.wait_ready(timeout)
@@ -133,12 +134,12 @@ class Node:
             environment = {**os.environ, **self.environment}
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
 
-    def wait_ready(self, timeout: float = 30) -> float:
+    def wait_ready(self, timeout: float = DEADLINE) -> float:
         """Waits until the process answers Metadata. Returns the seconds taken."""
         began = time.monotonic()
         while True:
             self.check_alive()
-            if self.answers(1):
+            if self.answers(5):
                 return time.monotonic() - began
             if time.monotonic() - began > timeout:
                 self.kill()
@@ -173,16 +174,17 @@ class Node:
 
     def kill(self) -> None:
         """SIGKILL, and waits until the process is gone."""
-        self._end(signal.SIGKILL, 10)
+        self._end(signal.SIGKILL, DEADLINE)
 
     def martlet(self, *words: str, bootstrap: str = "", password: str = "", status: int | None = 0, **environment: str) -> str:
         """What a command says that is sent to this node, or to another door of it, and ends as it should (None: in any way)."""
-        command = [binary(), *words, "--timeout", "10", "--bootstrap", bootstrap or self.address]
-        done = subprocess.run(command, input=password, capture_output=True, text=True, timeout=60, env={**os.environ, **environment})
+        # A command that is meant to fail may do so only at its timeout.
+        command = [binary(), *words, "--timeout", str(DEADLINE if status == 0 else 10), "--bootstrap", bootstrap or self.address]
+        done = subprocess.run(command, input=password, capture_output=True, text=True, timeout=2 * DEADLINE, env={**os.environ, **environment})
         assert status is None or done.returncode == status, f"{words}: status {done.returncode}\n{done.stdout}\n{done.stderr}"
         return done.stdout + done.stderr
 
-    def stop(self, timeout: float = 15) -> int:
+    def stop(self, timeout: float = DEADLINE) -> int:
         """SIGTERM, and waits; a node that does not stop in time is killed. Returns the exit status."""
         return self._end(signal.SIGTERM, timeout)
 
@@ -206,7 +208,7 @@ class Node:
                 return int(line.split()[1]) * 1024
         raise RuntimeError("no RssAnon in the process's status")
 
-    def says(self, text: str, timeout: float = 10) -> bool:
+    def says(self, text: str, timeout: float = DEADLINE) -> bool:
         """Whether its log has that, or gets it soon: clients may hear of a thing before it is written down."""
         end = time.monotonic() + timeout
         while text not in self.log.read_text():

@@ -8,6 +8,7 @@ import tempfile
 import time
 
 from harness.node import free_ports
+from harness.waiting import DEADLINE
 
 
 class Database:
@@ -26,7 +27,7 @@ class Database:
         options = ["-p", str(self.port), "-k", self.directory, "-c", "listen_addresses=127.0.0.1", "-c", "wal_level=logical", "-c", "fsync=off"]
         with (self.directory / "log").open("wb") as log:
             self.process = subprocess.Popen([*self.wrapper, self.programs / "postgres", "-D", data, *options], stdout=log, stderr=log)
-        end = time.monotonic() + 30
+        end = time.monotonic() + DEADLINE
         while subprocess.run([self.programs / "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(self.port)]).returncode:
             assert time.monotonic() < end, (self.directory / "log").read_text()
             time.sleep(0.1)

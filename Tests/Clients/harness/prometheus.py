@@ -11,6 +11,7 @@ import urllib.request
 
 from harness.admin import PROMTOOL
 from harness.node import Node, free_ports
+from harness.waiting import DEADLINE
 
 
 class Prometheus:
@@ -36,14 +37,14 @@ class Prometheus:
         """What its HTTP API answers; a refused query fails with Prometheus' own words."""
         query = urllib.parse.urlencode({k: str(v) for k, v in parameters.items()})
         try:
-            with urllib.request.urlopen(f"http://{self.address}/api/v1/{path}?{query}", timeout=10) as answer:
+            with urllib.request.urlopen(f"http://{self.address}/api/v1/{path}?{query}", timeout=DEADLINE) as answer:
                 return json.load(answer)["data"]
         except urllib.error.HTTPError as error:
             if error.code == 503:  # it is starting
                 raise
             raise AssertionError(f"{parameters}: {error.read().decode()}") from error
 
-    def wait_scraped(self, count: int, timeout: float = 30) -> None:
+    def wait_scraped(self, count: int, timeout: float = DEADLINE) -> None:
         """Until so many nodes were scraped."""
         end = time.monotonic() + timeout
         while True:
@@ -65,4 +66,4 @@ class Prometheus:
 
     def end(self) -> None:
         self.process.kill()
-        self.process.wait(10)
+        self.process.wait(DEADLINE)

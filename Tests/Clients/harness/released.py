@@ -19,6 +19,7 @@ from harness import store
 from harness.cluster import Cluster
 from harness.logins import SCRAM_256, SCRAM_512
 from harness.node import ROOT, Node, binary
+from harness.waiting import DEADLINE
 
 FOLDER = pathlib.Path(os.environ.get("MARTLET_SHARED", ROOT.parent / "shared")) / "released"
 
@@ -68,7 +69,7 @@ class Release:
     def missing_surface(self) -> str:
         """Lists the release's commands, flags, settings, metrics, routes and requests that the program under test lacks. Empty if it has all."""
         command = [sys.executable, str(FOLDER / "surface.py"), binary(), str(self.folder / "surface.json")]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=100)
+        done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE)
         return "" if done.returncode == 0 else f"surface.py: status {done.returncode}\n{done.stdout[-4000:]}{done.stderr[-2000:]}"
 
     def start_node(self, node: Node) -> None:

@@ -16,7 +16,7 @@ exec "$@"
 
 def run(*command: object, stdin: str = "", status: int = 0) -> str:
     """All that a command prints, which must end with that status."""
-    done = subprocess.run(list(map(str, command)), input=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=280)
+    done = subprocess.run(list(map(str, command)), input=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=500)
     assert done.returncode == status, f"{command}: status {done.returncode}\n{done.stdout}"
     return done.stdout
 

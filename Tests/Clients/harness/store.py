@@ -13,6 +13,7 @@ import pytest
 
 from harness.node import ROOT
 from harness.ports import free_port
+from harness.waiting import DEADLINE
 
 KEY, SECRET = "martlet", "martlet-secret"
 VARIABLES = {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET}
@@ -59,7 +60,7 @@ class Seaweed:
         """Returns when it answers."""
         with (self.directory / "log").open("ab") as log:
             self.process = subprocess.Popen(self.command, cwd=self.directory, stdout=log, stderr=log)
-        end = time.monotonic() + 90
+        end = time.monotonic() + DEADLINE
         while not self._answers():
             assert self.process.poll() is None and time.monotonic() < end, (self.directory / "log").read_text()[-2000:]
             time.sleep(0.2)

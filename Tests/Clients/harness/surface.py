@@ -14,12 +14,13 @@ from collections.abc import Iterator
 from harness.admin import ask
 from harness.node import Node, binary
 from harness.records import Record
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 
 def told(*words: str) -> object:
     """What the program prints as JSON."""
-    return json.loads(subprocess.run([binary(), *words], check=True, capture_output=True, timeout=60).stdout)
+    return json.loads(subprocess.run([binary(), *words], check=True, capture_output=True, timeout=DEADLINE).stdout)
 
 
 def commands(command: dict, parents: str = "") -> Iterator[str]:

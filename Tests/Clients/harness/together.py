@@ -19,7 +19,7 @@ class Together:
 RUNNING: dict[tuple[str, str], Together] = {}
 
 
-def together(request: pytest.FixtureRequest, work, timeout: float = 100):
+def together(request: pytest.FixtureRequest, work, timeout: float = 500):
     """The result (or failure) of this test's own case, where `work(**parameters)` is the case."""
     key = (str(request.node.path), request.node.originalname)
     if key not in RUNNING:

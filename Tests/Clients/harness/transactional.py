@@ -13,6 +13,7 @@ from harness import jvm
 from harness.cluster import Cluster
 from harness.contents import read_to_end
 from harness.records import fresh
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 PARTITIONS = 3
@@ -25,20 +26,20 @@ class ConfluentWriter:
         self.topic = topic
         timing = {"transaction.timeout.ms": timeout_ms, "reconnect.backoff.max.ms": 500, "linger.ms": 1}
         self.producer = Producer({"bootstrap.servers": address, "transactional.id": transactional_id, "log_level": 0, **timing})
-        self.producer.init_transactions(60)
+        self.producer.init_transactions(DEADLINE)
 
     def begin(self, values: list[str]) -> None:
         """Opens a transaction and writes one value to each partition. It flushes, because an abort discards unsent records."""
         self.producer.begin_transaction()
         for partition, value in enumerate(values):
             self.producer.produce(self.topic, value.encode(), partition=partition)
-        assert self.producer.flush(60) == 0, f"{values} were not acknowledged"
+        assert self.producer.flush(DEADLINE) == 0, f"{values} were not acknowledged"
 
     def end(self, commit: bool) -> None:
         if commit:
-            self.producer.commit_transaction(60)
+            self.producer.commit_transaction(DEADLINE)
         else:
-            self.producer.abort_transaction(60)
+            self.producer.abort_transaction(DEADLINE)
 
     def transact(self, values: list[str], commit: bool) -> None:
         self.begin(values)
@@ -64,7 +65,7 @@ class JavaWriter:
 
     def close(self) -> None:
         self.process.kill()
-        self.process.wait(10)
+        self.process.wait(DEADLINE)
 
 
 def transaction_state(cluster: Cluster, transactional_id: str) -> str | None:
@@ -115,26 +116,26 @@ class TransactionalLoad:
 
     def _wait_for_markers(self, name: str) -> None:
         """Release 0.2.0 can return the fatal INVALID_TXN_STATE for an EndTxn while it still writes the opposite markers of the previous transaction."""
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + DEADLINE
         while (state := transaction_state(self.cluster, name)) in (None, "PrepareCommit", "PrepareAbort"):
             assert time.monotonic() < deadline, f"the transaction of {name} stays in state {state}"
             time.sleep(0.02)
 
     def wait_for_progress(self) -> None:
         """Waits until each producer has committed and aborted again. Raises a producer's error."""
-        before, deadline = dict(self.counts), time.monotonic() + 60
+        before, deadline = dict(self.counts), time.monotonic() + DEADLINE
         while any(self.counts[name] < count + 4 for name, count in before.items()):
             for future in self.running:
                 if future.done():
                     future.result()
-            assert time.monotonic() < deadline, f"transactions stall: from {before} to {self.counts} in 60 s"
+            assert time.monotonic() < deadline, f"transactions stall: from {before} to {self.counts} in {DEADLINE} s"
             time.sleep(0.02)
 
     def open_long_transactions(self) -> None:
         """Opens two more transactions. `end_long_transactions` commits one and aborts the other."""
         for commit in (True, False):
             name = fresh("long")
-            writer, values = ConfluentWriter(self.cluster.address, self.topic, name, 300_000), [f"{name} {partition}" for partition in range(PARTITIONS)]
+            writer, values = ConfluentWriter(self.cluster.address, self.topic, name, 900_000), [f"{name} {partition}" for partition in range(PARTITIONS)]
             writer.begin(values)
             self.held.append((writer, values, commit))
 
@@ -152,10 +153,10 @@ class TransactionalLoad:
         """Stops the producers. read_committed must return each committed record once and no other; read_uncommitted adds each aborted record once."""
         self.stopping.set()
         for future in self.running:
-            future.result(90)
+            future.result(DEADLINE)
         assert self.committed and self.aborted
         for isolation, values in (("read_committed", self.committed), ("read_uncommitted", self.committed + self.aborted)):
-            expected, deadline = collections.Counter(values), time.monotonic() + 20
+            expected, deadline = collections.Counter(values), time.monotonic() + DEADLINE
             # A commit is acknowledged before its markers are written, so the last records may be late.
             while (found := self._read(isolation)) != expected:
                 assert not found - expected, f"{isolation} returns aborted or duplicate records: {list(found - expected)[:10]}"

@@ -8,6 +8,7 @@ from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
 from harness.members import MemberProcess
 from harness.records import fresh
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 
@@ -48,7 +49,7 @@ class Transformation:
             producer.produce(self.source, b"%d" % number, on_delivery=acknowledged)
             number += 1
             producer.poll(1 / self.rate)
-        assert producer.flush(60) == 0
+        assert producer.flush(DEADLINE) == 0
 
     def done(self) -> int:
         """Records in committed transactions, as far as the programs were told."""
@@ -71,7 +72,7 @@ class Transformation:
         )
         consumer.assign([TopicPartition(self.sink, p, 0) for p in range(self.partitions)])
         found, open_partitions = collections.Counter(), set(range(self.partitions))
-        end = time.monotonic() + 60
+        end = time.monotonic() + DEADLINE
         while open_partitions:
             assert time.monotonic() < end, f"{self.library}: partitions {open_partitions} of {self.sink} cannot be read to their ends"
             message = consumer.poll(1)
@@ -84,7 +85,7 @@ class Transformation:
         consumer.close()
         return found
 
-    def finish(self, timeout: float = 60) -> None:
+    def finish(self, timeout: float = DEADLINE) -> None:
         """No more is sent; what was must come through, each record once."""
         self.stopping.set()
         self.sender.join()

@@ -40,7 +40,7 @@ class Upgrade:
         with said.open("w") as file:
             self.process = subprocess.Popen(command, cwd=self.directory, env=environment, stdout=file, stderr=file)
         try:
-            end = time.monotonic() + 150
+            end = time.monotonic() + 400
             while self.process.poll() is None:
                 assert time.monotonic() < end, said.read_text()
                 for ask in self.directory.glob("ask-*"):

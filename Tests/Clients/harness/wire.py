@@ -5,6 +5,14 @@ import ssl
 import struct
 import time
 
+from harness.waiting import DEADLINE
+
+REQUEST_TIMED_OUT, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, TOPIC_ALREADY_EXISTS, NOT_CONTROLLER = 7, 14, 15, 16, 36, 41
+
+
+class CoordinatorMoved(AssertionError):
+    """The node does not coordinate the group, or not yet."""
+
 
 class Reader:
     """Reads the classic (not flexible) encodings from bytes; EOFError when they end early."""
@@ -58,7 +66,7 @@ def blob(data: bytes | None) -> bytes:
 class Wire:
     """One connection. Requests may be pipelined: `send` returns the correlation id, `receive` the next answer."""
 
-    def __init__(self, host: str, port: int, timeout: float = 10, security: ssl.SSLContext | None = None):
+    def __init__(self, host: str, port: int, timeout: float = DEADLINE, security: ssl.SSLContext | None = None):
         self.socket = socket.create_connection((host, port), timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if security:
@@ -151,13 +159,20 @@ class Wire:
         return {"brokers": brokers, "cluster": cluster, "controller": controller, "topics": found}
 
     def create_topic(self, name: str, partitions: int = 1, configs: dict[str, str] | None = None, replicas: int = 1) -> int:
-        """CreateTopics v2; the error code."""
+        """CreateTopics v2; the error code. Retries while the controller changes, as client libraries do."""
         entries = list((configs or {}).items())
         body = struct.pack(">i", 1) + string(name) + struct.pack(">ihi", partitions, replicas, 0)
         body += struct.pack(">i", len(entries)) + b"".join(string(k) + string(v) for k, v in entries)
-        r = self.call(19, 2, body + struct.pack(">ib", 20000, 0))
-        r.i32()
-        return r.array(lambda: (r.string(), r.i16(), r.string()))[0][1]
+        end, is_retry = time.monotonic() + DEADLINE, False
+        while True:
+            r = self.call(19, 2, body + struct.pack(">ib", 20000, 0))
+            r.i32()
+            error = r.array(lambda: (r.string(), r.i16(), r.string()))[0][1]
+            if error not in (REQUEST_TIMED_OUT, NOT_CONTROLLER) or time.monotonic() > end:
+                # An attempt with an unknown outcome may have created the topic.
+                return 0 if is_retry and error == TOPIC_ALREADY_EXISTS else error
+            is_retry = True
+            time.sleep(0.05)
 
     def create_partitions(self, topic: str, count: int) -> int:
         """CreatePartitions v0; the error code."""
@@ -231,6 +246,8 @@ class Wire:
         r.i32()
         found = r.array(lambda: (r.string(), r.array(lambda: (r.i32(), r.i64(), r.i32(), r.string(), r.i16()))))
         error = r.i16()
+        if error in (COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR):
+            raise CoordinatorMoved(f"OffsetFetch answers {error}")
         assert error == 0, f"OffsetFetch answers {error}"
         parts = found[0][1] if found else []
         assert all(p[4] == 0 for p in parts), f"OffsetFetch answers {parts}"

@@ -34,7 +34,7 @@ final class Calls {
                     return consuming(name, with, consumer);
                 }
             default:
-                try (Admin admin = Admin.create(Program.settings(with, "request.timeout.ms", 10_000, "default.api.timeout.ms", 20_000))) {
+                try (Admin admin = Admin.create(Program.settings(with, "request.timeout.ms", 10_000, "default.api.timeout.ms", 90_000))) {
                     return AdminCalls.call(name, with, admin);
                 }
         }
