@@ -15,7 +15,7 @@ class Flow:
 
     def __init__(self, bootstrap: str, topic: str, partitions: int):
         self.stopping = threading.Event()
-        self.producer = Producer({"bootstrap.servers": bootstrap, "linger.ms": 2})
+        self.producer = Producer({"bootstrap.servers": bootstrap, "linger.ms": 2, "log_level": 0})
         self.topic, self.partitions = topic, partitions
         self.failure: Exception | None = None
         self.thread = threading.Thread(target=self._run, daemon=True)

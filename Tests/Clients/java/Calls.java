@@ -24,6 +24,7 @@ final class Calls {
         switch (name) {
             case "produce": return Producing.all(with);
             case "transact": return Transacting.run(with);
+            case "workload": return WorkloadClient.run(with);
             case "consume":
             case "replay":
             case "watermarks":
