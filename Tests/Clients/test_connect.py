@@ -11,26 +11,13 @@ import pytest
 from adapters import Confluent
 from harness.cluster import Cluster
 from harness.connect import Worker
-from harness.node import Node
 from harness.postgres import Database
-from harness.records import Record
 from harness.waiting import DEADLINE, until
-from harness.wire import Wire
 from test_group_commands import parsed
 
 pytestmark = pytest.mark.computes(seconds=160)
 
 FILE = "org.apache.kafka.connect.file.FileStream"
-
-
-def replay(cluster: Cluster, topic: str, isolation: str = "read_committed") -> list[Record]:
-    """The records of a connector's topic. A connector creates its topic with the first record, and reading a missing topic is an error."""
-    return Confluent(cluster.address).replay(topic, 0, isolation) if all(has_topic(node, topic) for node in cluster.nodes if node.alive) else []
-
-
-def has_topic(node: Node, topic: str) -> bool:
-    with Wire(node.host, node.port) as wire:
-        return bool(wire.metadata([topic])["topics"][0]["partitions"])
 
 
 def debezium(database: Database) -> dict[str, str]:
@@ -94,7 +81,7 @@ class Followed:
         """Rows that a reader of the topic would have otherwise."""
         table = {key: name for key, name in self.database.sql("SELECT id, name FROM customers")}
         there: dict[str, str] = {}
-        for record in replay(cluster, self.topic):
+        for record in Confluent(cluster.address).replay(self.topic, 0):
             key = str(json.loads(record.key)["id"])
             change = json.loads(record.value) if record.value else None
             if change and change["after"]:
@@ -178,7 +165,7 @@ class Numbers:
         worker.connect("shop", {**debezium(self.database), "exactly.once.support": support})
 
     def there(self, topic: str, isolation: str = "read_committed") -> list[int]:
-        values = [json.loads(record.value) for record in replay(self.cluster, topic, isolation)]
+        values = [json.loads(record.value) for record in Confluent(self.cluster.address).replay(topic, 0, isolation)]
         return [value["after"]["id"] if isinstance(value, dict) else int(value) for value in values]
 
     def pause_in_transaction(self, worker: Worker) -> bool:

@@ -99,6 +99,9 @@ class Machine:
         """What the library has warned of so far."""
         return os.pread(self.said.fileno(), 1 << 20, 0).decode(errors="replace")
 
+    def log_tail(self, limit: int = 2000) -> str:
+        return os.pread(self.said.fileno(), limit, max(0, os.fstat(self.said.fileno()).st_size - limit)).decode(errors="replace")
+
     def end(self) -> None:
         self.process.kill()
         self.process.wait(DEADLINE)

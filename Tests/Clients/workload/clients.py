@@ -80,6 +80,19 @@ class Client(abc.ABC):
     def close(self) -> None: ...
 
 
+class Admin:
+    """Apache Kafka's admin client, in the workers' JVM: starting another one takes seconds."""
+
+    def __init__(self, machine: Machine, bootstrap: str) -> None:
+        self.machine, self.bootstrap = machine, bootstrap
+
+    def call(self, name: str, **options: object) -> Any:
+        """See java/AdminCalls.java."""
+        response = self.machine.call(name, DEADLINE, bootstrap=self.bootstrap, **options)
+        assert "error" not in response, f"{name} {options}: {response['error']}"
+        return response["result"]
+
+
 class JavaClient(Client):
     """Runs in java/WorkloadClient.java, with transaction version 2."""
 

@@ -5,18 +5,18 @@ import shutil
 import time
 from collections.abc import Callable
 
-from adapters import Java
 from harness.cluster import Cluster, is_well
 from harness.node import Node
 from harness.waiting import until
+from workload.clients import Admin
 from workload.history import OUTPUT, PARTITIONS, STATE
 
 
 class Faults:
     """The seed decides the order of the faults, their victims and their durations. The timing of the clients and nodes still varies."""
 
-    def __init__(self, cluster: Cluster, seed: int) -> None:
-        self.cluster, self.chance, self.admin = cluster, random.Random(seed), Java(cluster.address)
+    def __init__(self, cluster: Cluster, admin: Admin, seed: int) -> None:
+        self.cluster, self.chance, self.admin = cluster, random.Random(seed), admin
 
     def round(self) -> list[Callable[[], None]]:
         """Each fault once, in a random order."""

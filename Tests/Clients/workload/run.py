@@ -11,7 +11,7 @@ from harness.records import Record as PlainRecord
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 from workload.actors import Actor, Plan, Reader, Worker
-from workload.clients import Client, JavaClient, LibrdkafkaClient
+from workload.clients import Admin, Client, JavaClient, LibrdkafkaClient
 from workload.faults import Faults
 from workload.history import END, INPUT, OUTPUT, PARTITIONS, STATE, History, Read, Record
 
@@ -29,13 +29,13 @@ class Workload:
     """`run` fills `history`. Call `close` afterwards, also after a failure."""
 
     def __init__(self, cluster: Cluster, seed: int) -> None:
-        self.cluster, self.history, self.faults = cluster, History(), Faults(cluster, seed)
+        self.cluster, self.history = cluster, History()
         with Wire(cluster.host, cluster.port) as wire:
             for topic, count in PARTITIONS.items():
                 assert wire.create_topic(topic, count, COMPACTED if topic == STATE else {}, replicas=3) == 0
-        for node in cluster.nodes:
-            cluster.leader(STATE, 0, node)  # Waits until the node knows the last topic: librdkafka would not look again for minutes.
         self.machine = jvm.Machine("java")
+        self.admin = Admin(self.machine, cluster.address)
+        self.faults = Faults(cluster, self.admin, seed)
         self.flow = Flow(cluster.address, INPUT, PARTITIONS[INPUT])
         names = [(library, f"{library}-{number}") for library in LIBRARIES for number in range(WORKERS_PER_LIBRARY)]
         self.workers = [Worker(name, self._client(library, name, batch=4), self.history, seed) for library, name in names]
@@ -60,7 +60,7 @@ class Workload:
             pass
         self._say("stopping the workers")
         if self.history.fatal_errors or self.history.stuck_workers:
-            self._say("\n".join(["the end of the Java client's log:", *self.machine.log().splitlines()[-10:]]))
+            self._say(f"the end of the Java client's log:\n{self.machine.log_tail()}")
         self._stop_workers()
         self._read_results()
         for worker in self.workers:
@@ -117,7 +117,7 @@ class Workload:
         if self.history.fatal_errors:
             # The failed worker may have left a transaction open, which would block the readers.
             for worker in self.workers:
-                self.faults.admin.call("fence", transaction=worker.name)
+                self.admin.call("fence", transaction=worker.name)
         client = Confluent(self.cluster.address)
         for topic in (OUTPUT, STATE):
             for partition in range(PARTITIONS[topic]):
@@ -148,8 +148,7 @@ class Workload:
 
     def _final_offsets(self, worker: Worker) -> dict[int, int]:
         """A commit is acknowledged before its marker reaches the group coordinator, so this waits for the transaction to complete."""
-        admin = self.faults.admin
-        until(f"{worker.name} completes", lambda: not admin.call("transaction", transaction=worker.name)["state"].startswith("Prepare"))
+        until(f"{worker.name} completes", lambda: not self.admin.call("transaction", transaction=worker.name)["state"].startswith("Prepare"))
         return self.cluster.committed(worker.name, INPUT, list(range(PARTITIONS[INPUT])))
 
     def close(self) -> None:
