@@ -122,9 +122,7 @@ extension NodeCore {
             guard error.isManifestLoss, record.replicas != [node.configuration.id], !journaled.isForgotten else {
                 throw .group(group, error.description)
             }
-            node.environment.log(.error, "partition \(topic.name)-\(settings.place.partition) cannot be opened on this node: \(error)")
-            node.restoreRecovered(group, journaled)
-            return selfRepair.lostManifests.add(group, at: settings.place, released: journaled.released.index.rawValue, cause: error)
+            return selfRepair.lostManifests.add(group, at: settings.place, journaled, cause: error, self)
         }
         if opened.applied != .none, journaled.isForgotten {
             // A live group's place always stands in the journal. This is what an earlier replica left: it goes first, see ``openMissing(_:of:_:)``.

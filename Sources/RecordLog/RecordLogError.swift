@@ -35,7 +35,7 @@ extension RecordLogError: CustomStringConvertible {
         case .corrupt(let file, let position, let offset, let reason):
             "\(file) is damaged at byte \(position) (offset \(offset)): \(reason)"
         case .segmentShort(let file, let size, let durable, let offset):
-            "\(file) (from offset \(offset)) has \(size) bytes, but \(durable) were synced"
+            "\(file) (from offset \(offset)) has \(size) bytes instead of \(durable)"
         case .segmentMissing(let file, let offset): "\(file) (from offset \(offset)) is missing"
         case .manifestCorrupt(let file, let reason): "\(file) is damaged: \(reason)"
         case .manifestUnsupported(let file, let reason): "\(file) cannot be read: \(reason)"

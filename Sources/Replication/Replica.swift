@@ -35,8 +35,8 @@ public final class Replica {
     var announcedRole = GroupRole.follower(leader: nil)
     /// Who gave the leadership to this node, and when.
     var giver: (node: NodeID, at: Instant)?
-    /// Until when the leadership is not handed back to a node whose replica is damaged.
-    var withheldUntil: [NodeID: Instant] = [:]
+    /// Until when the replicas on other nodes count as damaged.
+    var damagedUntil: [NodeID: Instant] = [:]
     /// A checkpoint's work is on the background lane.
     var checkpointing = false
     /// The mark of the newest checkpoint in force.

@@ -22,6 +22,8 @@ public final class ReplicationCore {
     public internal(set) var presenceVersion = 0
     /// Groups that are not driven here any more, and whose files are still there.
     public private(set) var leaving: Set<GroupID> = []
+    /// Replicas that cannot be opened until they are repaired, with the last entry that the journal has of each.
+    public var closedReplicas: [GroupID: LogPosition] = [:]
     /// Of groups led here, as they were steered last: who shall have a complete replica and has none.
     public internal(set) var lacking: SyncTable.Lacking = [:]
     /// The cluster's, told by whoever reads the metadata.

@@ -1,7 +1,9 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import Journal
 import NIOCore
+import Raft
 import RecordLog
 import Replication
 import Storage
@@ -15,8 +17,8 @@ final class LostManifests {
         var topic: String
         var partition: Int32
         var cause: String
-        /// The journal has released the entries through this index.
-        var released: UInt64
+        /// The journal has released the entries through this one.
+        var released: LogPosition
         /// Nil while a request or the installation is running.
         var due: Instant? = .origin
         var attempts = 0
@@ -34,9 +36,12 @@ final class LostManifests {
 
     func contains(_ group: GroupID) -> Bool { lost[group] != nil }
 
-    func add(_ group: GroupID, at place: ArchivePlace, released: UInt64, cause: RecordLogError) {
+    func add(_ group: GroupID, at place: ArchivePlace, _ journaled: RecoveredGroup, cause: RecordLogError, _ core: NodeCore) {
+        core.node.environment.log(.error, "partition \(place.topic)-\(place.partition) cannot be opened on this node: \(cause)")
         foundCount += 1
-        lost[group] = Lost(topic: place.topic, partition: place.partition, cause: cause.description, released: released)
+        lost[group] = Lost(topic: place.topic, partition: place.partition, cause: cause.description, released: journaled.released)
+        core.node.restoreRecovered(group, journaled)
+        core.replication.closedReplicas[group] = journaled.entries.last?.position ?? journaled.released
     }
 
     var problem: NodeProblem? {
@@ -46,7 +51,8 @@ final class LostManifests {
             "the replica of partition \(first.topic)-\(first.partition) is offline (\(first.cause))"
                 + (lost.count > 1 ? ", and so are \(lost.count - 1) more" : ""),
             remedy:
-                "the node repairs this by itself while a healthy replica is running; check the disk, and replace it if this happens again")
+                "the node repairs this by itself from a running replica that has the same records; if there is none, restore the node's data "
+                + "from a backup, or replace its disk")
     }
 
     /// - Returns: when more is due.
@@ -74,7 +80,7 @@ final class LostManifests {
         let candidates = (leader.map { $0 == core.node.configuration.id ? [] : [$0] } ?? []) + others
         guard !candidates.isEmpty else { return retry(group, core) }
         lost[group]?.due = nil
-        link.send(.manifest(atLeast: entry.released), of: group, to: candidates[entry.attempts % candidates.count]) {
+        link.send(.manifest(including: entry.released), of: group, to: candidates[entry.attempts % candidates.count]) {
             [self, unowned core] response in
             guard case .manifest(let bytes) = response, core.node.hasRecovered(group) else { return retry(group, core) }
             do throws(RecordLogError) {
@@ -120,6 +126,7 @@ final class LostManifests {
 
     private func end(_ group: GroupID, _ core: NodeCore) {
         lost[group] = nil
+        core.replication.closedReplicas[group] = nil
         core.node.environment.cores.wake(core: core.index)
     }
 }

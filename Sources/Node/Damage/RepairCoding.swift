@@ -1,6 +1,7 @@
 import Coordination
 import Environment
 import NIOCore
+import Raft
 import Storage
 
 /// The peer messages with which a replica repairs its files.
@@ -16,9 +17,10 @@ enum RepairCoding {
             writer.int(Kind.records.rawValue)
             for offset in [offsets.lowerBound, offsets.upperBound, cleanedUpTo] { writer.int(offset) }
             writer.int(UInt32(clamping: bytesMax))
-        case .manifest(let index):
+        case .manifest(let position):
             writer.int(Kind.manifest.rawValue)
-            writer.int(index)
+            writer.int(position.index.rawValue)
+            writer.int(position.term.rawValue)
         }
         return writer.buffer
     }
@@ -31,7 +33,7 @@ enum RepairCoding {
             let (first, end, cleanedUpTo): (Int64, Int64, Int64) = (try reader.int(), try reader.int(), try reader.int())
             guard first >= 0, first < end else { throw EntryCodingError(description: "invalid range of offsets: \(first) to \(end)") }
             return (group, .records(first..<end, cleanedUpTo: cleanedUpTo, bytesMax: min(Int(try reader.int(UInt32.self)), 1 << 20)))
-        case .manifest: return (group, .manifest(atLeast: try reader.int()))
+        case .manifest: return (group, .manifest(including: LogPosition(index: LogIndex(try reader.int()), term: Term(try reader.int()))))
         default: throw EntryCodingError(description: "unknown kind of repair request")
         }
     }

@@ -76,6 +76,12 @@ extension RaftGroup {
         }
     }
 
+    /// Another member knows that the entry at `position` is committed. If this log has it, the entries up to it are the same here (Raft §5.3), and can be
+    /// applied without a leader.
+    public mutating func noteCommitted(_ position: LogPosition) {
+        if role != .leader, log.term(at: position.index) == position.term { advanceFollowerCommit(to: position.index) }
+    }
+
     mutating func advanceFollowerCommit(to index: LogIndex) {
         if index > commit { commit = index }
     }

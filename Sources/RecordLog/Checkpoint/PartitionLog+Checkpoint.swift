@@ -39,7 +39,10 @@ extension PartitionLog {
             segment(reader.id)?.indexFileCovers = reader.size
             segment(reader.id)?.mayHaveIndexFile = true
         }
-        guard result.isDurable else { return }
+        guard result.isDurable else {
+            if result.failure?.kind == .notFound { noteDirectoryLost() }
+            return
+        }
         (isDirectoryDurable, hasManifest) = (true, true)
         checkpointed = result.applied
         durablyCleanedUpTo = result.cleanedUpTo

@@ -37,8 +37,7 @@ public struct CleaningJob: Sendable {
             result.cleanedUpTo = end
         } catch {
             // Segments that were deleted meanwhile are no fault.
-            if case .disk(let disk) = error, disk.kind == .notFound { return result }
-            result.failure = error
+            if case .disk(let disk) = error, disk.kind == .notFound { result.missingFile = error } else { result.failure = error }
         }
         return result
     }
@@ -132,6 +131,8 @@ public struct CleaningResult: Sendable {
     }
 
     var groups: [Group] = []
+    /// A file was not found. That is damage if its segment is still part of the log.
+    var missingFile: RecordLogError?
     /// Nil if it did not come to its end.
     var cleanedUpTo: Int64?
     public internal(set) var bytesRead: Int64 = 0

@@ -73,6 +73,7 @@ extension PartitionLog {
         cleaning = nil
         let before = byteCount
         for group in result.groups { put(group) }
+        if let error = result.missingFile { noteDamage(error) }
         if let end = result.cleanedUpTo, end > cleanedUpTo {
             cleanedUpTo = end
             hasHoles = true

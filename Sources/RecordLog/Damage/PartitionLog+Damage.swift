@@ -29,12 +29,24 @@ extension PartitionLog {
         }
         // A repair needs a segment that no longer grows.
         segment.isClosed = true
-        segment.verified = 0..<0
         var found = SegmentDamage(segment: segment.id, offsets: offsets, cause: error.description)
         let known = segment.damage.firstIndex { $0.offsets.lowerBound == offsets.lowerBound }
         if let known { found = segment.damage.remove(at: known) }
         segment.damage = segment.damage.suffix(SegmentDamage.countMax - 1) + [found]
         if known == nil { damageFound?(found) }
+    }
+
+    /// The partition's directory has disappeared, and all files with it. The next append or checkpoint creates it again.
+    func noteDirectoryLost() {
+        noteManifestLost()
+        for segment in segments {
+            noteDamage(.segmentMissing(file: path(SegmentFiles.log(segment.id)), offset: segment.baseOffset), in: segment)
+        }
+    }
+
+    /// Has the next batch start a new segment if the last one holds records below an offset, so that compaction can reach them.
+    public func closeLastSegment(ifStartingBelow offset: Int64) {
+        if let last = segments.last, last.baseOffset < offset { last.isClosed = true }
     }
 
     /// Records whether the search for another copy of damaged records has finally failed.

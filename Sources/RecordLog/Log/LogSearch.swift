@@ -33,13 +33,6 @@ public struct LogSearch: Sendable {
         isOfLog = false
     }
 
-    /// A search that also verifies the batches that are new, or were verified recently.
-    public var distrustingMemory: LogSearch {
-        var search = self
-        for number in segments.indices { search.segments[number].distrustMemory() }
-        return search
-    }
-
     /// See ``PartitionLog/read(from:upTo:maxBytes:minOneBatch:)``.
     public mutating func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) throws(RecordLogError) -> LogRead {
         guard !segments.isEmpty, offset < limit else { return .empty(at: offset) }
@@ -50,9 +43,13 @@ public struct LogSearch: Sendable {
         let intactEnd = segment.damagedOffsets.filter { $0 > offset }.min() ?? .max
         let found = try segments[0].searching {
             index, file throws(RecordLogError) -> (first: BatchScanner.Frame, end: Int64, next: Int64, file: any DiskFile)? in
-            guard let first = try segment.batch(at: offset, hint: hint, index, file), first.header.nextOffset <= limit,
-                first.size <= maxBytes || minOneBatch
-            else { return nil }
+            guard let first = try segment.batch(at: offset, hint: hint, index, file) else { return nil }
+            guard first.header.nextOffset <= limit else {
+                // An empty result says that there is no record below the limit, so it must not rest on a damaged header.
+                try segment.verify(first, in: file)
+                return nil
+            }
+            guard first.size <= maxBytes || minOneBatch else { return nil }
             let (end, next) = try segment.end(ofReadFrom: first, upTo: min(limit, intactEnd), maxBytes: maxBytes, index, file)
             return (first, end, next, file)
         }

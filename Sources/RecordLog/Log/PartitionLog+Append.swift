@@ -33,7 +33,6 @@ extension PartitionLog {
             _ = try file(of: last)
         } catch {
             guard noteDamage(error) else { throw error }
-            hasDirectory = false
         }
     }
 
@@ -113,6 +112,7 @@ extension PartitionLog {
     /// Makes the file of a new segment. What lies there is left of an append that failed.
     private func create(_ segment: Segment) throws(RecordLogError) -> any DiskFile {
         try onDisk { () throws(DiskError) in
+            if hasDirectory, try !disk.exists(directory) { noteDirectoryLost() }
             if !hasDirectory { try disk.createDirectory(directory) }
             hasDirectory = true
             let file = try disk.open(path(SegmentFiles.log(segment.id)), .create)

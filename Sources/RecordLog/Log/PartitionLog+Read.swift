@@ -32,9 +32,11 @@ extension PartitionLog {
     }
 
     /// For a read from an offset, or the time of its record.
-    public func search(from offset: Int64) -> LogSearch {
+    /// - Parameter recentFrom: the batches from this offset on were appended moments ago. Those in the last segment are read without verification.
+    public func search(from offset: Int64, recentFrom: Int64 = .max) -> LogSearch {
         let segment = segment(holding: offset)
         var search = LogSearch(segment.map { [$0] } ?? [], of: self)
+        if let segment, segment === segments.last, segment.damage.isEmpty { search.segments[0].trustedFrom = recentFrom }
         search.hint = segment.flatMap { cursors.position(of: offset, in: $0.id) }
         return search
     }

@@ -32,10 +32,6 @@ extension PartitionLog {
         if let index = reader.index, index.coveredBytes >= segment.index?.coveredBytes ?? 0 { segment.index = index }
         segment.mayHaveIndexFile = reader.mayHaveIndexFile
         segment.indexFileCovers = reader.indexFileCovers
-        if let failure = reader.failure {
-            if failure.damagedFile == path(SegmentFiles.log(segment.id)) { noteDamage(failure, in: segment) }
-        } else if !reader.verified.isEmpty {
-            segment.verified = reader.verified
-        }
+        if let failure = reader.failure, failure.damagedFile == path(SegmentFiles.log(segment.id)) { noteDamage(failure, in: segment) }
     }
 }

@@ -26,8 +26,6 @@ final class Segment {
     var isClosed = false
     /// Whether to look for an index file; and whether the index came from there.
     var mayHaveIndexFile = true
-    /// Bytes that a recent read has verified. Other reads need not repeat that while the bytes are in the page cache.
-    var verified: Range<Int64> = 0..<0
     /// The most recently found comes last.
     var damage: [SegmentDamage] = []
 
@@ -76,7 +74,6 @@ extension Segment {
     /// Closes the file, and forgets the index if it is easily had again.
     func release() {
         file = nil
-        verified = 0..<0
         if size - indexFileCovers < Self.indexFileLagMax { index = nil }
     }
 }

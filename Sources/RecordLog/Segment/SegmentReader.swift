@@ -22,10 +22,8 @@ struct SegmentReader: Sendable {
     private(set) var epochs = EpochTable()
     /// Where the known damage begins.
     private(set) var damagedOffsets: [Int64] = []
-    /// See ``Segment/verified``.
-    private(set) var verified: Range<Int64>
-    /// The bytes from here on are the log's newest, and are not synced yet. Consumers at the end of the log read them without verification.
-    private var freshFrom = Int64.max
+    /// Batches from this offset on are not verified while they are in the page cache.
+    var trustedFrom = Int64.max
     private var verifies = true
     /// Why the last search failed.
     private(set) var failure: RecordLogError?
@@ -45,8 +43,6 @@ struct SegmentReader: Sendable {
         mayHaveIndexFile = segment.mayHaveIndexFile
         epochs = log.epochs
         damagedOffsets = segment.damage.map(\.offsets.lowerBound)
-        verified = segment.verified
-        if segment === log.segments.last, segment.damage.isEmpty { freshFrom = segment.durableSize }
         verifies = log.configuration.mutant != .damagedRecordsServed
     }
 
@@ -65,7 +61,6 @@ struct SegmentReader: Sendable {
         index = object.index
         indexFileCovers = 0
         mayHaveIndexFile = false
-        verified = 0..<object.segment.size
     }
 
     var baseOffset: Int64 { id.baseOffset }
@@ -78,23 +73,23 @@ struct SegmentReader: Sendable {
         return reader
     }
 
-    /// Has every later read verify its batches.
-    mutating func distrustMemory() { (verified, freshFrom) = (0..<0, .max) }
-
-    /// Verifies the batches from `first` up to a byte, unless they are known to be intact and are still in the page cache.
+    /// Verifies the batches from `first` up to a byte.
     mutating func verify(from first: BatchScanner.Frame, upTo end: Int64, in file: any DiskFile) throws(RecordLogError) {
-        let start = first.position
-        let isTrusted = start >= freshFrom || start >= verified.lowerBound && end <= verified.upperBound
-        if !verifies || isTrusted && file.isInMemory(from: start, count: Int(end - start)) { return }
+        let count = end - first.position
+        if first.header.baseOffset >= trustedFrom, file.isInMemory(from: first.position, count: Int(count)) { return }
         do throws(RecordLogError) {
-            var verifier = BatchVerifier(file, of: self, from: start, offset: first.leastOffset, bytes: end - start)
-            try verifier.verify(upTo: end)
+            try verify(first, bytes: count, in: file)
         } catch {
             failure = error
             throw error
         }
-        let adjoins = start <= verified.upperBound && end >= verified.lowerBound
-        verified = adjoins ? min(start, verified.lowerBound)..<max(end, verified.upperBound) : start..<end
+    }
+
+    func verify(_ first: BatchScanner.Frame, bytes: Int64? = nil, in file: any DiskFile) throws(RecordLogError) {
+        guard verifies else { return }
+        let bytes = bytes ?? Int64(first.size)
+        var verifier = BatchVerifier(file, of: self, from: first.position, offset: first.leastOffset, bytes: bytes)
+        try verifier.verify(upTo: first.position + bytes)
     }
 
     /// Searches the segment with the help of its index. An index that leads to a place where no batch lies is made anew, once: only if the
@@ -137,10 +132,13 @@ struct SegmentReader: Sendable {
         } else {
             scanner = BatchScanner(file, of: self, from: index.floor(relativeOffset: offset - baseOffset))
         }
-        while let frame = try scanner.next() {
-            if frame.header.nextOffset > offset { return frame }
+        var (previous, found): (BatchScanner.Frame?, BatchScanner.Frame?) = (nil, nil)
+        while found == nil, let frame = try scanner.next() {
+            if frame.header.nextOffset > offset { found = frame } else { previous = frame }
         }
-        return nil
+        // The offset is in a gap. A damaged header of the batch before it could be the reason.
+        if found?.header.baseOffset ?? .max > offset, let previous { try verify(previous, in: file) }
+        return found
     }
 
     mutating func openFile() throws(RecordLogError) -> any DiskFile {

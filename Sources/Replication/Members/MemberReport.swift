@@ -24,7 +24,10 @@ public struct MemberReport: Hashable, Sendable {
 extension ReplicationCore {
     /// nil if the group has no replica here.
     public func memberReport(of group: GroupID) -> MemberReport? {
-        guard let replica = replicas[group] else { return nil }
+        guard let replica = replicas[group] else {
+            // It still has its vote and its entries, so a recovery must not count it as lost.
+            return closedReplicas[group].map { MemberReport(group: group, member: voter, voters: [], last: $0, isLed: false) }
+        }
         let configuration = replica.raft.configuration
         return MemberReport(
             group: group, member: voter, voters: Array(Set(configuration.voters + configuration.outgoing)).sorted(),

@@ -138,7 +138,7 @@ extension ReplicationCore {
 
     private func handOver(_ replica: Replica, to node: NodeID?) -> Bool {
         if let giver = replica.giver, giver.node == node, environment.clock.now < giver.at + Self.returnMin { return false }
-        if let node, let until = replica.withheldUntil[node], environment.clock.now < until { return false }
+        if let node, replica.isDamaged(on: node) { return false }
         guard let node, node != voter.node, presence.isHere(node),
             let target = replica.raft.replicas.first(where: { $0.id.node == node && $0.isVoter && $0.state == .replicate }),
             target.match.rawValue + Self.lagMax >= replica.raft.last.index.rawValue

@@ -9,28 +9,40 @@ struct HealthyCopies {
     let partition: Partition
     let peers: any RepairPeers
 
+    struct Outcome {
+        var response = RepairResponse.noHealthyCopy
+        /// The replica that gave the records; nil for tiered storage.
+        var source: NodeID?
+        /// The replicas that gave nothing, and are not known to be damaged.
+        var undecided: [NodeID] = []
+    }
+
     /// - Parameters:
     ///   - first: the replica to try first.
-    ///   - done: gets the response, and the replica that gave it if the records were found on one. Called on this core.
-    func fetch(_ offsets: Range<Int64>, bytesMax: Int, first: NodeID?, done: @escaping (RepairResponse, NodeID?) -> Void) {
+    ///   - done: called on this core.
+    func fetch(_ offsets: Range<Int64>, bytesMax: Int, first: NodeID?, done: @escaping (Outcome) -> Void) {
         let cleaned = offsets.lowerBound < partition.cleanedUpTo && partition.mutant != .repairRevivesRecords ? partition.cleanedUpTo : 0
         let configuration = partition.replica.configuration
         let others = Set((configuration.voters + configuration.outgoing + configuration.learners).map(\.node))
             .subtracting([partition.replica.node]).sorted()
         let nodes = others.filter { $0 == first } + others.filter { $0 != first }
-        ask(nodes[...], .records(offsets, cleanedUpTo: cleaned, bytesMax: bytesMax), soFar: .noHealthyCopy) { response, node in
-            if case .records = response { return done(response, node) }
-            readArchive(offsets, cleanedUpTo: cleaned, bytesMax: bytesMax) { done($0 == .noHealthyCopy ? response : $0, nil) }
+        ask(nodes[...], .records(offsets, cleanedUpTo: cleaned, bytesMax: bytesMax), Outcome()) { outcome in
+            guard outcome.source == nil else { return done(outcome) }
+            readArchive(offsets, cleanedUpTo: cleaned, bytesMax: bytesMax) { response in
+                done(response == .noHealthyCopy ? outcome : Outcome(response: response, undecided: outcome.undecided))
+            }
         }
     }
 
-    private func ask(
-        _ nodes: ArraySlice<NodeID>, _ request: RepairRequest, soFar: RepairResponse, done: @escaping (RepairResponse, NodeID?) -> Void
-    ) {
-        guard let node = nodes.first else { return done(soFar, nil) }
+    private func ask(_ nodes: ArraySlice<NodeID>, _ request: RepairRequest, _ soFar: Outcome, done: @escaping (Outcome) -> Void) {
+        guard let node = nodes.first else { return done(soFar) }
         peers.send(request, of: partition.group, to: node) { response in
-            if case .records = response { return done(response, node) }
-            ask(nodes.dropFirst(), request, soFar: response == .noHealthyCopy ? soFar : .unavailable, done: done)
+            switch response {
+            case .records: done(Outcome(response: response, source: node))
+            case .noHealthyCopy: ask(nodes.dropFirst(), request, soFar, done: done)
+            case .manifest, .unavailable:
+                ask(nodes.dropFirst(), request, Outcome(response: .unavailable, undecided: soFar.undecided + [node]), done: done)
+            }
         }
     }
 

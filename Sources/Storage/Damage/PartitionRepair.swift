@@ -24,8 +24,10 @@ final class PartitionRepair {
     private(set) var isRewriting = false
     private var nextRewrite = Instant.origin
     private var failedRewrites = 0
-    /// Why the last rewrite failed.
+    /// Why the repair makes no progress.
     private(set) var trouble: String?
+
+    private static let withoutSource = "the other copies are offline, on an older release, or not compacted as far as this one"
 
     private static let probeIntervalMax: Duration = .seconds(5)
     /// Requests share a connection with Raft's votes and heartbeats, so a response stays small.
@@ -54,14 +56,25 @@ final class PartitionRepair {
         guard first < damage.offsets.upperBound else { return finishProbe(damage, isRepairable: true) }
         // Another leader is asked first: it then knows not to hand the leadership back.
         let preferred = partition.isLeading ? source : partition.leader
-        copies.fetch(first..<damage.offsets.upperBound, bytesMax: 1, first: preferred) { [self] response, node in
+        copies.fetch(first..<damage.offsets.upperBound, bytesMax: 1, first: preferred) { [self] outcome in
             guard !partition.isRemoved else { return finishProbe(damage, isRepairable: false) }
-            partition.log.note(damage, hasNoHealthyCopy: response == .noHealthyCopy)
-            guard case .records = response else { return recheck(damage) }
-            source = node
-            if let node { partition.replica.giveLeadership(to: node) }
+            partition.log.note(damage, hasNoHealthyCopy: outcome.response == .noHealthyCopy)
+            // A replica that cannot be the source, such as one of an older release, can still serve the consumers.
+            partition.replica.giveLeadership(toOneOf: outcome.source.map { [$0] } ?? outcome.undecided)
+            guard case .records = outcome.response else {
+                // The first probes often fail only because the other nodes are starting.
+                if outcome.response == .unavailable, failedProbes >= 5, trouble == nil { note(Self.withoutSource) }
+                return recheck(damage)
+            }
+            source = outcome.source
+            if trouble == Self.withoutSource { trouble = nil }
             finishProbe(damage, isRepairable: true)
         }
+    }
+
+    private func note(_ reason: String) {
+        if reason != trouble { partition.environment.log(.warning, "\(partition.name) cannot be repaired yet: \(reason)") }
+        trouble = reason
     }
 
     private func recheck(_ damage: SegmentDamage) {
@@ -115,11 +128,11 @@ final class PartitionRepair {
         case .copy: run(repair, repaired) { repair throws(RecordLogError) in try repair.copy() }
         case .fetch(let offsets):
             let bytesMax = min(Self.pieceBytesMax, partition.limits.snapshots.pieceBytesMax)
-            copies.fetch(offsets, bytesMax: bytesMax, first: source) { [self] response, node in
-                guard case .records(let batches, let end) = response else {
+            copies.fetch(offsets, bytesMax: bytesMax, first: source) { [self] outcome in
+                guard case .records(let batches, let end) = outcome.response else {
                     return abandon(repair, "no healthy copy of offset \(offsets.lowerBound) is available")
                 }
-                source = node ?? source
+                source = outcome.source ?? source
                 run(repair, repaired) { repair throws(RecordLogError) in try repair.fill(with: batches, through: end) }
             }
         }
@@ -152,10 +165,7 @@ final class PartitionRepair {
 
     /// - Parameter reason: nil if the repair was stopped.
     private func abandon(_ repair: SegmentRepair, _ reason: String?) {
-        if let reason, reason != trouble {
-            partition.environment.log(.warning, "\(partition.name): cannot repair \(repair.path) yet: \(reason)")
-        }
-        trouble = reason
+        if let reason { note(reason) }
         // A rewrite copies the whole segment, so it is repeated less and less often: after five minutes at most.
         nextRewrite = now + .milliseconds(300 << min(failedRewrites, 10))
         failedRewrites += 1

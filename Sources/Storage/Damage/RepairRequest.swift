@@ -1,13 +1,14 @@
 public import Environment
 public import NIOCore
+public import Raft
 
 /// What a replica with damaged files requests from another replica of the partition.
 public enum RepairRequest: Equatable, Sendable {
     /// The first batches in a range of offsets.
     /// - `cleanedUpTo`: the copy must be compacted at least this far. Older values and aborted records would otherwise come back.
     case records(Range<Int64>, cleanedUpTo: Int64, bytesMax: Int)
-    /// A manifest that includes the Raft entry with this index.
-    case manifest(atLeast: UInt64)
+    /// A manifest that includes this Raft entry, which the requester knows to be committed.
+    case manifest(including: LogPosition)
 }
 
 public enum RepairResponse: Equatable, Sendable {

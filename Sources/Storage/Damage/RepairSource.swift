@@ -8,45 +8,48 @@ import Replication
 public struct RepairSource {
     private let partition: Partition
 
-    /// How long after its last request a damaged replica does not get the leadership back. It repeats its requests more often than this.
-    private static let leadershipHold: Duration = .seconds(12)
+    /// How long after its last request another replica counts as damaged. It repeats its requests more often than this.
+    private static let damagedFor: Duration = .seconds(12)
 
     public init(_ partition: Partition) { self.partition = partition }
 
     /// - Parameter done: called on this core.
     public func respond(to request: RepairRequest, of node: NodeID, done: @escaping (RepairResponse) -> Void) {
         guard !partition.isRemoved else { return done(.unavailable) }
+        let finish = { [partition] (response: RepairResponse) in
+            // If this replica is no better, the preferred leader may as well lead.
+            if response != .noHealthyCopy, !partition.isRemoved { partition.replica.noteDamaged(on: node, for: Self.damagedFor) }
+            done(response)
+        }
         switch request {
-        case .manifest(let index): done(manifest(atLeast: index, for: node))
+        case .manifest(let position): finish(manifest(including: position, for: node))
         case .records(let offsets, let cleanedUpTo, let bytesMax):
             guard offsets.lowerBound >= partition.log.startOffset, offsets.upperBound <= partition.highWatermark else {
-                return done(.unavailable)
+                return finish(.unavailable)
             }
-            guard partition.cleanedUpTo >= cleanedUpTo else {
+            let isCompactedEnough = partition.cleanedUpTo >= cleanedUpTo
+            if !isCompactedEnough {
                 partition.cleanings.wantedUpTo = max(partition.cleanings.wantedUpTo, cleanedUpTo)
-                return done(.unavailable)
+                partition.log.closeLastSegment(ifStartingBelow: cleanedUpTo)
             }
-            partition.readVerified(offsets, by: partition.log.search(from: offsets.lowerBound), bytesMax: bytesMax) {
-                [partition] response in
-                if case .records = response, !partition.isRemoved {
-                    partition.replica.withholdLeadership(from: node, for: Self.leadershipHold)
-                }
-                done(response)
+            partition.readVerified(offsets, by: partition.log.search(from: offsets.lowerBound), bytesMax: bytesMax) { response in
+                finish(isCompactedEnough || response == .noHealthyCopy ? response : .unavailable)
             }
         }
     }
 
     /// The leader responds, because it must forget how far the other replica had compacted. Without a leader any replica does: the group may need
     /// the other replica's vote.
-    private func manifest(atLeast index: UInt64, for node: NodeID) -> RepairResponse {
-        guard let mark = partition.replica.appliedMark, mark.index.rawValue >= max(1, index) else { return .unavailable }
+    private func manifest(including position: LogPosition, for node: NodeID) -> RepairResponse {
+        // After a restart, and without a leader, this replica may have the entry and not know that it is committed.
+        partition.replica.noteCommitted(position)
+        guard let mark = partition.replica.appliedMark, mark.index > .zero, mark.index >= position.index else { return .unavailable }
         if partition.isLeading {
             let members = partition.replica.members.map(\.id).filter { $0.node == node }
             guard partition.prepareToAdd(members) else { return .unavailable }
         } else if partition.leader != nil {
             return .unavailable
         }
-        partition.replica.withholdLeadership(from: node, for: Self.leadershipHold)
         let state = partition.ownerState(mark.configuration, partition.image)
         return .manifest(partition.log.encodedManifest(applied: AppliedPosition(mark.position), ownerState: state))
     }
@@ -59,7 +62,7 @@ extension Partition {
     /// Reads the first batches of a range of offsets for a repair.
     /// - Parameter done: called on this core.
     func readVerified(_ offsets: Range<Int64>, by search: LogSearch, bytesMax: Int, done: @escaping (RepairResponse) -> Void) {
-        run(search.distrustingMemory) { search throws(RecordLogError) -> RepairResponse in
+        run(search) { search throws(RecordLogError) -> RepairResponse in
             let read = try search.read(from: offsets.lowerBound, upTo: offsets.upperBound, maxBytes: bytesMax, minOneBatch: true)
             return .records(try read.bytes(), end: read.byteCount == 0 ? offsets.upperBound : read.nextOffset)
         } done: { [self] result in

@@ -89,7 +89,7 @@ public final class SegmentRepairs {
                 "restore the file from a backup, or have consumers seek to offset \(damage.offsets.upperBound) of \(place.topic)-\(place.partition); "
                     + "deleting the records before that offset also ends this problem"
             } else if let trouble = repair.trouble {
-                "the repair is retried, and has failed so far: \(trouble)"
+                "the repair is retried, but has failed so far (\(trouble)); if that does not change, replace this node's disk"
             } else {
                 "the node repairs this by itself while a healthy replica is running; check the disk, and replace it if this happens again"
             }

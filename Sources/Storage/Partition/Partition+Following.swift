@@ -47,7 +47,7 @@ extension Partition {
     /// The most complete of the replicas near a client that have everything up to what it asks for. One that is not in sync is none: the client would fall behind with it.
     func nearest(_ request: ReadRequest) -> NodeID? {
         guard !request.nearer.isEmpty else { return nil }
-        let candidates = replica.membersInSync.filter { request.nearer.contains($0.id.node) }
+        let candidates = replica.membersInSync.filter { request.nearer.contains($0.id.node) && !replica.isDamaged(on: $0.id.node) }
         guard !candidates.isEmpty else { return nil }
         let needed = entry(reaching: request.offset)
         return candidates.filter { $0.match >= needed }.max { ($0.match, $1.id) < ($1.match, $0.id) }?.id.node

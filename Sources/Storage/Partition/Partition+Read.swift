@@ -74,7 +74,8 @@ extension Partition {
         _ request: ReadRequest, mayRepeat: Bool, _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void
     ) {
         guard let segment = coldSegment(holding: request.offset) else {
-            return read(request, by: log.search(from: request.offset), mayRepeat: mayRepeat, done)
+            let search = log.search(from: request.offset, recentFrom: recentAppends.first(at: environment.clock.now))
+            return read(request, by: search, mayRepeat: mayRepeat, done)
         }
         if !request.waitsForArchive, cold.sendFor(segment, of: self) {
             var outcome = emptyOutcome

@@ -7,6 +7,7 @@ public import Replication
 
 extension Partition: StateMachine {
     public func replay(_ entries: [LogEntry], at now: Instant) -> Int {
+        recentAppends.note(log.endOffset, at: now)
         var batches = Batches()
         var noted = 0
         for (position, entry) in entries.enumerated() {

@@ -25,6 +25,7 @@ public final class Partition {
     /// This replica follows, and heard last of a leader then; nil: it has one, or never had.
     var leaderlessSince: Instant?
     var waiters = WaitList()
+    var recentAppends = RecentAppends()
     /// The last search for another node.
     let finishedSearch = FinishedSearch()
     var refusedBeginnings = RefusedBeginnings()

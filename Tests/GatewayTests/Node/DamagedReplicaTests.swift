@@ -148,6 +148,7 @@ private final class DamagedPartition: PartitionScript {
         if mutant != nil { return #expect(try script.committed(on: 1).contains("c=third")) }
         #expect(script.count(\.repairedSegments, on: 1) == 0)
         let source = try #require(script.partition(on: 2))
+        #expect(source.isLeading, "node 2 serves the consumers meanwhile")
         #expect(source.cleaningUrgency(at: source.environment.clock.wallTime) == 2, "the source is asked to compact")
         source.clean(at: source.environment.clock.wallTime, CleaningMeans(keyBytesMax: 1 << 20, freeBytesMin: 0)) {}
         try script.awaitRepair(on: 1)
@@ -172,6 +173,43 @@ private final class DamagedPartition: PartitionScript {
         try script.cluster.advance(by: .seconds(10))
         // Each of the two cores has half of the rate, and one of them has the partition.
         #expect((200_000...1_200_000).contains(script.count(\.scrubbedBytes, on: 1)))
+    }
+
+    /// Node 3 was killed, so it has the entries but does not know that they are committed. It cannot learn that from a leader either.
+    @Test func twoLostManifestsAreReplacedWithoutALeader() throws {
+        let script = try DamagedPartition(on: [1, 2, 3])
+        try script.cluster.stop(3, checkpoints: false)
+        for node: Int32 in 1...2 {
+            try script.cluster.stop(node)
+            try #require(script.cluster.disks[node]).remove("\(script.directory)/manifest")
+        }
+        try script.cluster.start(1)
+        let reports = try #require(script.cluster.members[1]).cores.compactMap { $0.replication.memberReport(of: script.group) }
+        #expect(reports.count == 1, "a recovery does not count the closed replica as lost")
+        for node: Int32 in 2...3 { try script.cluster.start(node) }
+        try script.cluster.run(until: "both are repaired") {
+            (1...2).allSatisfy { script.partition(on: $0)?.highWatermark == 5 && script.problems(on: $0).isEmpty }
+        }
+        #expect(try script.committed(on: 1) == DamagedPartition.all)
+    }
+
+    @Test func aDirectoryThatDisappearsDuringWritesIsRebuilt() throws {
+        let script = try DamagedPartition(on: [1, 2, 3])
+        try PartitionLog.remove(try script.disk(of: 3), directory: script.directory)
+        try script.write("f", "later")
+        try script.awaitRepair(on: 3)
+        try script.cluster.stop(3)
+        try script.cluster.start(3)
+        #expect(try script.committed(on: 3) == DamagedPartition.all + ["f=later"])
+    }
+
+    @Test func onlyTheRecordsOfTheLastSecondsCountAsRecent() {
+        var recent = RecentAppends()
+        #expect(recent.first(at: .origin) == .max)
+        for second in 0...10 { recent.note(Int64(second), at: .origin + .seconds(second)) }
+        #expect(recent.first(at: .origin + .seconds(10)) == 8)
+        #expect(recent.first(at: .origin + .seconds(13)) == 10)
+        #expect(recent.first(at: .origin + .seconds(14)) == .max)
     }
 
     enum Loss: CaseIterable { case segment, endOfSegment, damagedManifest, manifest, everything }

@@ -59,10 +59,10 @@ final class ClusterFixture {
         members[id] = Member(environment: environment, node: node, cores: try (0..<2).map { try node.makeCore($0) })
     }
 
-    /// Checkpoints all Raft groups of the node, then ends its process.
-    func stop(_ id: Int32) throws {
+    /// Ends the node's process, by default after a checkpoint of all its Raft groups.
+    func stop(_ id: Int32, checkpoints: Bool = true) throws {
         let member = try #require(members[id])
-        member.node.checkpointAll {}
+        if checkpoints { member.node.checkpointAll {} }
         settle()
         member.node.close()
         members[id] = nil

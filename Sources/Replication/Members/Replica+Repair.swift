@@ -1,0 +1,26 @@
+public import Environment
+public import Raft
+
+// What Raft's host does for the repair of damaged replicas.
+
+extension Replica {
+    /// Starts a transfer of the leadership to the first of these nodes whose voter is in sync, if this replica leads.
+    public func giveLeadership(toOneOf nodes: [NodeID]) {
+        let inSync = membersInSync
+        guard raft.role == .leader, let target = nodes.lazy.compactMap({ node in inSync.first { $0.id.node == node } }).first else {
+            return
+        }
+        _ = core.transfer(self, to: target.id)
+    }
+
+    /// For a while, this replica hands neither the leadership nor consumers to a node.
+    public func noteDamaged(on node: NodeID, for duration: Duration) { damagedUntil[node] = core.environment.clock.now + duration }
+
+    public func isDamaged(on node: NodeID) -> Bool { damagedUntil[node].map { core.environment.clock.now < $0 } ?? false }
+
+    /// Another member knows that this entry is committed.
+    public func noteCommitted(_ position: LogPosition) {
+        raft.noteCommitted(position)
+        core.markDirty(self)
+    }
+}
