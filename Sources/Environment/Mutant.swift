@@ -153,6 +153,10 @@ public enum Mutant: String, CaseIterable, Sendable {
     case markerEndsNextTransaction
     /// A new transaction coordinator keeps a transaction in doubt although it has just allowed a write to it.
     case transactionStaysInDoubt
+    /// A node whose disk hangs keeps its leaderships.
+    case slowDiskKeepsLeadership
+    /// The journal recycles the files that an erasure has emptied, with the deleted records still in them.
+    case erasedJournalFileRecycled
     /// In the simulator: a paused node never learns that a client has disconnected.
     case disconnectLostWhilePaused
     /// In the simulator: the checkers compare replicas of deleted partitions.

@@ -8,15 +8,27 @@ extension Journal {
 
     /// Writes and syncs what waits, as much as one sync may carry, then tells the client; comes again if more waits.
     func flush() {
-        let batches = shared.withLock { $0.take(bytesMax: limits.syncBytesMax) }
+        let (batches, step, wantsProbe) = shared.withLock { shared in
+            let batches = shared.take(bytesMax: limits.syncBytesMax)
+            shared.meter.allow(bytes: batches.reduce(0) { $0 + $1.bytes })
+            defer { (shared.erasureStep, shared.wantsProbe) = (nil, false) }
+            return (batches, shared.erasureStep, shared.wantsProbe)
+        }
+        let flushed: Bool
         do throws(JournalError) {
-            try writer.withLock { writer throws(JournalError) in
-                let written = try writer.write(batches)
+            flushed = try writer.withLock { writer throws(JournalError) in
+                let written = try writer.write(batches, erasing: step)
                 if mutant == .answerBeforeSync { complete(batches) }
                 if let written { try writer.sync(written, clock: clock) }
+                return written != nil
             }
         } catch { return stop(error) }
         if mutant != .answerBeforeSync { complete(batches) }
+
+        var probed = false
+        do throws(JournalError) {
+            if wantsProbe { probed = try writer.withLock { writer throws(JournalError) in try writer.probe() } }
+        } catch { return stop(error) }
 
         let freeBytes: Int64?
         // If the disk cannot tell, the estimate stands; it will be asked again before anything is refused.
@@ -24,7 +36,9 @@ extension Journal {
         do throws(JournalError) {
             if let freeBytes { try writer.withLock { writer throws(JournalError) in try writer.noteFree(freeBytes) } }
         } catch { return stop(error) }
-        let (statistics, wanted, prepared) = writer.withLock { ($0.statistics, $0.takeCheckpointNews(), $0.preparedBytes) }
+        let (statistics, wanted, prepared, erasure) = writer.withLock {
+            ($0.statistics, $0.takeCheckpointNews(), $0.preparedBytes, $0.erasure.status)
+        }
         let bytes = batches.reduce(0) { $0 + $1.bytes }
         let (more, sync) = shared.withLock { shared in
             shared.waitingBytes -= bytes
@@ -32,8 +46,10 @@ extension Journal {
             shared.statistics = statistics
             shared.preparedBytes = prepared
             if let freeBytes { shared.noteFree(freeBytes, copying: bytes) }
-            shared.scheduled = !(shared.control.isEmpty && shared.bulk.isEmpty)
-            return (shared.scheduled, sync)
+            shared.erasure = erasure
+            shared.meter.end(at: clock?.now, flushed: flushed, probed: probed)
+            shared.scheduled = false
+            return (shared.hasWork && shared.schedule(clock), sync)
         }
         if sync >= Self.slowSync { client.syncWasSlow(sync) }
         if more { lane.run { self.flush() } }

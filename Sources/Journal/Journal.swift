@@ -21,6 +21,21 @@ public final class Journal: Sendable {
         /// Bytes that find their place on a full disk: in the newest segment file, which is filled ahead of the writes, or in ``SpaceReserve``.
         var preparedBytes: Int64
         var statistics: JournalStatistics
+        var erasure: ErasureStatus
+        /// For the next flush.
+        var erasureStep: ErasureRound.Step?
+        var wantsProbe = false
+        var meter = DiskMeter()
+
+        var hasWork: Bool { !control.isEmpty || !bulk.isEmpty || erasureStep != nil || wantsProbe }
+
+        /// - Returns: whether the caller must queue a job.
+        mutating func schedule(_ clock: (any Environment.Clock)?) -> Bool {
+            guard !scheduled else { return false }
+            scheduled = true
+            meter.begin(at: clock?.now)
+            return true
+        }
 
         /// Whether a batch finds its place there, behind those that wait.
         func isPrepared(for batch: JournalBatch) -> Bool {
@@ -45,7 +60,8 @@ public final class Journal: Sendable {
         clock: (any Environment.Clock)?, client: any JournalClient
     ) {
         let statistics = writer.statistics
-        self.shared = Mutex(Shared(freeBytes: freeBytes, preparedBytes: writer.preparedBytes, statistics: statistics))
+        self.shared = Mutex(
+            Shared(freeBytes: freeBytes, preparedBytes: writer.preparedBytes, statistics: statistics, erasure: writer.erasure.status))
         self.writer = Mutex(writer)
         self.disk = disk
         self.lane = lane
@@ -70,7 +86,7 @@ public final class Journal: Sendable {
         var recovery = JournalRecovery(disk: disk, directory: directory, acceptsTornTail: mutant == .tornTailAccepted)
         try recovery.scan()
         let groups = try recovery.groups()
-        var writer = try JournalWriter(recovery, limits: limits, random: random)
+        var writer = try JournalWriter(recovery, limits: limits, random: random, mutant: mutant)
         let freeBytes: Int64
         do { freeBytes = try disk.freeBytes() } catch { throw JournalError(error) }
         try writer.noteFree(freeBytes)
@@ -101,8 +117,7 @@ public final class Journal: Sendable {
             }
             shared.waitingBytes += batch.bytes
             shared.freeBytes -= 2 * Int64(batch.bytes)
-            defer { shared.scheduled = true }
-            return !shared.scheduled
+            return shared.schedule(clock)
         }
         if schedule { lane.run { self.flush() } }
     }
@@ -124,6 +139,46 @@ public final class Journal: Sendable {
         // Only now is the disk asked: what was released meanwhile counts.
         do { shared.noteFree(try disk.freeBytes()) } catch { throw JournalError(error) }
         if shared.freeBytes - Int64(bytes) < reserve { throw .noSpace(free: shared.freeBytes) }
+    }
+
+    /// Has the worker thread do something besides writing batches.
+    private func request(_ change: (inout Shared) -> Void) {
+        let schedule = shared.withLock { shared in
+            guard shared.stopped == nil else { return false }
+            change(&shared)
+            return shared.schedule(clock)
+        }
+        if schedule { lane.run { self.flush() } }
+    }
+
+    /// Begins to replace all files of the journal, so that the released entries in them leave the disk. The host then checkpoints
+    /// ``ErasureStatus/pinning`` and calls ``continueErasure(moving:)`` until ``ErasureStatus/rounds`` rises. A round waits while the disk is
+    /// below its reserve.
+    public func beginErasure() { request { $0.erasureStep = ErasureRound.Step(beginsRound: true) } }
+
+    /// Takes the next step of a round.
+    /// - Parameter groups: no checkpoint can release their entries, so these are copied to the new files.
+    public func continueErasure(moving groups: [GroupID] = []) {
+        request { shared in
+            var step = shared.erasureStep ?? ErasureRound.Step()
+            step.groupsToMove.formUnion(groups)
+            shared.erasureStep = step
+        }
+    }
+
+    public var erasure: ErasureStatus { shared.withLock { $0.erasure } }
+
+    /// Times a small write and its sync. The result appears in ``takeActivity()``.
+    public func probe() { request { $0.wantsProbe = true } }
+
+    /// How long writes took since the last call. Empty if the journal has no clock.
+    public func takeActivity() -> DiskActivity {
+        shared.withLock { shared in
+            guard let clock else { return DiskActivity() }
+            var activity = shared.meter.take(at: clock.now)
+            if shared.waitingBytes > 0 { activity.hasFlush = true }
+            return activity
+        }
     }
 
     /// Bytes submitted and not yet written: what back-pressure looks at.

@@ -64,7 +64,8 @@ extension NodeCore {
         let disk = node.environment.disk
         do throws(DiskError) {
             guard try disk.exists(Node.partitionsDirectory) else { return [] }
-            return try disk.list(Node.partitionsDirectory).compactMap { UInt64($0).map { GroupID($0) } }
+            // The directory of an incoming snapshot has a suffix after the group's id.
+            return try disk.list(Node.partitionsDirectory).compactMap { UInt64($0.prefix { $0 != "." }).map { GroupID($0) } }
         } catch {
             node.environment.log(.warning, "cannot check for leftover files of deleted partitions: \(error)")
             return []

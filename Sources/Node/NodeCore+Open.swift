@@ -148,7 +148,7 @@ extension NodeCore {
             group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
             firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
         partition.replica = replica
-        if record.replicas.first == node.configuration.id { replica.campaign() }
+        if SlowDiskAvoidance(replication).firstCandidate(among: record.replicas) == node.configuration.id { replica.campaign() }
     }
 
     /// Those that all partitions of a topic have.

@@ -25,6 +25,10 @@ public final class NodeCore: CoreBody {
     private var tailShare = 0
     let rebalances: RebalanceMeter
     var watch = PeerWatch()
+    /// Only the home core has these two.
+    var diskWatch: DiskWatch?
+    private var journalEraser: JournalEraser?
+    private let segmentEraser: SegmentEraser
     var majorities = MajorityWatch()
     var absences: AbsenceWatch
     var nextSteering: Instant
@@ -55,6 +59,8 @@ public final class NodeCore: CoreBody {
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
             mutant: node.configuration.mutant)
         gateway = GatewayCore(index: index, shared: node.gateway, engine: engine, budget: node.budget)
+        segmentEraser = SegmentEraser(node, replication, engine, at: nextSteering)
+        if isHome { (diskWatch, journalEraser) = (DiskWatch(node), JournalEraser(node, at: nextSteering)) }
         if index == GatewayShared.owner(of: .metadata, cores: node.environment.cores.coreCount) {
             try openMetadata()
         }
@@ -72,6 +78,8 @@ public final class NodeCore: CoreBody {
         replication.turnBegins()
         node.inboxes[index].drain(for: self)
         gateway.beginTurn(at: now)
+        let erasureNext = Instant.earliest(journalEraser?.look(at: now), segmentEraser.look(at: now))
+        let diskNext = Instant.earliest(erasureNext, diskWatch?.look(featureLevel: replication.featureLevel, at: now))
         let coordinatorsNext = Instant.earliest(gateway.coordinators.timePassed(at: now), gateway.transactions.timePassed(at: now))
         let replicationNext = replication.turn(at: now)
         let peersNext = Instant.earliest(meetPeers(at: now), steerGroups(at: now))
@@ -85,7 +93,7 @@ public final class NodeCore: CoreBody {
             node.note(waitsForSpace: hasNotedFullDisk, on: index)
         }
         return Instant.earliest(
-            Instant.earliest(coordinatorsNext, replicationNext),
+            Instant.earliest(diskNext, Instant.earliest(coordinatorsNext, replicationNext)),
             Instant.earliest(
                 peersNext,
                 Instant.earliest(

@@ -75,8 +75,16 @@ public final class Replica {
     /// The cluster's, as far as this node has heard: says in which version records and images are written (``FormatVersions``).
     public var featureLevel: Int16 { core.featureLevel }
     public var members: [ReplicaStatus] { raft.replicas }
-    /// The other voters that lack next to nothing, as the leader knows them; none elsewhere.
-    public var membersInSync: [ReplicaStatus] { raft.replicas.filter { $0.isVoter && core.isClose($0, in: self) } }
+    /// The other voters that lack next to nothing and have healthy disks, as the leader knows them; none elsewhere.
+    public var membersInSync: [ReplicaStatus] {
+        raft.replicas.filter { $0.isVoter && core.isClose($0, in: self) && !core.slowDisks.slow.contains($0.id.node) }
+    }
+    /// Whether this node's disk is much slower than those of the other nodes.
+    public var hasSlowDisk: Bool { core.slowDisks.slow.contains(node) }
+    /// Whether the journal has committed entries that a checkpoint, now or later, will release.
+    public var awaitsCheckpoint: Bool { checkpointing || raft.applied > checkpointed.index || !stalled.isEmpty }
+    /// Whether the last checkpoint failed, or could not remove its obsolete files.
+    public var hasFailedCheckpoint: Bool { hasToldOfCheckpoint }
     /// It is so far behind that it gets a snapshot.
     public var isFetchingSnapshot: Bool { fetch != nil }
     /// The last entry of the log, committed or not.

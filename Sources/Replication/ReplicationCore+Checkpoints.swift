@@ -11,7 +11,7 @@ extension ReplicationCore {
     ///   - done: called on the background lane when all of them have run.
     public func checkpoint(_ groups: [GroupID], always: Bool = false, then done: (@Sendable () -> Void)? = nil) {
         for group in groups {
-            guard let replica = replicas[group], !replica.checkpointing, !replica.isBusyWithSnapshot,
+            guard let replica = replicas[group], !replica.checkpointing, !replica.isBusyWithSnapshot, replica.raft.isAppliedDurable,
                 always || replica.raft.applied > replica.checkpointed.index,
                 let mark = replica.raft.mark(at: replica.raft.applied),
                 let checkpoint = replica.machine.beginCheckpoint(mark)

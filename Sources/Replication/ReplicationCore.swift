@@ -20,6 +20,8 @@ public final class ReplicationCore {
     var presence: Presence
     /// Counts its changes.
     public internal(set) var presenceVersion = 0
+    /// Set by ``SlowDiskAvoidance``.
+    var slowDisks = SlowDisks()
     /// Groups that are not driven here any more, and whose files are still there.
     public private(set) var leaving: Set<GroupID> = []
     /// Of groups led here, as they were steered last: who shall have a complete replica and has none.
@@ -107,6 +109,7 @@ public final class ReplicationCore {
         let raft = try RaftGroup(id: voter, recovered: recovered, limits: limits.raft, random: random.fork(), mutant: mutant)
         let replica = Replica(group: group, machine: machine, raft: raft, checkpointed: recovered.mark, core: self)
         replicas[group] = replica
+        adaptToSlowDisk(replica)
         if restartsJournal { submissions.restart(group, after: recovered.mark.position) }
         resume(replica)
         if raft.needsTicks {
@@ -191,6 +194,7 @@ public final class ReplicationCore {
     }
 
     private func process(_ replica: Replica, at now: Instant) {
+        adaptToSlowDisk(replica)
         let before = replica.raft.look()
         guard before.hasReady else { return announceRole(replica, before, at: now) }
         replica.raft.takeReady(into: &ready)
@@ -214,6 +218,10 @@ public final class ReplicationCore {
             if !after.needsTicks { replica.raft.compact(to: replica.raft.applied) }
         }
         if after.hasReady { markDirty(replica) }
+    }
+
+    func adaptToSlowDisk(_ replica: Replica) {
+        if !slowDisks.slow.isEmpty { SlowDiskAvoidance(self).adapt(replica) }
     }
 
     // MARK: - Applying
@@ -352,6 +360,8 @@ public final class ReplicationCore {
         for message in frame.messages {
             guard let replica = replicas[message.group] else { continue }
             var message = message.message
+            adaptToSlowDisk(replica)
+            if slowDisks.discards(message.kind, for: replica, hasMemory: hasMemory(for: replica)) { continue }
             if case .append(var append) = message.kind, !append.entries.isEmpty {
                 // Entries that could not be journaled are dropped here: the leader sends them again.
                 guard takes(append.entries, of: replica.group) else { continue }
@@ -361,7 +371,7 @@ public final class ReplicationCore {
                 message.kind = .append(append)
             }
             if case .timeoutNow = message.kind { replica.giver = (message.from.node, environment.clock.now) }
-            replica.raft.step(message)
+            replica.raft.step(message, resends: replica.group == .metadata || !slowDisks.stalled.contains(message.from.node))
             markDirty(replica)
         }
     }

@@ -6,6 +6,8 @@ extension Simulation {
     public static func catches(_ mutant: Mutant) -> Bool {
         switch mutant {
         case .commitOlderTerm, .newcomerVotes: false
+        // `SlowDiskTests` and `ErasureTests` show these.
+        case .slowDiskKeepsLeadership, .erasedJournalFileRecycled: false
         // Scripted regression tests show these.
         case .learnerNeverAsksForLeader, .fetchedHeadEvicted, .staleHeadRequestedAgain, .snapshotsFetchedByGroupID,
             .lostSnapshotRecordsAwaited, .checkpointNameNotSynced, .epochEntryNotCounted, .emptyPartitionAcceptsAnySequence,

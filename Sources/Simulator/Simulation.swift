@@ -70,7 +70,8 @@ extension SimulatedWorld {
         queue.post(after: 1, .audit)
         queue.post(after: 1, .dials)
         queue.post(after: 1_000_000_000, .fault)
-        try run(until: profile.duration.nanosecondsSaturating)
+        var sickDisks = SickDisks(self)
+        try sickDisks.run(until: profile.duration.nanosecondsSaturating)
         calm()
         answersDue = queue.now + recoveryTime
         if let failure { throw failure }
@@ -149,6 +150,8 @@ extension SimulatedWorld {
             throw SimulationFailure(.liveness, "client \(stuck), \(type(of: clients[stuck])), still waits for an acknowledgement")
         }
         try awaitFeatureLevel()
+        var sickDisks = SickDisks(self)
+        try sickDisks.verifyWorkGoesOn()
         try awaitFollowers()
         try compareReplicas()
         for group in groups { try verify(group) }

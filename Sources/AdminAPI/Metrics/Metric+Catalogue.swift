@@ -199,11 +199,13 @@ extension Metric {
     static let journalBytes = Metric(.gauge, "martlet_journal_bytes", help: "Bytes that the journal holds.")
     static let journalPending = Metric(
         .gauge, "martlet_journal_uncheckpointed_bytes", help: "Bytes of journal entries that a restart would have to replay.")
+    static let slowDisk = Metric(
+        .gauge, "martlet_disk_slow", help: "1 while this node's disk hangs or is much slower than those of the other nodes, else 0.")
 
     static let replication = [
         raftGroups, underReplicated, elections, termMax, commitDuration, followerLag, snapshotsComing, snapshotsInstalled,
         snapshotBytesSent, journalSync, journalWritten,
-        journalBytes, journalPending,
+        journalBytes, journalPending, slowDisk,
     ]
 
     // MARK: Process, under the names that all of Prometheus' clients have for them

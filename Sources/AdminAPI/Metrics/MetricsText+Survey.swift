@@ -250,5 +250,7 @@ extension MetricsText {
         add(journal.totalBytes)
         begin(.journalPending)
         add(journal.uncheckpointedBytes)
+        begin(.slowDisk)
+        add(survey.node.problems.all.contains { $0.kind == .slowDisk } ? 1 : 0)
     }
 }

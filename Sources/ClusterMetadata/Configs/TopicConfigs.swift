@@ -86,7 +86,7 @@ public enum TopicConfigs {
         ),
         topic(
             "file.delete.delay.ms", .long, "60000", .atLeast(0), broker: "log.segment.delete.delay.ms",
-            "How long the file of a deleted segment stays on disk."),
+            "In Kafka, how long the file of a deleted segment stays on disk. In Martlet, limits.disk.erasure-max-ms bounds that time."),
         topic(
             "flush.messages", .long, longest, .atLeast(1), broker: "log.flush.interval.messages",
             "In Kafka, the number of records after which a sync is forced. In Martlet, every acknowledged record is already synced."),

@@ -3,6 +3,7 @@ public struct Limits: Sendable {
     public var memory = MemoryLimits()
     public var raft = RaftLimits()
     public var journal = JournalLimits()
+    public var disk = DiskLimits()
     public var recordLog = RecordLogLimits()
     public var connections = ConnectionLimits()
     /// Bytes of records in one Fetch answer (Kafka: `fetch.max.bytes`). The first batch goes whole even if it is larger.

@@ -10,6 +10,8 @@ struct JournalWriter: Sendable {
     private var random: SeededRandom
     private(set) var index: JournalIndex
     private(set) var statistics = JournalStatistics()
+    private(set) var erasure: ErasureRound
+    private let mutant: Mutant?
 
     private var segment: UInt64
     private var file: any DiskFile
@@ -40,7 +42,9 @@ struct JournalWriter: Sendable {
     }
 
     /// Makes the recovered journal ready for writing: the tail durable, unused files spare, a segment open.
-    init(_ recovery: JournalRecovery, limits: JournalLimits, random: SeededRandom) throws(JournalError) {
+    init(_ recovery: JournalRecovery, limits: JournalLimits, random: SeededRandom, mutant: Mutant? = nil) throws(JournalError) {
+        self.mutant = mutant
+        erasure = ErasureRound(hasFiles: recovery.tail != nil)
         disk = recovery.disk
         directory = recovery.directory
         self.limits = limits
@@ -117,14 +121,17 @@ struct JournalWriter: Sendable {
 
     /// Writes what the batches hold, and what has to move out of the oldest segment, with one gathered write.
     /// - Returns: what ``sync(_:)`` wants; nil if there was nothing to write.
-    mutating func write(_ batches: [JournalBatch]) throws(JournalError) -> Written? {
+    mutating func write(_ batches: [JournalBatch], erasing step: ErasureRound.Step? = nil) throws(JournalError) -> Written? {
         var flush = FlushWriter()
-        let reappended = try reappends()
+        var reappended: [JournalBatch.Operation] = []
+        if let step { reappended = try erase(step) }
+        if reappended.isEmpty, !batches.isEmpty { reappended = try reappends() }
         for operation in reappended { flush.add(operation) }
         let reappendedBytes = reappended.isEmpty ? 0 : flush.length
         for batch in batches {
             for operation in batch.operations {
                 if let law = index.admit(operation) { throw .stopped(reason: law) }
+                erasure.note(operation)
                 flush.add(operation)
             }
         }
@@ -250,7 +257,10 @@ struct JournalWriter: Sendable {
             let path = directory + "/" + SegmentName.segment(number)
             index.forgetOldestSegment()
             let spare = directory + "/" + SegmentName.spare(number)
-            if spares.count < limits.spareSegmentsMax, !spares.contains(spare), try disk.open(path, .read).size() <= limits.segmentBytes {
+            let isReusable = !erasure.deletes(number) || mutant == .erasedJournalFileRecycled
+            if isReusable, spares.count < limits.spareSegmentsMax, !spares.contains(spare),
+                try disk.open(path, .read).size() <= limits.segmentBytes
+            {
                 try disk.rename(path, to: spare)
                 spares.append(spare)
             } else {
@@ -258,6 +268,40 @@ struct JournalWriter: Sendable {
                 statistics.segmentsRemoved += 1
             }
         }
+        if case .emptying(let below) = erasure.phase, index.segments.first?.number ?? below >= below {
+            try disk.syncDirectory(directory)
+            erasure.end()
+        }
+    }
+
+    /// Takes a step of an erasure round, if the disk has space for it.
+    /// - Returns: what the next flush must write for it.
+    private mutating func erase(_ step: ErasureRound.Step) throws(JournalError) -> [JournalBatch.Operation] {
+        if step.beginsRound { erasure.request() }
+        guard erasure.phase != .idle else { return [] }
+        let spareBytes: Int64
+        do throws(DiskError) {
+            // A full disk needs the preallocated space of the current file.
+            spareBytes = try disk.freeBytes() - limits.freeBytesReserve - Int64(limits.growthBytes)
+            guard spareBytes > 0 else { return [] }
+            // Recovery expects a flush in every segment, so an empty one gets the filler first.
+            if erasure.phase == .requested, end > 0 {
+                while let spare = spares.popLast() { try disk.remove(spare) }
+                try beginSegment()
+                erasure.begin(at: segment)
+            }
+        } catch { throw JournalError(error) }
+        let moves = erasure.moves(of: step.groupsToMove, in: index, bytesMax: Self.erasureBytesMax, freeBytes: spareBytes)
+        return moves.isEmpty ? erasure.filler(in: index).map { [$0] } ?? [] : try operations(for: moves)
+    }
+
+    private static let erasureBytesMax: Int64 = 1 << 20
+
+    /// - Returns: whether the disk was measured.
+    func probe() throws(JournalError) -> Bool {
+        do throws(DiskError) {
+            return try DiskProbe.run(on: disk, in: directory, freeBytesMin: limits.freeBytesReserve)
+        } catch { throw JournalError(error) }
     }
 
     /// What has to move out of the oldest segment, read back.
@@ -268,6 +312,10 @@ struct JournalWriter: Sendable {
         }
         let moves = index.reappends(limits: limits)
         if moves.isEmpty { reappendPause = 16 }
+        return try operations(for: moves)
+    }
+
+    private func operations(for moves: [JournalIndex.Reappend]) throws(JournalError) -> [JournalBatch.Operation] {
         var reader = EntryReader(disk: disk, directory: directory)
         var result: [JournalBatch.Operation] = []
         for move in moves {

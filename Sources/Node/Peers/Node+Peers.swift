@@ -46,6 +46,7 @@ extension Node {
         case .memberReport, .refound, .led: members.asked(question, number: number, by: peer)
         case .addresses: addresses.asked(question, number: number, by: peer)
         case .sync: hearSync(question, from: peer)
+        case .disk: inboxes[home].post { $0.diskWatch?.hear(question, from: peer) }
         case .cleaned: hearCleaned(question, from: peer)
         case .clientTraces: tellTraces(question, number: number, to: peer)
         case .leave: take(leave: question, number: number, from: peer)

@@ -17,6 +17,8 @@ enum QuestionKind: UInt8 {
     case joinTransaction = 138
     case openTransaction = 139
     case clientTraces = 140
+    /// A notification: see ``DiskReport``.
+    case disk = 150
 
     init?(of question: ByteBuffer) {
         guard let number = question.getInteger(at: question.readerIndex, as: UInt8.self) else { return nil }

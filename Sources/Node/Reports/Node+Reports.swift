@@ -16,6 +16,9 @@ extension Node {
 
     public var journalStatistics: JournalStatistics { journal.statistics }
 
+    /// Bytes that the journal has accepted and not yet synced.
+    public var journalWaitingBytes: Int { journal.waitingBytes }
+
     /// Asks every core, and hands over the answers when all are in.
     func ask<Answer: Sendable>(_ question: @escaping @Sendable (NodeCore) -> Answer, _ done: @escaping @Sendable ([Answer]) -> Void) {
         let answers = Answers<Answer>(count: inboxes.count)

@@ -8,6 +8,7 @@ extension RaftGroup {
     public mutating func campaign(prompt: Bool = false) {
         guard violation == nil, role != .leader, mayCampaign else { return }
         isQuiescent = false
+        guard !defersToOthers else { return }
         if prompt { promptCampaigns = 3 }
         startCampaign()
     }
@@ -51,6 +52,7 @@ extension RaftGroup {
             ? Rare(Belated(candidate: message.from, term: message.term, last: last)) : .missing
         // A refusal carries our term, so that a candidate left behind learns it.
         send(to: message.from, term: grant ? message.term : term, .preVoteResponse(granted: grant))
+        guard !defersToOthers else { return }
         // It was first in line, and lacks something: the next need not wait for its turn.
         if promptCampaigns > 0, role == .follower, leader == nil, mayCampaign, !last.isAtLeastAsUpToDate(as: log.last) { startCampaign() }
     }
@@ -103,7 +105,7 @@ extension RaftGroup {
 
     /// The leader hands over to us: no pre-vote, since it agrees, and no lease, since it has ended it.
     mutating func receiveTimeoutNow() {
-        guard role != .leader, mayCampaign else { return }
+        guard role != .leader, mayCampaign, !defersToOthers else { return }
         isQuiescent = false
         becomeCandidate(transfer: true)
     }

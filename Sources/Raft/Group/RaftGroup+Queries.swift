@@ -39,6 +39,13 @@ extension RaftGroup {
     /// Another member as the leader sees it; nil elsewhere, and for who is no member.
     public func replica(_ id: VoterID) -> ReplicaStatus? { leading.progressIndex(id).map { status(leading.progress[$0]) } }
 
+    /// Whether this leader is handing its leadership to another member.
+    public var isTransferring: Bool { leading.transferTarget != nil }
+    /// Whether the journal has not yet confirmed everything that it was given.
+    public var hasPendingWrites: Bool { !writes.isEmpty }
+    /// Whether the journal has all applied entries.
+    public var isAppliedDurable: Bool { applied <= stable || mutant == .answerBeforeSync }
+
     /// Bytes of the entries in memory.
     public var logBytes: Int { log.byteCount }
     /// Whether there are entries in memory that are not applied.

@@ -53,7 +53,7 @@ extension RaftGroup {
     }
 
     /// Committed, and durable here: state never runs ahead of the journal it would be rebuilt from.
-    private var applicable: LogIndex { mutant == .answerBeforeSync ? commit : min(commit, stable) }
+    private var applicable: LogIndex { appliesBeforeSync || mutant == .answerBeforeSync ? commit : min(commit, stable) }
 
     private var hasUnjournaled: Bool { hardStateDirty || installed.isPresent || handedToJournal < log.last.index }
 

@@ -118,9 +118,14 @@ extension RaftGroup {
         if role == .leader { continueTransfer(member) }
     }
 
-    mutating func receiveHeartbeatResponse(_ readRound: UInt64, from sender: VoterID) {
+    mutating func receiveHeartbeatResponse(_ readRound: UInt64, from sender: VoterID, resends: Bool) {
         guard let i = leading.progressIndex(sender) else { return }
         leading.progress[i].isActive = true
+        if readRound > leading.progress[i].readRound && readRound <= leading.readRound {
+            leading.progress[i].readRound = readRound
+            finishReads()
+        }
+        guard resends else { return }
         leading.progress[i].isPaused = false
         let match = leading.progress[i].match
         if match < log.last.index || leading.progress[i].state == .probe { leading.wantsFlush = true }
@@ -131,10 +136,6 @@ extension RaftGroup {
             leading.progress[i].isPoked = true
         }
         leading.progress[i].matchAtHeartbeat = match
-        if readRound > leading.progress[i].readRound && readRound <= leading.readRound {
-            leading.progress[i].readRound = readRound
-            finishReads()
-        }
     }
 
     mutating func receiveSnapshotResponse(_ progress: SnapshotProgress, from sender: VoterID) {

@@ -3,7 +3,8 @@ import Environment
 /// The door for messages.
 extension RaftGroup {
     /// A message arrived. Whatever it is, it cannot trap; what is not for us or not well formed is dropped.
-    public mutating func step(_ message: RaftMessage) {
+    /// - Parameter resends: false if the sender cannot store entries now. Its heartbeat response then shows only that it is alive.
+    public mutating func step(_ message: RaftMessage, resends: Bool = true) {
         guard violation == nil, message.to == id, message.from != id, message.term < .limit else { return }
         if leaseRefuses(message) { return }
         switch message.kind {
@@ -17,10 +18,10 @@ extension RaftGroup {
         }
         if message.term < term { return refuseOldTerm(message) }
         if message.term > term { becomeFollower(message.term, leader: nil) }
-        stepInTerm(message)
+        stepInTerm(message, resends: resends)
     }
 
-    private mutating func stepInTerm(_ message: RaftMessage) {
+    private mutating func stepInTerm(_ message: RaftMessage, resends: Bool) {
         switch message.kind {
         case .preVote: break
         case .preVoteResponse(let granted):
@@ -44,7 +45,7 @@ extension RaftGroup {
         case .appendResponse(let response):
             if role == .leader { receiveAppendResponse(response, from: message.from) }
         case .heartbeatResponse(let readRound):
-            if role == .leader { receiveHeartbeatResponse(readRound, from: message.from) }
+            if role == .leader { receiveHeartbeatResponse(readRound, from: message.from, resends: resends) }
         case .snapshotResponse(let progress):
             if role == .leader { receiveSnapshotResponse(progress, from: message.from) }
         case .timeoutNow:

@@ -7,7 +7,7 @@ extension RaftGroup {
         guard needsTicks else { return }
         if role == .leader { return tickLeader() }
         electionElapsed += 1
-        if electionElapsed >= electionTimeout {
+        if electionElapsed >= electionTimeout + (defersToOthers ? Int32(clamping: 4 * limits.electionTicks) : 0) {
             if mayCampaign { return startCampaign() }
             leader = nil
             restartElectionTimer()

@@ -7,7 +7,8 @@ public import Environment
 /// most a few messages per member, however much was proposed in it.
 ///
 /// Safety rests on what leaves when: whatever binds this member (a vote, a request for votes, an accepted append) leaves only after the journal
-/// has it (``Ready/messagesAfterPersist``), and only durable entries count for a commit and are given out to be applied.
+/// has it (``Ready/messagesAfterPersist``), and only durable entries count for a commit and, unless ``appliesBeforeSync`` is set,
+/// are given out to be applied.
 public struct RaftGroup: Sendable {
     public let id: VoterID
     let limits: RaftLimits
@@ -64,6 +65,11 @@ public struct RaftGroup: Sendable {
     var offerIsNew = false
     /// The host puts a snapshot in place: until it is there this member must not come to lead.
     var isInstalling = false
+    /// Set by the host: this member campaigns only when the others have failed to elect a leader for several election timeouts.
+    public var defersToOthers = false
+    /// Set by the host: committed entries are given out before they are durable here. The host must not checkpoint such a state
+    /// (``isAppliedDurable``).
+    public var appliesBeforeSync = false
     /// A newcomer's: what it must have before it has a say.
     var arrival = Rare<LogPosition>.missing
 

@@ -138,7 +138,7 @@ extension ReplicationCore {
 
     private func handOver(_ replica: Replica, to node: NodeID?) -> Bool {
         if let giver = replica.giver, giver.node == node, environment.clock.now < giver.at + Self.returnMin { return false }
-        guard let node, node != voter.node, presence.isHere(node),
+        guard let node, node != voter.node, presence.isHere(node), !slowDisks.slow.contains(node),
             let target = replica.raft.replicas.first(where: { $0.id.node == node && $0.isVoter && $0.state == .replicate }),
             target.match.rawValue + Self.lagMax >= replica.raft.last.index.rawValue
         else { return false }
@@ -163,12 +163,18 @@ extension ReplicationCore {
         for group in groups {
             guard let replica = replicas[group], replica.raft.role == .leader else { continue }
             let heirs = replica.raft.replicas.filter { $0.isVoter && $0.isActive && !nodes.isLost($0.id.node) }
-            // Of those that lack least; in turn, so that not all goes to one.
-            guard let best = heirs.map(\.match).max() else { continue }
-            let complete = heirs.filter { $0.match == best }
+            guard !heirs.isEmpty else { continue }
             left += 1
-            _ = transfer(replica, to: complete[Int(group.rawValue % UInt64(complete.count))].id)
+            let healthy = heirs.filter { !slowDisks.slow.contains($0.id.node) }
+            transfer(replica, toBestOf: healthy.isEmpty ? heirs : healthy)
         }
         return left
+    }
+
+    /// Transfers to one of the members that lack least. The choice varies with the group, so that not all go to one node.
+    func transfer(_ replica: Replica, toBestOf heirs: [ReplicaStatus]) {
+        guard let best = heirs.map(\.match).max() else { return }
+        let complete = heirs.filter { $0.match == best }
+        _ = transfer(replica, to: complete[Int(replica.group.rawValue % UInt64(complete.count))].id)
     }
 }

@@ -21,7 +21,12 @@ extension ReplicationCore {
 
     /// Has the living voters of a group without a leader campaign one after the other.
     func elect(_ replica: Replica) {
-        let voters = replica.raft.configuration.voters.filter { presence.isHere($0.node) }
+        adaptToSlowDisk(replica)
+        if replica.raft.defersToOthers {
+            replica.raft.forgetLeader()
+            return markDirty(replica)
+        }
+        let voters = slowDisks.candidates(of: replica.raft.configuration, presence)
         guard let place = voters.firstIndex(of: voter) else { return }
         let rank = (place + voters.count - Int(replica.group.rawValue % UInt64(voters.count))) % voters.count
         if rank == 0 {

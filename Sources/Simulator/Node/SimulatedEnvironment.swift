@@ -28,7 +28,7 @@ final class SimulatedEnvironment: NodeEnvironment {
 
     init(
         _ key: NodeKey, profile: Profile, queue: EventQueue, clock: SimulatedClock, disk: SimulatedDisk, archive: SimulatedStore?,
-        trace: Trace, random: SeededRandom
+        trace: Trace, random: SeededRandom, slowdown: DiskSlowdown? = nil
     ) {
         var random = random
         self.key = key
@@ -38,10 +38,13 @@ final class SimulatedEnvironment: NodeEnvironment {
         simulatedDisk = disk
         simulatedCores = SimulatedCores(
             count: profile.cores, key: key, queue: queue, delayMax: profile.wakeMax, random: random.fork())
-        journalLane = SimulatedLane(.journal, key: key, queue: queue, durationMax: profile.syncMax, random: random.fork())
-        backgroundLane = SimulatedLane(.background, key: key, queue: queue, durationMax: profile.backgroundMax, random: random.fork())
+        journalLane = SimulatedLane(
+            .journal, key: key, queue: queue, durationMax: profile.syncMax, random: random.fork(), slowdown: slowdown)
+        backgroundLane = SimulatedLane(
+            .background, key: key, queue: queue, durationMax: profile.backgroundMax, random: random.fork(), slowdown: slowdown)
         readLane = SimulatedLane(.read, key: key, queue: queue, durationMax: profile.syncMax, random: random.fork())
-        cleaningLane = SimulatedLane(.cleaning, key: key, queue: queue, durationMax: profile.backgroundMax, random: random.fork())
+        cleaningLane = SimulatedLane(
+            .cleaning, key: key, queue: queue, durationMax: profile.backgroundMax, random: random.fork(), slowdown: slowdown)
         self.archive = archive
         // A chance of their own: the lives of nodes without an archive do not depend on it.
         var chance = SeededRandom(seed: 0x4152_4348 ^ UInt64(key.node) << 32 ^ UInt64(key.life) << 16)

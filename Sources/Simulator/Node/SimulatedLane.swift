@@ -12,9 +12,11 @@ final class SimulatedLane: Lane {
     private let key: NodeKey
     private let queue: EventQueue
     private let durationMax: Int64
+    private let slowdown: DiskSlowdown?
     private let state: Mutex<State>
 
-    init(_ kind: LaneKind, key: NodeKey, queue: EventQueue, durationMax: Duration, random: SeededRandom) {
+    init(_ kind: LaneKind, key: NodeKey, queue: EventQueue, durationMax: Duration, random: SeededRandom, slowdown: DiskSlowdown? = nil) {
+        self.slowdown = slowdown
         self.kind = kind
         self.key = key
         self.queue = queue
@@ -28,6 +30,7 @@ final class SimulatedLane: Lane {
         let end = state.withLock { state -> Int64 in
             let duration = Int64.random(in: 0...durationMax, using: &state.random)
             state.freeAt = max(state.freeAt, now) + duration + 1
+            if let slowdown { state.freeAt = slowdown.delayed(state.freeAt) }
             return state.freeAt
         }
         queue.post(at: end, .job(key, kind, job))

@@ -9,6 +9,7 @@ final class SimulatedNode {
     private(set) var configuration: NodeConfiguration
     let clock: SimulatedClock
     private(set) var disk: SimulatedDisk
+    let slowdown = DiskSlowdown()
     private(set) var life = 0
     private(set) var alive: Alive?
     /// Its machine runs, whether or not the process does.
@@ -89,7 +90,7 @@ final class SimulatedNode {
         life += 1
         let environment = SimulatedEnvironment(
             key, profile: world.profile, queue: world.queue, clock: clock, disk: disk, archive: world.archive, trace: world.trace,
-            random: random.fork())
+            random: random.fork(), slowdown: slowdown)
         configuration.publisher = world.published.map { SimulatedPublisher(history: $0, lane: environment.publishingLane) }
         let node = try Node(
             configuration, environment: environment, peers: SimulatedLinks(network: world.network, environment: environment))

@@ -13,6 +13,8 @@ struct Profile: Sendable {
     var indexIntervalBytes = 4096
     var retentionBytes: Int64?
     var disk = DiskFaults()
+    /// See ``SickDisks``.
+    var hasSickDisks = false
 
     var producers = 2
     var consumers = 2

@@ -75,6 +75,7 @@ final class SimulatedWorld {
         if seed % 14 == 11, profile.traffic.carrying == .never { profile.traffic.carrying = .untilUpgrade }
         if seed.isMultiple(of: 7) { profile.traffic.guests = 1 }
         if seed % 5 == 2 { profile.traffic.isArchived = true }
+        SickDisks.adjust(&profile, isOn: seed % 9 == 5 && mutant == nil && lost == nil)
         adjust(&profile)
         profile.disk.copiesOnWrite = seed.isMultiple(of: 4)
         // A chance of its own, so that the rest of a seed's life does not depend on it.
@@ -93,7 +94,8 @@ final class SimulatedWorld {
         // What a release is that knows no compaction shows in half of the seeds.
         let former: ClosedRange<Int16> = chance.chance(0.5) ? 1...1 : 1...2
         let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
-        let features = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived ? recent : former
+        let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
+        let features = isRecent ? recent : former
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }

@@ -101,6 +101,13 @@ public final class ColdSegments {
         sendFor(segment, of: partition)
     }
 
+    func dropCopies(where isObsolete: (GroupID, ArchivedSegment) -> Bool) {
+        for (key, copy) in copies where isObsolete(key.group, key.segment) {
+            copies[key] = nil
+            byteCount -= copy.segment.segment.size
+        }
+    }
+
     private func keep(_ segment: ColdSegment, as key: Key) {
         while byteCount + segment.segment.size > bytesMax, let oldest = copies.min(by: { $0.value.usedAt < $1.value.usedAt }) {
             copies[oldest.key] = nil

@@ -12,6 +12,8 @@ extension Partition {
 
     func admitAsFollower(_ request: ReadRequest) throws(StorageError) -> ReadOutcome {
         if isRemoved { throw .notLeader(leader: nil) }
+        // A follower applies records only after its own sync. The error sends the client back to the leader.
+        if replica.hasSlowDisk { throw .notLeader(leader: nil) }
         if replica.leader != nil {
             if let epoch = request.currentLeaderEpoch {
                 if epoch < replica.term.leaderEpoch { throw .fencedLeaderEpoch }

@@ -47,6 +47,16 @@ extension LimitKeys {
         A connection is closed if an incomplete request receives no further byte for this long, because it holds memory that \
         others need.
         """,
+        "limits.disk.erasure-max-ms": """
+        The longest that any file of a running node holds a deleted record. Past the limit the node reports a problem.
+        """,
+        "limits.disk.recovery-ms": """
+        How long a disk that was slow must be healthy before its node leads again. Each relapse doubles the time, up to 16 times.
+        """,
+        "limits.disk.slow-sync-ms": """
+        A journal sync that takes less is never slow, however fast the other nodes are. A node whose syncs stay above the limit, \
+        and ten times above those of most other nodes, transfers its leaderships.
+        """,
         "limits.groups.deadlines-per-turn": """
         Deadlines that a shard processes in one turn. The rest wait for the next turn.
         """,

@@ -1,0 +1,12 @@
+/// Limits on how slow a node's disk may be, and on how long it may hold deleted records.
+public struct DiskLimits: Sendable {
+    /// A journal sync that takes less is never slow, however fast the other nodes are. A node whose syncs stay above the limit, and ten
+    /// times above those of most other nodes, transfers its leaderships.
+    public var slowSync: Duration = .milliseconds(50)
+    /// How long a disk that was slow must be healthy before its node leads again. Each relapse doubles the time, up to 16 times.
+    public var recovery: Duration = .seconds(30)
+    /// The longest that any file of a running node holds a deleted record. Past the limit the node reports a problem.
+    public var erasureMax: Duration = .seconds(600)
+
+    public init() {}
+}

@@ -1,0 +1,108 @@
+import ClusterMetadata
+import Coordination
+import Environment
+import Journal
+import NIOCore
+import Replication
+
+/// Runs the ``SlowDiskDetector`` of a node: feeds it the journal's timings and the peers' reports, and passes its verdict to the cores and
+/// to operators. Confined to the home core.
+struct DiskWatch {
+    /// Older nodes would log a warning for each report.
+    private static let featureLevel: Int16 = 10
+    /// How often a slow node tries again to transfer what it still leads.
+    private static let retryInterval: Duration = .milliseconds(300)
+    private static let problemKey = "slow disk"
+    private static let remedy = "check the disk and other programs that use it; if it does not recover, replace the disk or the node"
+
+    private let node: Node
+    private var detector: SlowDiskDetector
+    private var next = Instant.origin
+    private var nextRetry = Instant.origin
+    private var disks = SlowDisks()
+    private var problem: NodeProblem?
+
+    init(_ node: Node) {
+        self.node = node
+        detector = SlowDiskDetector(node.configuration.limits.disk)
+    }
+
+    /// Called in every turn. In a cluster the heartbeats between the nodes cause enough turns.
+    /// - Returns: when it needs a turn; nil if any later one will do.
+    mutating func look(featureLevel: Int16, at now: Instant) -> Instant? {
+        if now >= next {
+            // A little early, so that it never misses the turn of the next heartbeat.
+            next = now + SlowDiskDetector.interval * 9 / 10
+            let living = featureLevel >= Self.featureLevel ? node.nodes.living : []
+            let actions = detector.observe(node.journal.takeActivity(), living: living, at: now)
+            if actions.probes { node.journal.probe() }
+            if let report = actions.report {
+                for peer in living { node.peers.send(PeerFrame(notes: [.request(number: 0, report.encoded)]), to: peer) }
+            }
+            tellCores(at: now)
+            tellOperators()
+        }
+        return detector.isAlert ? next : nil
+    }
+
+    mutating func hear(_ bytes: ByteBuffer, from peer: NodeID) {
+        do throws(EntryCodingError) {
+            let now = node.environment.clock.now
+            detector.hear(try DiskReport(decoding: bytes), from: peer, at: now)
+            tellCores(at: now)
+        } catch {
+            node.environment.log(.warning, "cannot decode the disk report from node \(peer): \(error)")
+        }
+    }
+
+    private mutating func tellCores(at now: Instant) {
+        let own = node.configuration.id
+        let current = detector.disks(own: own)
+        guard current != disks || (current.slow.contains(own) && now >= nextRetry) else { return }
+        for peer in current.slow.symmetricDifference(disks.slow).sorted() where peer != own {
+            let state = current.slow.contains(peer) ? "has a slow disk, and gets no leaderships" : "no longer reports a slow disk"
+            node.environment.log(.info, "node \(peer) \(state)")
+        }
+        (disks, nextRetry) = (current, now + Self.retryInterval)
+        for inbox in node.replicationInboxes { inbox.post { SlowDiskAvoidance($0).adopt(current) } }
+    }
+
+    private mutating func tellOperators() {
+        let text: String? =
+            if let finding = detector.finding {
+                "the disk is slow: a journal sync took at least \(finding.latency.milliseconds) ms, against "
+                    + "\(max(1, finding.peerLatency.milliseconds)) ms on other nodes, so other nodes lead until it has been healthy for "
+                    + "\(detector.recovery.milliseconds / 1000) s"
+            } else if detector.isHanging {
+                "the disk is slow: a journal sync has been hanging for more than 10 s"
+            } else {
+                nil
+            }
+        guard text != problem?.text else { return }
+        problem = text.map { NodeProblem(.slowDisk, $0, remedy: Self.remedy) }
+        node.problems.set(Self.problemKey, problem)
+        node.environment.log(text == nil ? .info : .warning, text ?? "the disk is healthy again")
+    }
+}
+
+extension DiskReport {
+    /// A notification between nodes: it gets no response.
+    var encoded: ByteBuffer {
+        var writer = EntryWriter(capacity: 12)
+        writer.int(QuestionKind.disk.rawValue)
+        for flag in [isSuspect, isSlow, isStalled] { writer.flag(flag) }
+        writer.int(latency?.nanosecondsSaturating ?? -1)
+        return writer.buffer
+    }
+
+    init(decoding bytes: ByteBuffer) throws(EntryCodingError) {
+        var reader = EntryReader(bytes)
+        _ = try reader.int(UInt8.self)
+        self.init()
+        isSuspect = try reader.flag()
+        isSlow = try reader.flag()
+        isStalled = try reader.flag()
+        let nanoseconds = try reader.int(Int64.self)
+        latency = nanoseconds < 0 ? nil : .nanoseconds(nanoseconds)
+    }
+}

@@ -1,0 +1,90 @@
+import Environment
+import Journal
+import Replication
+
+/// The timing of erasure, derived from ``DiskLimits/erasureMax``.
+struct ErasureTimes {
+    /// Work is overdue this long after it arose.
+    let limit: Duration
+
+    /// Between two looks for work.
+    var interval: Duration { max(.milliseconds(10), limit / 20) }
+    /// Work waits this long, so that one pass covers many deletions. The other half of the limit is for the pass.
+    var delay: Duration { limit / 2 }
+
+    func problem(_ files: String) -> NodeProblem {
+        NodeProblem(
+            .erasureOverdue, "\(files) may hold records that were deleted more than \(limit.milliseconds / 1000) s ago",
+            remedy: "look in the node's log for a full, slow or failing disk; the node erases the records as soon as it can")
+    }
+}
+
+/// Has the journal replace its files, so that no record stays in them for longer than the limit. Confined to the home core.
+///
+/// It does not track deletions. A record is written before it is deleted, so a limit on its age in the journal covers every kind of deletion.
+/// A journal that got no entries since the last round is left alone.
+struct JournalEraser {
+    private static let stepInterval: Duration = .milliseconds(250)
+    private static let problemKey = "erasure of the journal"
+
+    private let node: Node
+    private let times: ErasureTimes
+    private var next: Instant
+    private var lookedAt: Instant
+    /// No record that waits for a round was written before this time.
+    private var recordsSince: Instant?
+    /// The round in progress: ``ErasureStatus/rounds`` before it, and when it becomes overdue.
+    private var round: (after: Int, deadline: Instant)?
+    private var isOverdue = false
+
+    init(_ node: Node, at now: Instant) {
+        self.node = node
+        times = ErasureTimes(limit: node.configuration.limits.disk.erasureMax)
+        (next, lookedAt) = (now + times.interval, now)
+        // The age of what a previous process wrote is unknown, so the first look begins a round.
+        if node.journal.erasure.hasRecords { recordsSince = now + (.zero - times.delay) }
+    }
+
+    /// - Returns: when to call it again.
+    mutating func look(at now: Instant) -> Instant {
+        guard now >= next else { return next }
+        let status = node.journal.erasure
+        if let round, status.rounds > round.after { self.round = nil }
+        recordsSince = status.hasRecords ? recordsSince ?? lookedAt : nil
+        if round != nil {
+            release(status.pinning)
+        } else if let since = recordsSince, now - since >= times.delay {
+            (round, recordsSince) = ((status.rounds, since + times.limit), nil)
+            node.journal.beginErasure()
+        } else if !status.moved.isEmpty {
+            for inbox in node.replicationInboxes { inbox.post { $0.checkpoint(status.moved) } }
+        }
+        noteOverdue(round.map { now > $0.deadline } ?? false)
+        lookedAt = now
+        next = now + (round == nil || isOverdue && status.pinning.isEmpty ? times.interval : min(Self.stepInterval, times.interval))
+        return next
+    }
+
+    /// Checkpoints the groups. The entries that no checkpoint can release are not known to be committed, and move to the new files.
+    private func release(_ groups: [GroupID]) {
+        let journal = node.journal
+        journal.continueErasure()
+        for (core, inbox) in node.replicationInboxes.enumerated() {
+            let own = groups.filter { node.gateway.owner(of: $0) == core }
+            guard !own.isEmpty else { continue }
+            inbox.post { replication in
+                let idle = own.filter { !(replication.replica($0)?.awaitsCheckpoint ?? false) }
+                replication.checkpoint(own)
+                if !idle.isEmpty { journal.continueErasure(moving: idle) }
+            }
+        }
+    }
+
+    private mutating func noteOverdue(_ isOverdue: Bool) {
+        guard isOverdue != self.isOverdue else { return }
+        self.isOverdue = isOverdue
+        let problem = isOverdue ? times.problem("the journal") : nil
+        node.problems.set(Self.problemKey, problem)
+        node.environment.log(isOverdue ? .warning : .info, problem?.text ?? "the erasure of the journal has caught up")
+    }
+}

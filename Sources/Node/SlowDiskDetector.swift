@@ -1,0 +1,184 @@
+import Environment
+import Journal
+import Replication
+
+/// What a node tells its peers about its disk, while any disk in the cluster is under suspicion.
+struct DiskReport: Equatable, Sendable {
+    /// Its syncs are above the limit. The peers respond by measuring their own disks.
+    var isSuspect = false
+    /// See ``SlowDisks/slow``.
+    var isSlow = false
+    /// See ``SlowDisks/stalled``.
+    var isStalled = false
+    /// The worst sync time of the last half second; nil if no probe completed in that time.
+    var latency: Duration?
+}
+
+/// Decides whether this node's disk is slow compared with those of its peers. Pure.
+///
+/// The node suspects its disk when syncs stay above a limit. Its peers then probe their disks, so that the comparison uses only writes from
+/// the same moment: an idle peer's last sync says nothing about a stall that all nodes share.
+struct SlowDiskDetector {
+    /// What the host must do after an observation.
+    struct Actions: Equatable {
+        /// Send it to all peers.
+        var report: DiskReport?
+        var probes = false
+    }
+
+    /// Why the disk counts as slow.
+    struct Finding: Equatable {
+        var latency: Duration
+        var peerLatency: Duration
+    }
+
+    static let interval: Duration = .milliseconds(100)
+    /// One observation counts for no more than this, so a paused process or a late timer adds little.
+    private static let creditMax: Duration = .milliseconds(150)
+    private static let suspectAfter: Duration = .milliseconds(200)
+    /// How long syncs must stay slow: briefly if clients are close to stalling, longer if they are only delayed.
+    private static let patience: (severe: Duration, mild: Duration) = (.milliseconds(800), .seconds(3))
+    private static let severeFactor = 5
+    /// A disk becomes slow at this multiple of its peers' sync time, and is healthy again below the second.
+    private static let ratio = (slow: 10, healthy: 3)
+    private static let window: Duration = .milliseconds(500)
+    private static let reportFresh: Duration = .milliseconds(300)
+    private static let reportKept: Duration = .seconds(3)
+    private static let recoveryFactorMax = 16
+    /// A sync that hangs for so long is a problem whatever the peers do.
+    private static let hangMax: Duration = .seconds(10)
+
+    private struct Peer {
+        var report: DiskReport
+        var heardAt: Instant
+        var measured: (latency: Duration, at: Instant)?
+    }
+
+    private let limits: DiskLimits
+    private var peers: [NodeID: Peer] = [:]
+    private var observedAt: Instant?
+    /// For how long every observed write has been slow.
+    private var slowFor = Duration.zero
+    private var slowAt = Instant.origin
+    private var recent: [(latency: Duration, at: Instant)] = []
+    private var flushedAt: Instant?
+    private var probedAt: Instant?
+    private var nextProbe = Instant.origin
+    private var reportsUntil = Instant.origin
+    private var healthyFor = Duration.zero
+    private var recoveryFactor = 1
+    private var recoveredAt: Instant?
+    private var isStalled = false
+    /// nil while the disk is healthy.
+    private(set) var finding: Finding?
+    /// Whether one sync has been hanging for ten seconds.
+    private(set) var isHanging = false
+
+    init(_ limits: DiskLimits) { self.limits = limits }
+
+    /// How long the disk must be healthy before the node leads again.
+    var recovery: Duration { limits.recovery * recoveryFactor }
+
+    /// Whether observations must go on even if nothing else wakes the core.
+    var isAlert: Bool { slowFor > .zero || finding != nil }
+
+    func disks(own: NodeID) -> SlowDisks {
+        var disks = SlowDisks()
+        disks.slow = Set(peers.filter(\.value.report.isSlow).keys)
+        disks.stalled = Set(peers.filter(\.value.report.isStalled).keys)
+        if finding != nil { disks.slow.insert(own) }
+        if isStalled { disks.stalled.insert(own) }
+        return disks
+    }
+
+    mutating func hear(_ report: DiskReport, from node: NodeID, at now: Instant) {
+        peers[node] = Peer(report: report, heardAt: now, measured: report.latency.map { ($0, now) } ?? peers[node]?.measured)
+    }
+
+    /// Called about every ``interval``.
+    /// - Parameter living: the peers that are online.
+    mutating func observe(_ activity: DiskActivity, living: [NodeID], at now: Instant) -> Actions {
+        let elapsed = min(observedAt.map { now - $0 } ?? .zero, Self.creditMax)
+        observedAt = now
+        // A peer that is offline cannot repeat its report. It keeps its state until it is back.
+        for node in peers.keys where !living.contains(node) { peers[node]?.heardAt = now }
+        peers = peers.filter { now - $0.value.heardAt < Self.reportKept }
+
+        let latency = measure(activity, elapsed: elapsed, at: now)
+        let pending = min(activity.pending ?? .zero, slowFor)
+        if finding == nil {
+            if let latency { detect(latency, living: living, at: now) }
+        } else {
+            recover(latency, elapsed: elapsed, isHanging: pending >= Self.patience.severe, living: living, at: now)
+        }
+        isStalled = finding != nil && pending >= Self.patience.severe
+        isHanging = pending >= Self.hangMax
+        return actions(isIdle: activity.pending == nil && activity.completed == nil, living: living, at: now)
+    }
+
+    /// - Returns: the present sync time; nil if the disk has done nothing that shows it.
+    private mutating func measure(_ activity: DiskActivity, elapsed: Duration, at now: Instant) -> Duration? {
+        if activity.hasFlush { flushedAt = now }
+        if activity.hasProbe { probedAt = now }
+        recent.removeAll { now - $0.at > Self.window }
+        if let worst = [activity.completed, activity.pending].compactMap({ $0 }).max() { recent.append((worst, now)) }
+        guard let latency = activity.completed ?? activity.pending.flatMap({ $0 >= limits.slowSync ? $0 : nil }) else {
+            if now - slowAt > Self.reportKept { slowFor = .zero }
+            return nil
+        }
+        if latency >= limits.slowSync { (slowFor, slowAt) = (slowFor + elapsed, now) } else { slowFor = .zero }
+        // The last of a series of slow writes says more than the age of the one that has just begun.
+        return activity.completed == nil ? recent.map(\.latency).max() : latency
+    }
+
+    /// The sync time that more than half of the living peers achieve; nil if too few have measured theirs within `age`.
+    private func peerLatency(among living: [NodeID], within age: Duration, at now: Instant) -> Duration? {
+        let latencies = living.compactMap { peers[$0]?.measured }.filter { now - $0.at <= age }.map(\.latency).sorted()
+        return latencies.count > living.count / 2 ? latencies[living.count / 2] : nil
+    }
+
+    private mutating func detect(_ latency: Duration, living: [NodeID], at now: Instant) {
+        let patience = latency >= limits.slowSync * Self.severeFactor ? Self.patience.severe : Self.patience.mild
+        guard slowFor >= patience, let others = peerLatency(among: living, within: Self.reportFresh, at: now),
+            min(latency, slowFor) >= others * Self.ratio.slow
+        else { return }
+        let isRelapse = recoveredAt.map { now - $0 < limits.recovery * Self.recoveryFactorMax } ?? false
+        recoveryFactor = isRelapse ? min(2 * recoveryFactor, Self.recoveryFactorMax) : 1
+        finding = Finding(latency: latency, peerLatency: others)
+        healthyFor = .zero
+    }
+
+    private mutating func recover(_ latency: Duration?, elapsed: Duration, isHanging: Bool, living: [NodeID], at now: Instant) {
+        if slowFor >= Self.suspectAfter {
+            guard let latency else { return }
+            let others = peerLatency(among: living, within: Self.reportKept, at: now) ?? .zero
+            if isHanging || latency >= others * Self.ratio.healthy { healthyFor = .zero }
+        }
+        healthyFor += elapsed
+        if healthyFor >= max(recovery, Self.window) { (finding, recoveredAt) = (nil, now) }
+    }
+
+    private mutating func actions(isIdle: Bool, living: [NodeID], at now: Instant) -> Actions {
+        guard !living.isEmpty else { return Actions() }
+        let isSuspect = slowFor >= Self.suspectAfter
+        let suspects = living.compactMap { peers[$0]?.report }.filter(\.isSuspect)
+        // Probes alone must not keep a suspicion alive: idle nodes whose disks are all slow would write for ever.
+        let followsUp = slowFor > .zero && flushedAt.map { now - $0 < Self.patience.mild * 2 } ?? false
+        let isUrgent = suspects.contains { !$0.isSlow } || (followsUp && isIdle && finding == nil)
+        var actions = Actions()
+        if now >= nextProbe, isUrgent || !suspects.isEmpty || (finding != nil && isIdle) {
+            // A slow disk that has work to do is being measured already.
+            actions.probes = !isSuspect || isIdle
+            if actions.probes { nextProbe = now + (isUrgent ? Self.suspectAfter : .seconds(1)) }
+        }
+        // The reports go on for a moment, so that the peers also hear that all is over.
+        if isSuspect || finding != nil || !suspects.isEmpty { reportsUntil = now + Self.window }
+        guard now < reportsUntil else { return actions }
+        // A disk that is under suspicion itself needs no probe to show that it is no faster.
+        let isMeasured = isSuspect || probedAt.map { now - $0 <= Self.window } ?? false
+        actions.report = DiskReport(
+            isSuspect: isSuspect && (followsUp || finding != nil), isSlow: finding != nil, isStalled: isStalled,
+            latency: isMeasured ? recent.map(\.latency).max() : nil)
+        return actions
+    }
+}

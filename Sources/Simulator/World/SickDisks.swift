@@ -1,0 +1,80 @@
+import ClusterMetadata
+import Environment
+import Node
+import Replication
+
+/// Stalled and slow disks, and a short erasure limit, for the seeds with ``Profile/hasSickDisks``. They have a random stream of their own.
+struct SickDisks {
+    private let world: SimulatedWorld
+    private var random: SeededRandom
+
+    /// The time within which other nodes must have taken over.
+    private static let takeoverMax: Int64 = 2_000_000_000
+
+    init(_ world: SimulatedWorld) {
+        self.world = world
+        random = SeededRandom(seed: world.seed ^ 0x534C_4F57_4449_534B)
+    }
+
+    /// Turns the feature on or off in a profile. Without it no node sends a disk report or begins an erasure.
+    static func adjust(_ profile: inout Profile, isOn: Bool) {
+        profile.hasSickDisks = isOn
+        if isOn {
+            (profile.limits.disk.recovery, profile.limits.disk.erasureMax) = (.seconds(1), .seconds(4))
+        } else {
+            (profile.limits.disk.slowSync, profile.limits.disk.erasureMax) = (.seconds(1_000_000), .seconds(1_000_000))
+        }
+    }
+
+    /// Runs the world until `end`. Besides its other faults, one disk or all disks hang or are slow from time to time.
+    mutating func run(until end: Int64) throws(SimulationFailure) {
+        while world.profile.hasSickDisks, world.queue.now < end {
+            try world.run(until: min(end, world.queue.now + Int64.random(in: 1...4_000_000_000, using: &random)))
+            let until = min(end, world.queue.now + Int64.random(in: 1...4_000_000_000, using: &random))
+            let delay = random.chance(0.5) ? .max : Int64.random(in: 50_000_000...1_000_000_000, using: &random)
+            let victims = random.chance(0.2) ? Array(world.nodes.indices) : [Int.random(in: world.nodes.indices, using: &random)]
+            world.trace.note("\(world.queue.now) the disks of nodes \(victims) are slow until \(until), by \(delay)")
+            for index in victims { world.nodes[index].slowdown.begin(until: until, delay: delay) }
+            try world.run(until: until)
+        }
+        try world.run(until: end)
+    }
+
+    /// In a calm cluster one disk hangs. Other nodes must lead everything within two seconds, and take writes while it still hangs.
+    mutating func verifyWorkGoesOn() throws(SimulationFailure) {
+        guard world.profile.hasSickDisks, world.nodes.count >= 3, world.committed(.metadata).featureLevels.now >= 10 else { return }
+        try wait(60, "a node still reports a problem") { world.nodes.allSatisfy { $0.alive?.node.problems.all.isEmpty ?? false } }
+        // The other nodes hear of a recovery a little later.
+        try world.run(until: world.queue.now + 500_000_000)
+        let victim = world.nodes[Int.random(in: world.nodes.indices, using: &random)]
+        world.trace.note("\(world.queue.now) the disk of node \(victim.index) hangs")
+        victim.slowdown.begin(until: world.queue.now + 10_000_000_000)
+        let first = world.clients.count
+        for group in world.groups { world.add { Producer(index: $0, group: group, isIdempotent: false, batchesMax: 1, random: $1) } }
+        try wait(5, "no write reaches the hanging disk") { victim.alive?.node.journalWaitingBytes ?? 0 > 0 }
+        try world.run(until: world.queue.now + Self.takeoverMax)
+        guard victim.alive?.node.problems.all.contains(where: { $0.kind == .slowDisk }) ?? false else {
+            throw SimulationFailure(.liveness, "node \(victim.index) does not report its hanging disk")
+        }
+        for core in victim.alive?.cores ?? [] {
+            for group in core.replication.groups where core.replication.replica(group)?.configuration.voters.count ?? 0 >= 3 {
+                let others = world.nodes.filter { $0 !== victim }.flatMap { $0.alive?.cores ?? [] }
+                guard others.contains(where: { $0.replication.isLed(group) }) else {
+                    throw SimulationFailure(.liveness, "no healthy node leads group \(group) while the disk of node \(victim.index) hangs")
+                }
+            }
+        }
+        try wait(3, "writes stall while one disk hangs") { world.clients[first...].allSatisfy { ($0 as? Producer)?.acknowledged == 1 } }
+        try wait(60, "node \(victim.index) does not recover") { victim.alive?.node.problems.all.isEmpty ?? false }
+        // It takes its leaderships back.
+        try world.run(until: world.queue.now + 3_000_000_000)
+    }
+
+    private func wait(_ seconds: Int64, _ failure: String, _ condition: () -> Bool) throws(SimulationFailure) {
+        let end = world.queue.now + seconds * 1_000_000_000
+        while !condition() {
+            guard world.queue.now < end else { throw SimulationFailure(.liveness, failure) }
+            try world.run(until: world.queue.now + 20_000_000)
+        }
+    }
+}

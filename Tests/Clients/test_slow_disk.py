@@ -1,0 +1,106 @@
+"""While one node's disk hangs, writes, offset commits and topic creation go on, and the node reports its disk."""
+
+import pathlib
+import subprocess
+import time
+from collections.abc import Callable
+
+import pytest
+from confluent_kafka import Consumer, KafkaException, TopicPartition
+from confluent_kafka.admin import NewTopic
+
+from adapters import ClientError, Confluent, Java
+from adapters.confluent import answer
+from harness.admin import Metrics
+from harness.cluster import Cluster
+from harness.load import ConfluentLoad, JavaLoad, Load
+from harness.node import ROOT, binary
+from harness.records import fresh
+from test_cluster import finish, start_loads
+
+pytestmark = pytest.mark.sleeps(seconds=20)
+
+HANGING_SYNC = """
+#include <sys/syscall.h>
+#include <unistd.h>
+static void hang(void) { while (access(FLAG, F_OK) == 0) usleep(10000); }
+int fdatasync(int file) { hang(); return syscall(SYS_fdatasync, file); }
+int fsync(int file) { hang(); return syscall(SYS_fsync, file); }
+"""
+
+
+def dynamic_program() -> str:
+    """The shipped program is static and ignores LD_PRELOAD. The build also leaves the same code linked dynamically."""
+    with open(binary(), "rb") as program:
+        is_dynamic = b"/ld-linux" in program.read(4096)
+    return binary() if is_dynamic else str(ROOT / ".build/release/martlet")
+
+
+def wait_until(what: str, condition: Callable[[], bool], timeout: float = 60) -> None:
+    end = time.monotonic() + timeout
+    while not condition():
+        assert time.monotonic() < end, f"not within {timeout} s: {what}"
+        time.sleep(0.1)
+
+
+def leaders(cluster: Cluster, loads: list[Load]) -> set[int]:
+    return {partition["leader"] for load in loads for partition in cluster.partitions(load.topic)}
+
+
+def commits(cluster: Cluster, group: str, topic: str) -> bool:
+    consumer = Consumer({"bootstrap.servers": cluster.address, "group.id": group, "log_level": 0})
+    try:
+        return not any(p.error for p in consumer.commit(offsets=[TopicPartition(topic, 0, 1)], asynchronous=False))
+    except KafkaException:
+        return False
+    finally:
+        consumer.close()
+
+
+def creates_topic(client: Confluent | Java) -> bool:
+    try:
+        if isinstance(client, Java):
+            client.call("create-topic", topic=fresh("created"), count=3, configs={}, replicas=3)
+        else:
+            answer(client.admin().create_topics([NewTopic(fresh("created"), 3, 3)]))
+    except ClientError:
+        return False
+    return True
+
+
+@pytest.mark.timeout(300)
+def test_work_goes_on_while_one_disk_hangs(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    """The disk hangs until all work is done, so the test needs no time limit to tell a takeover from a stall."""
+    flag, library = tmp_path / "hangs", tmp_path / "hanging-sync.so"
+    subprocess.run(["cc", "-shared", "-fPIC", f'-DFLAG="{flag}"', "-o", library, "-xc", "-"], input=HANGING_SYNC, text=True, check=True)
+    cluster = new_cluster(config={"limits.disk.recovery-ms": 1000}, start=False)
+    sick = cluster.nodes[0]
+    sick.program, sick.environment = dynamic_program(), {"LD_PRELOAD": str(library)}
+    cluster.start()
+    loads = start_loads(cluster, [ConfluentLoad, JavaLoad], partitions=3)
+    try:
+        wait_until("node 1 leads a partition", lambda: 1 in leaders(cluster, loads))
+        group = next(name for name in (f"group-{n}" for n in range(200)) if cluster.coordinator(name) is sick)
+
+        flag.touch()
+        wait_until("other nodes lead", lambda: leaders(cluster, loads) <= {2, 3})
+        sent = [load.sent for load in loads]
+        wait_until(
+            "every partition takes writes",
+            lambda: all(n in load.acknowledged for load, first in zip(loads, sent) for n in range(first, first + 3)),
+        )
+        wait_until("an offset is committed", lambda: commits(cluster, group, loads[0].topic))
+        for client in Confluent(sick.address), Java(sick.address):
+            wait_until(f"{client.name} creates a topic", lambda client=client: creates_topic(client))
+        assert Metrics(sick).sum("martlet_disk_slow") == 1
+        assert sick.says("the disk is slow")
+        assert 1 not in leaders(cluster, loads)
+
+        flag.unlink()
+        wait_until("node 1 leads again", lambda: 1 in leaders(cluster, loads))
+        assert sick.says("the disk is healthy again")
+    except BaseException:
+        for load in loads:
+            load.stopping.set()
+        raise
+    finish(cluster, loads)

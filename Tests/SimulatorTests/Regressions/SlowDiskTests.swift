@@ -1,0 +1,183 @@
+import ClusterMetadata
+import Environment
+import Node
+import Replication
+import Storage
+import Testing
+
+@testable import Simulator
+
+/// Disks that hang or are slow while their nodes run. See ``ScriptedCluster`` for the role of the mutant.
+@Suite struct SlowDiskTests {
+    private let everybody = [1, 2, 3]
+
+    /// Node 1 leads the partition and the metadata.
+    private func cluster(replicas: [Int] = [1, 2, 3], mutant: Mutant? = nil) throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) { $0.limits.disk.recovery = .seconds(3) }
+        try cluster.createPartition(on: replicas)
+        try cluster.run(until: "the cluster has the newest feature level") {
+            everybody.allSatisfy { cluster.metadata(on: $0)?.featureLevel == FeatureLevel.known.upperBound }
+        }
+        try #require(cluster.core(1)?.replication.isLed(.metadata) == true)
+        return cluster
+    }
+
+    @Test(arguments: [nil, Mutant.slowDiskKeepsLeadership])
+    func otherNodesTakeOverFromAHangingDiskWithinTwoSeconds(mutant: Mutant?) throws {
+        let cluster = try cluster(mutant: mutant)
+        cluster.slowDown(1, for: .seconds(20))
+        let stuck = try cluster.beginAppend(.record(sequence: 0), on: 1)
+        try cluster.run(for: .milliseconds(1500))
+        #expect(cluster.problems(on: 1) == [.slowDisk])
+        #expect(cluster.ledGroups(on: 1).isEmpty == (mutant == nil))
+        #expect((stuck.result != nil) == (mutant == nil), "the producer is told to retry elsewhere")
+        guard mutant == nil else { return }
+        let start = cluster.world.queue.now
+        let leader = try #require(cluster.leader(among: [2, 3]))
+        #expect(try cluster.append(.record(sequence: 0), on: leader) == .success(0), "the retry is not a duplicate")
+        #expect(try cluster.append(.record(sequence: 1), on: leader) == .success(1))
+
+        // The slow node is asked to create the topic, and is its preferred leader.
+        var topic = cluster.world.compacted
+        let group = GroupID(cluster.partition.rawValue + 1)
+        topic.partitions = [PartitionRecord(group: group, replicas: everybody.map { NodeID(Int32($0)) })]
+        try cluster.commit(.createTopic(topic), on: 1)
+        try cluster.run(until: "the slow node knows the new partition's leader") {
+            cluster.node(1)?.gateway.leaders.leader(of: group) != nil
+        }
+        #expect(cluster.world.queue.now - start < 500_000_000)
+        #expect(cluster.ledGroups(on: 1).isEmpty)
+    }
+
+    @Test func aNodeLeadsAgainOnlyAfterItsDiskHasBeenHealthyForAWhile() throws {
+        let cluster = try cluster()
+        for recovery in [Duration.seconds(3), .seconds(6)] {
+            cluster.slowDown(1, for: .seconds(5))
+            _ = try cluster.beginAppend(.record(), on: 1)
+            try cluster.run(for: .seconds(5) + recovery - .milliseconds(500))
+            #expect(cluster.problems(on: 1) == [.slowDisk])
+            #expect(cluster.ledGroups(on: 1).isEmpty)
+            try cluster.run(for: .seconds(2))
+            #expect(cluster.problems(on: 1).isEmpty)
+            #expect(cluster.leader(among: everybody) == 1)
+        }
+    }
+
+    /// The other disks take up to 2 ms.
+    @Test func aDiskThatIsAHundredTimesSlowerLosesItsLeaderships() throws {
+        let cluster = try cluster()
+        cluster.slowDown(1, for: .seconds(60), by: .milliseconds(100))
+        let start = cluster.world.queue.now
+        while cluster.replica(on: 1)?.isLeading == true, cluster.world.queue.now - start < 6_000_000_000 {
+            _ = try cluster.append(.record(), on: 1)
+        }
+        try cluster.run(for: .seconds(5))
+        #expect(cluster.problems(on: 1) == [.slowDisk])
+        #expect(cluster.ledGroups(on: 1).isEmpty)
+        let leader = try #require(cluster.leader(among: [2, 3]))
+        #expect(cluster.replica(on: 1)?.highWatermark == cluster.replica(on: leader)?.highWatermark, "it still follows")
+    }
+
+    /// Only node 1 has something to write, so the others learn that their disks are slow only by probing them.
+    @Test(arguments: [nil, Duration.milliseconds(300)])
+    func nothingMovesWhenAllDisksAreSlow(delay: Duration?) throws {
+        let cluster = try cluster(replicas: [1])
+        let before = everybody.map(cluster.ledGroups)
+        for id in everybody { cluster.slowDown(id, for: .seconds(6), by: delay) }
+        for _ in 0..<16 {
+            _ = try cluster.beginAppend(.record(), on: 1)
+            try cluster.run(for: .milliseconds(500))
+            #expect(everybody.flatMap(cluster.problems).isEmpty)
+        }
+        #expect(everybody.map(cluster.ledGroups) == before)
+    }
+
+    @Test func idleNodesWithSlowDisksStopProbing() throws {
+        let cluster = try cluster()
+        for id in everybody { cluster.slowDown(id, for: .seconds(60), by: .milliseconds(300)) }
+        _ = try cluster.append(.record(), on: 1)
+        try cluster.run(for: .seconds(10))
+        let before = cluster.world.nodes.map(\.disk.statistics)
+        try cluster.run(for: .seconds(3))
+        #expect(cluster.world.nodes.map(\.disk.statistics) == before)
+    }
+
+    @Test(arguments: [[1], [1, 2]])
+    func aPartitionWithoutAHealthyMajorityKeepsItsLeader(replicas: [Int]) throws {
+        let cluster = try cluster(replicas: replicas)
+        cluster.slowDown(1, for: .seconds(4))
+        let pending = try cluster.beginAppend(.record(), on: 1)
+        try cluster.run(for: .seconds(3))
+        #expect(cluster.problems(on: 1) == [.slowDisk])
+        #expect(cluster.ledGroups(on: 1) == [cluster.partition])
+        try cluster.run(for: .seconds(2))
+        #expect(pending.result?.map(\.baseOffset) == .success(0))
+    }
+
+    @Test func aSlowNodeIsElectedWhenOnlyOneOtherIsLeft() throws {
+        let cluster = try cluster()
+        cluster.slowDown(1, for: .seconds(60), by: .milliseconds(300))
+        for _ in 0..<20 where cluster.replica(on: 1)?.isLeading == true { _ = try cluster.append(.record(), on: 1) }
+        try cluster.run(for: .seconds(1))
+        // Only node 1 gets this record, so only node 1 can win the next election.
+        let leader = try #require(cluster.leader(among: [2, 3]))
+        cluster.kill(5 - leader)
+        let offset = try cluster.append(.record(), on: leader).get()
+        cluster.kill(leader)
+        cluster.start(5 - leader)
+        try cluster.run(until: "the partition has a leader") { cluster.leader(among: [1, 5 - leader]) != nil }
+        #expect(cluster.problems(on: 1) == [.slowDisk])
+        #expect(cluster.replica(on: 1)?.isLeading == true)
+        #expect(cluster.replica(on: 1)?.highWatermark == offset + 1)
+    }
+
+    /// The process stops in the middle of a sync.
+    @Test func aPausedProcessIsNotASlowDisk() throws {
+        let cluster = try cluster(replicas: [1])
+        for _ in 0..<3 {
+            // The sync ends only after the node has seen how old it is.
+            cluster.slowDown(1, for: .milliseconds(2150))
+            _ = try cluster.beginAppend(.record(), on: 1)
+            try cluster.run(until: "the journal has a write") { cluster.node(1)?.journalWaitingBytes ?? 0 > 0 }
+            cluster.world.pause(cluster.world.nodes[0], for: 2_000_000_000)
+            try cluster.run(for: .milliseconds(2500))
+            #expect(cluster.problems(on: 1).isEmpty)
+        }
+    }
+
+    @Test func aSingleNodeReportsAHangingDiskAndKeepsLeading() throws {
+        let cluster = try ScriptedCluster(nodes: 1, mutant: nil)
+        try cluster.createPartition(on: [1])
+        cluster.slowDown(1, for: .seconds(25))
+        let pending = try cluster.beginAppend(.record(), on: 1)
+        try cluster.run(for: .seconds(24))
+        #expect(cluster.problems(on: 1) == [.slowDisk])
+        try cluster.run(for: .seconds(2))
+        #expect(pending.result?.map(\.baseOffset) == .success(0))
+        #expect(cluster.problems(on: 1).isEmpty)
+    }
+
+    @Test func aFollowerWithAHangingDiskDoesNotCollectEntries() throws {
+        let cluster = try cluster()
+        cluster.slowDown(3, for: .seconds(5))
+        _ = try cluster.append(.record(), on: 1)
+        try cluster.run(for: .seconds(2))
+        let waiting = cluster.node(3)?.journalWaitingBytes
+        for _ in 0..<20 { _ = try cluster.append(.record(), on: 1) }
+        try cluster.run(for: .seconds(1))
+        #expect(cluster.node(3)?.journalWaitingBytes == waiting)
+        try cluster.run(until: "the follower catches up") { cluster.replica(on: 3)?.highWatermark == 21 }
+    }
+}
+
+extension ScriptedCluster {
+    /// - Parameter delay: added to each job of the disk; nil: the disk hangs.
+    func slowDown(_ id: Int, for duration: Duration, by delay: Duration? = nil) {
+        world.nodes[id - 1].slowdown.begin(
+            until: world.queue.now + duration.nanosecondsSaturating, delay: delay?.nanosecondsSaturating ?? .max)
+    }
+
+    func problems(on id: Int) -> [NodeProblem.Kind] { node(id)?.problems.all.map(\.kind) ?? [] }
+
+    func ledGroups(on id: Int) -> [GroupID] { core(id).map { $0.replication.groups.filter($0.replication.isLed) } ?? [] }
+}
