@@ -61,7 +61,8 @@ struct JournalEraser {
         }
         noteOverdue(round.map { now > $0.deadline } ?? false)
         lookedAt = now
-        next = now + (round == nil || isOverdue && status.pinning.isEmpty ? times.interval : min(Self.stepInterval, times.interval))
+        let step = isOverdue ? Self.stepInterval * 8 : Self.stepInterval
+        next = now + (round == nil ? times.interval : min(step, times.interval))
         return next
     }
 

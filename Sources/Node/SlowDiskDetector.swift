@@ -38,6 +38,8 @@ struct SlowDiskDetector {
     private static let suspectAfter: Duration = .milliseconds(200)
     /// How long syncs must stay slow: briefly if clients are close to stalling, longer if they are only delayed.
     private static let patience: (severe: Duration, mild: Duration) = (.milliseconds(800), .seconds(3))
+    /// For how much of that time the peers must be much faster. They notice a shared stall up to 300 ms later than a node that is writing.
+    private static let outlierMin: (severe: Duration, mild: Duration) = (.milliseconds(350), .seconds(1))
     private static let severeFactor = 5
     /// A disk becomes slow at this multiple of its peers' sync time, and is healthy again below the second.
     private static let ratio = (slow: 10, healthy: 3)
@@ -59,6 +61,7 @@ struct SlowDiskDetector {
     private var observedAt: Instant?
     /// For how long every observed write has been slow.
     private var slowFor = Duration.zero
+    private var outlierFor: (severe: Duration, mild: Duration) = (.zero, .zero)
     private var slowAt = Instant.origin
     private var recent: [(latency: Duration, at: Instant)] = []
     private var flushedAt: Instant?
@@ -107,7 +110,7 @@ struct SlowDiskDetector {
         let latency = measure(activity, elapsed: elapsed, at: now)
         let pending = min(activity.pending ?? .zero, slowFor)
         if finding == nil {
-            if let latency { detect(latency, living: living, at: now) }
+            if let latency { detect(latency, elapsed: elapsed, living: living, at: now) }
         } else {
             recover(latency, elapsed: elapsed, isHanging: pending >= Self.patience.severe, living: living, at: now)
         }
@@ -123,7 +126,7 @@ struct SlowDiskDetector {
         recent.removeAll { now - $0.at > Self.window }
         if let worst = [activity.completed, activity.pending].compactMap({ $0 }).max() { recent.append((worst, now)) }
         guard let latency = activity.completed ?? activity.pending.flatMap({ $0 >= limits.slowSync ? $0 : nil }) else {
-            if now - slowAt > Self.reportKept { slowFor = .zero }
+            if now - slowAt > Self.reportKept { (slowFor, outlierFor) = (.zero, (.zero, .zero)) }
             return nil
         }
         if latency >= limits.slowSync { (slowFor, slowAt) = (slowFor + elapsed, now) } else { slowFor = .zero }
@@ -137,11 +140,20 @@ struct SlowDiskDetector {
         return latencies.count > living.count / 2 ? latencies[living.count / 2] : nil
     }
 
-    private mutating func detect(_ latency: Duration, living: [NodeID], at now: Instant) {
-        let patience = latency >= limits.slowSync * Self.severeFactor ? Self.patience.severe : Self.patience.mild
-        guard slowFor >= patience, let others = peerLatency(among: living, within: Self.reportFresh, at: now),
+    private mutating func detect(_ latency: Duration, elapsed: Duration, living: [NodeID], at now: Instant) {
+        guard slowFor > .zero, let others = peerLatency(among: living, within: Self.reportFresh, at: now),
             min(latency, slowFor) >= others * Self.ratio.slow
+        else {
+            outlierFor = (.zero, slowFor > .zero ? max(.zero, outlierFor.mild - elapsed) : .zero)
+            return
+        }
+        let isSevere = latency >= limits.slowSync * Self.severeFactor
+        outlierFor = (isSevere ? outlierFor.severe + elapsed : .zero, outlierFor.mild + elapsed)
+        guard
+            slowFor >= Self.patience.severe && outlierFor.severe >= Self.outlierMin.severe
+                || slowFor >= Self.patience.mild && outlierFor.mild >= Self.outlierMin.mild
         else { return }
+        outlierFor = (.zero, .zero)
         let isRelapse = recoveredAt.map { now - $0 < limits.recovery * Self.recoveryFactorMax } ?? false
         recoveryFactor = isRelapse ? min(2 * recoveryFactor, Self.recoveryFactorMax) : 1
         finding = Finding(latency: latency, peerLatency: others)

@@ -77,10 +77,13 @@ def test_work_goes_on_while_one_disk_hangs(new_cluster: Callable[..., Cluster], 
     sick = cluster.nodes[0]
     sick.program, sick.environment = dynamic_program(), {"LD_PRELOAD": str(library)}
     cluster.start()
+    admins = Confluent(sick.address), Java(sick.address)
     loads = start_loads(cluster, [ConfluentLoad, JavaLoad], partitions=3)
     try:
         wait_until("node 1 leads a partition", lambda: 1 in leaders(cluster, loads))
         group = next(name for name in (f"group-{n}" for n in range(200)) if cluster.coordinator(name) is sick)
+        for client in admins:
+            client.topics()
 
         flag.touch()
         wait_until("other nodes lead", lambda: leaders(cluster, loads) <= {2, 3})
@@ -90,7 +93,7 @@ def test_work_goes_on_while_one_disk_hangs(new_cluster: Callable[..., Cluster], 
             lambda: all(n in load.acknowledged for load, first in zip(loads, sent) for n in range(first, first + 3)),
         )
         wait_until("an offset is committed", lambda: commits(cluster, group, loads[0].topic))
-        for client in Confluent(sick.address), Java(sick.address):
+        for client in admins:
             wait_until(f"{client.name} creates a topic", lambda client=client: creates_topic(client))
         assert Metrics(sick).sum("martlet_disk_slow") == 1
         assert sick.says("the disk is slow")

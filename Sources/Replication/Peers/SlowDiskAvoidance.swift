@@ -44,10 +44,13 @@ public struct SlowDiskAvoidance {
     }
 
     private func handOver(_ replica: Replica) {
-        let heirs = replica.raft.replicas.filter {
-            $0.isVoter && core.isClose($0, in: replica) && !core.slowDisks.slow.contains($0.id.node)
+        // A node that is online need not be the voter: it may have a new data directory. Only a member that responds can vote.
+        let healthy = replica.raft.replicas.filter {
+            $0.state != .probe && core.presence.isHere($0.id.node) && !core.slowDisks.slow.contains($0.id.node)
         }
-        core.transfer(replica, toBestOf: heirs)
+        let configuration = replica.raft.configuration
+        guard configuration.hasMajority(where: { voter in healthy.contains { $0.id == voter } }) else { return }
+        core.transfer(replica, toBestOf: healthy.filter { configuration.voters.contains($0.id) && core.isClose($0, in: replica) })
     }
 
     private func replaceLeader(of replica: Replica) {
@@ -60,6 +63,8 @@ public struct SlowDiskAvoidance {
         guard core.slowDisks.shuns(leader.node, in: configuration, core.presence) else { return }
         // The leader's core may be blocked in a write to a segment. An awake follower then times out and campaigns.
         replica.raft.wake()
+        replica.isTicking = true
+        core.ticking[replica.group] = replica
         core.markDirty(replica)
     }
 }

@@ -24,10 +24,7 @@ public struct SlowDisks: Equatable, Sendable {
     }
 
     private func hasHealthyMajority(_ configuration: Configuration, _ presence: Presence) -> Bool {
-        func isMajority(_ voters: [VoterID]) -> Bool {
-            voters.count { presence.isHere($0.node) && !slow.contains($0.node) } > voters.count / 2
-        }
-        return isMajority(configuration.voters) && (!configuration.isJoint || isMajority(configuration.outgoing))
+        configuration.hasMajority { presence.isHere($0.node) && !slow.contains($0.node) }
     }
 
     /// Whether a member on a slow node discards a message instead of queueing a write for it. The leader sends it again later.
@@ -44,5 +41,12 @@ public struct SlowDisks: Equatable, Sendable {
         case .append(let append): return isStalled || (!append.entries.isEmpty && replica.raft.hasPendingWrites && !hasMemory())
         default: return false
         }
+    }
+}
+
+extension Configuration {
+    /// Whether the voters that satisfy a condition can elect a leader and commit.
+    func hasMajority(where counts: (VoterID) -> Bool) -> Bool {
+        voters.count(where: counts) > voters.count / 2 && (!isJoint || outgoing.count(where: counts) > outgoing.count / 2)
     }
 }

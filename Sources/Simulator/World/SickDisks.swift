@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Node
+import Raft
 import Replication
 
 /// Stalled and slow disks, and a short erasure limit, for the seeds with ``Profile/hasSickDisks``. They have a random stream of their own.
@@ -44,6 +45,7 @@ struct SickDisks {
     mutating func verifyWorkGoesOn() throws(SimulationFailure) {
         guard world.profile.hasSickDisks, world.nodes.count >= 3, world.committed(.metadata).featureLevels.now >= 10 else { return }
         try wait(60, "a node still reports a problem") { world.nodes.allSatisfy { $0.alive?.node.problems.all.isEmpty ?? false } }
+        try wait(60, "a group still counts on a lost disk") { isEveryVoterPresent }
         // The other nodes hear of a recovery a little later.
         try world.run(until: world.queue.now + 500_000_000)
         let victim = world.nodes[Int.random(in: world.nodes.indices, using: &random)]
@@ -68,6 +70,15 @@ struct SickDisks {
         try wait(60, "node \(victim.index) does not recover") { victim.alive?.node.problems.all.isEmpty ?? false }
         // It takes its leaderships back.
         try world.run(until: world.queue.now + 3_000_000_000)
+    }
+
+    private var isEveryVoterPresent: Bool {
+        let voters = world.nodes.map(\.voter)
+        return world.nodes.flatMap { $0.alive?.cores ?? [] }.allSatisfy { core in
+            core.replication.groups.filter(core.replication.isLed).compactMap(core.replication.replica).allSatisfy {
+                !$0.configuration.isJoint && $0.configuration.voters.allSatisfy(voters.contains)
+            }
+        }
     }
 
     private func wait(_ seconds: Int64, _ failure: String, _ condition: () -> Bool) throws(SimulationFailure) {

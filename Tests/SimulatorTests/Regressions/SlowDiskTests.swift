@@ -1,10 +1,10 @@
 import ClusterMetadata
 import Environment
-import Node
 import Replication
 import Storage
 import Testing
 
+@testable import Node
 @testable import Simulator
 
 /// Disks that hang or are slow while their nodes run. See ``ScriptedCluster`` for the role of the mutant.
@@ -92,6 +92,19 @@ import Testing
         #expect(everybody.map(cluster.ledGroups) == before)
     }
 
+    /// Node 1 is three times slower than the others for a while, and then all disks hang.
+    @Test func aSharedStallAfterANoisyPeriodMovesNothing() throws {
+        let cluster = try cluster(replicas: [1])
+        let before = everybody.map(cluster.ledGroups)
+        for id in everybody { cluster.slowDown(id, for: .seconds(60), by: .milliseconds(id == 1 ? 60 : 20)) }
+        for _ in 0..<70 { _ = try cluster.append(.record(), on: 1) }
+        for id in everybody { cluster.slowDown(id, for: .seconds(2)) }
+        _ = try cluster.append(.record(), on: 1)
+        try cluster.run(for: .seconds(1))
+        #expect(everybody.flatMap(cluster.problems).isEmpty)
+        #expect(everybody.map(cluster.ledGroups) == before)
+    }
+
     @Test func idleNodesWithSlowDisksStopProbing() throws {
         let cluster = try cluster()
         for id in everybody { cluster.slowDown(id, for: .seconds(60), by: .milliseconds(300)) }
@@ -129,6 +142,24 @@ import Testing
         #expect(cluster.problems(on: 1) == [.slowDisk])
         #expect(cluster.replica(on: 1)?.isLeading == true)
         #expect(cluster.replica(on: 1)?.highWatermark == offset + 1)
+    }
+
+    /// One core of the slow node handles nothing any more, as if it were blocked in a write. Its group is asleep, so no heartbeat is missed.
+    @Test func followersReplaceASlowLeaderThatCannotTransfer() throws {
+        let cluster = try ScriptedCluster(nodes: 3, mutant: nil) { $0.cores = 2 }
+        try cluster.createPartition(on: everybody)
+        var topic = cluster.world.compacted
+        let group = GroupID(cluster.partition.rawValue + 1)
+        topic.partitions = [PartitionRecord(group: group, replicas: everybody.map { NodeID(Int32($0)) })]
+        try cluster.commit(.createTopic(topic))
+        try cluster.run(for: .seconds(3))
+        func leads(_ id: Int) -> Bool { cluster.world.nodes[id - 1].alive?.cores[1].replication.isLed(group) ?? false }
+        try #require(leads(1))
+        cluster.node(1)?.replicationInboxes[1].close()
+        cluster.slowDown(1, for: .seconds(20))
+        _ = try cluster.beginAppend(.record(), on: 1)
+        try cluster.run(for: .seconds(4))
+        #expect(leads(2) || leads(3))
     }
 
     /// The process stops in the middle of a sync.
