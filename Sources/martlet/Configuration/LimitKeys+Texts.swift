@@ -51,7 +51,8 @@ extension LimitKeys {
         The longest that any file of a running node holds a deleted record. Past the limit the node reports a problem.
         """,
         "limits.disk.recovery-ms": """
-        How long a disk that was slow must be healthy before its node leads again. Each relapse doubles the time, up to 16 times.
+        How long a disk that was slow must be healthy before its node leads again. Each relapse doubles the time, up to 16 \
+        times.
         """,
         "limits.disk.slow-sync-ms": """
         A journal sync that takes less is never slow, however fast the other nodes are. A node whose syncs stay above the limit, \

@@ -73,13 +73,15 @@ import Testing
         #expect(try cluster.append(.record(), on: 1) == .success(2))
         cluster.world.end(2, power: true)
         cluster.start(3)
-        try cluster.run(until: "the restarted node has all records") { cluster.replica(on: 3)?.highWatermark == 3 }
+        try cluster.run(until: "all nodes have all records") { cluster.nodeIDs.allSatisfy { cluster.replica(on: $0)?.highWatermark == 3 } }
         for id in cluster.nodeIDs {
             #expect(try holders(cluster, id).isEmpty)
-            var bytes = WireBytes()
-            let records = try bytes.gather(try #require(cluster.replica(on: id)).replicatedRecords(from: 1, bytesMax: 1 << 20))
-            #expect(try RecordBatchHeader(parsing: records).baseOffset == 1)
-            #expect(try PartitionModel.end(of: records) == 3)
+            let replica = try #require(cluster.replica(on: id))
+            for offset in Int64(1)...2 {
+                var bytes = WireBytes()
+                let records = try bytes.gather(try replica.replicatedRecords(from: offset, bytesMax: 1 << 20))
+                #expect(try RecordBatchHeader(parsing: records).baseOffset == offset)
+            }
         }
     }
 

@@ -15,8 +15,9 @@ import Testing
     private func cluster(replicas: [Int] = [1, 2, 3], mutant: Mutant? = nil) throws -> ScriptedCluster {
         let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) { $0.limits.disk.recovery = .seconds(3) }
         try cluster.createPartition(on: replicas)
-        try cluster.run(until: "the cluster has the newest feature level") {
+        try cluster.run(until: "the cluster has the newest feature level, and a transaction coordinator") {
             everybody.allSatisfy { cluster.metadata(on: $0)?.featureLevel == FeatureLevel.known.upperBound }
+                && everybody.flatMap(cluster.ledGroups).contains(.firstOfTransactions)
         }
         try #require(cluster.core(1)?.replication.isLed(.metadata) == true)
         return cluster
