@@ -152,7 +152,8 @@ extension NodeCore {
             firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
         partition.replica = replica
         selfRepair.segments.watch(partition)
-        if record.replicas.first == node.configuration.id, !opened.log.isDamaged { replica.campaign() }
+        let first = SlowDiskAvoidance(replication).firstCandidate(among: record.replicas)
+        if first == node.configuration.id, !opened.log.isDamaged { replica.campaign() }
     }
 
     /// Those that all partitions of a topic have.

@@ -8,6 +8,8 @@ extension Simulation {
         case .commitOlderTerm, .newcomerVotes: false
         // A scripted test shows this.
         case .repairRevivesRecords: false
+        // `SlowDiskTests` and `ErasureTests` show these.
+        case .slowDiskKeepsLeadership, .erasedJournalFileRecycled: false
         // Scripted regression tests show these.
         case .learnerNeverAsksForLeader, .fetchedHeadEvicted, .staleHeadRequestedAgain, .snapshotsFetchedByGroupID,
             .lostSnapshotRecordsAwaited, .checkpointNameNotSynced, .epochEntryNotCounted, .emptyPartitionAcceptsAnySequence,

@@ -3,6 +3,7 @@ public struct Limits: Sendable {
     public var memory = MemoryLimits()
     public var raft = RaftLimits()
     public var journal = JournalLimits()
+    public var disk = DiskLimits()
     public var recordLog = RecordLogLimits()
     public var scrub = ScrubLimits()
     public var connections = ConnectionLimits()

@@ -47,6 +47,7 @@ extension Node {
         case .addresses: addresses.asked(question, number: number, by: peer)
         case .sync: hearSync(question, from: peer)
         case .repair: RepairLink.respond(to: question, number: number, of: peer, on: self)
+        case .disk: inboxes[home].post { $0.diskWatch?.hear(question, from: peer) }
         case .cleaned: hearCleaned(question, from: peer)
         case .clientTraces: tellTraces(question, number: number, to: peer)
         case .leave: take(leave: question, number: number, from: peer)

@@ -17,7 +17,9 @@ enum QuestionKind: UInt8 {
     case joinTransaction = 138
     case openTransaction = 139
     case clientTraces = 140
-    case repair = 150
+    /// A notification: see ``DiskReport``.
+    case disk = 150
+    case repair = 151
 
     init?(of question: ByteBuffer) {
         guard let number = question.getInteger(at: question.readerIndex, as: UInt8.self) else { return nil }

@@ -15,6 +15,8 @@ struct Profile: Sendable {
     var disk = DiskFaults()
     /// One node's files get damaged (``BitRot``). Needs three nodes.
     var hasBitRot = false
+    /// See ``SickDisks``.
+    var hasSickDisks = false
 
     var producers = 2
     var consumers = 2
