@@ -191,6 +191,10 @@ public final class Node: Sendable {
         guard isOpen else { return "the data on disk is being loaded" }
         let image = gateway.metadata.current
         guard isRegistered, image.shards != nil, image.nodes[configuration.id] == record else {
+            if let lost = gateway.recovery.lostMajority { return lost.text }
+            if image.wasRemoved(configuration.id) {
+                return "this node was removed from the cluster; to add it back, run `martlet cluster add-node \(configuration.id)`"
+            }
             return
                 "this node is not registered in the cluster yet: that needs a majority of nodes \(founders.map { "\($0.node)" }.joined(separator: ", "))"
         }
@@ -198,6 +202,7 @@ public final class Node: Sendable {
         // majority that may not come.
         guard hasCaughtUp || configuration.mutant == .staleACLsServed || configuration.authorization == nil && (isFull || !needsLeaders)
         else {
+            if let lost = gateway.recovery.lostMajority { return lost.text }
             return "this node has not received the latest ACLs and settings yet: a majority of the metadata quorum must be available"
         }
         if isFull || !needsLeaders { return nil }

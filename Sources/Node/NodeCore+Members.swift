@@ -23,7 +23,7 @@ extension NodeCore {
         replication.forgetLacking()
         let renewed = Set(node.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
         var handOvers = 0
-        var arrived: [GroupID] = []
+        var arrived: [GroupID: [NodeID]] = [:]
         func steer(_ group: GroupID, toward wanted: @autoclosure () -> WantedMembers?) {
             guard replication.isLed(group), let wanted = wanted() else { return }
             replication.look(for: wanted.voters, of: group, renewed: renewed)
@@ -31,7 +31,7 @@ extension NodeCore {
             switch replication.steer(group, toward: wanted, renewed: renewed) {
             case .onTheWay: break
             case .handingOver: handOvers += 1
-            case .arrived: if image.moves[group] != nil { arrived.append(group) }
+            case .arrived: if image.moves[group] != nil { arrived[group] = wanted.voters.map(\.node) }
             }
         }
         if isHome { steer(.metadata, toward: metadataMembers(image)) }
@@ -69,14 +69,8 @@ extension NodeCore {
     }
 
     /// Has the controller know that partitions have come to their new replicas. Told again with the next step, should it not get there.
-    private func tell(_ arrived: [GroupID]) {
-        node.inboxes[node.home].post { core in
-            core.gateway.controller?.perform(
-                { image in
-                    let ended = arrived.filter { image.moves[$0] != nil }
-                    return MetadataDecision(ended.isEmpty ? [] : [.endMoves(ended)], ())
-                }, done: { _ in })
-        }
+    private func tell(_ arrived: [GroupID: [NodeID]]) {
+        node.inboxes[node.home].post { core in core.gateway.controller?.perform({ $0.endMoves(arrivedAt: arrived) }, done: { _ in }) }
     }
 
     /// What the controller does by itself.
@@ -113,11 +107,23 @@ extension NodeCore {
     private func leaveGroups(_ image: MetadataImage) {
         guard hasLookedForLeftovers else { return }
         let id = node.configuration.id
-        let kept = node.configuration.mutant == .replicaDeletedDuringReassignment ? Set(image.groups(on: id)) : image.groupsKept(by: id)
+        let isHasty = node.configuration.mutant == .replicaDeletedDuringReassignment
+        let kept = isHasty ? Set(image.groups(on: id)) : image.groupsKept(by: id)
+        var removed: [GroupID] = []
+        var suspects: [MemberReport] = []
         for group in replication.groups where group != .metadata && !kept.contains(group) {
+            let (isDispensable, isIgnored) = (replication.isDispensable(group), replication.isIgnoredByLeader(group))
+            guard isDispensable || isIgnored, let replica = replication.memberReport(of: group) else { continue }
             // Only for a partition does the metadata prove that the reassignment has ended. A shard that is moving may still need this vote.
-            let wasRemovedWhileDown = group.isPartition && node.hasCaughtUp && replication.isIgnoredByLeader(group)
-            guard replication.isDispensable(group) || wasRemovedWhileDown else { continue }
+            let wasRemovedWhileDown = group.isPartition && node.hasCaughtUp && isIgnored
+            let knowsOfRemoval = replication.replica(group)?.configuration.isMember(replica.member) == false
+            if wasRemovedWhileDown || (isDispensable && (knowsOfRemoval || isHasty)) {
+                removed.append(group)
+            } else {
+                suspects.append(replica)
+            }
+        }
+        for group in removed + departures.confirm(suspects, on: node).sorted() {
             node.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its replica from this node")
             engine.remove(group)
             gateway.coordinators.remove(group)

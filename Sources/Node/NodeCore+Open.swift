@@ -60,9 +60,10 @@ extension NodeCore {
         controller.perform { image in
             var commands: [MetadataCommand] = []
             if image.clusterID == .zero { commands.append(.formCluster(id: newCluster)) }
-            if image.nodes[record.id] != record { commands.append(.registerNode(record)) }
+            if image.nodes[record.id] != record, !image.wasRemoved(record.id) { commands.append(.registerNode(record)) }
             // The voters of a new cluster are its first nodes; each tells by itself where clients reach it.
-            for voter in founders where voter.node != record.id && image.nodes[voter.node] == nil {
+            // One that has had a data directory and is not registered was decommissioned.
+            for voter in founders where voter.node != record.id && image.directories[voter.node] == nil {
                 commands.append(.registerNode(NodeRecord(id: voter.node, directory: voter.directory, rack: nil, endpoints: [])))
             }
             // A new cluster, or one that was formed before there were coordinators.

@@ -26,6 +26,7 @@ public final class NodeCore: CoreBody {
     let rebalances: RebalanceMeter
     var watch = PeerWatch()
     var majorities = MajorityWatch()
+    var departures = DepartureCheck()
     var absences: AbsenceWatch
     var nextSteering: Instant
     /// The ``ReplicationCore/presenceVersion`` that groups were steered for.

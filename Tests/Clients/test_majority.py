@@ -182,6 +182,7 @@ def test_a_partition_whose_only_disk_is_lost_begins_anew_when_told_to(new_cluste
     assert [p["name"] for p in said] == [f"single-{lost}"] and "node 2 may have the missing records" in said[0]["problem"]
     lose_disk(victim)
     victim.start()
+    assert victim.says(f"no leader can be elected for single-{lost}", 30) and victim.says("martlet cluster recover --execute")
     assert f"single-{lost}" in command(first, "recover", status=1)
     assert f"single-{lost}: recovered" in command(first, "recover", "--execute")
     cluster.wait_whole()

@@ -98,6 +98,8 @@ struct PlanTests {
         // Where there is nobody else, two must do.
         image.replay(.unregisterNode(NodeID(3)))
         image.replay(.setBrokerConfigs(node: NodeID(4), [ConfigChange(name: NodeState.setting, value: "leaving")]))
+        #expect(image.plan(living: [NodeID(1), NodeID(2), NodeID(4)]).isEmpty, "not without an operator's consent")
+        image.replay(.setBrokerConfigs(node: NodeID(4), [ConfigChange(name: NodeRemoval.consentSetting, value: "true")]))
         Self.settle(&image, living: [NodeID(1), NodeID(2), NodeID(4)])
         #expect(image.shards?.replicas == [NodeID(2), NodeID(1)])
     }

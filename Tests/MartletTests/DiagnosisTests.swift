@@ -53,6 +53,26 @@ struct DiagnosisTests {
 
     private func kinds(_ facts: DoctorFacts) -> [Finding.Kind] { Diagnosis(facts).findings.map(\.kind) }
 
+    @Test func aLostMajorityIsTheOnlyFindingAndNamesTheRecovery() {
+        var facts = facts { for id in Int32(2)...3 { $0.nodes[id] = .failed(.refused) } }
+        #expect(kinds(facts) == [.advertisedWrongly, .advertisedWrongly])
+        facts.lostMajority = RecoveryProbe(.lostMajority(survivorPort: 9092))
+        let findings = Diagnosis(facts).findings
+        #expect(findings.map(\.kind) == [.lostMajority] && findings[0].node == 1)
+        #expect(findings[0].what.contains("nodes 2, 3") && findings[0].advice.contains("martlet cluster recover"))
+    }
+
+    @Test func aLeaderlessPartitionNamesTheRecoveryOnlyIfAllItsNodesRun() {
+        let partition = ClusterView.Partition(
+            index: 0, error: .leaderNotAvailable, leader: -1, leaderEpoch: 0, replicas: [2], inSync: [2], offline: [])
+        let topic = ClusterView.Topic(name: "t", id: .zero, error: .none, isInternal: false, partitions: [partition])
+        let running = facts { $0.view?.topics = [topic] }
+        #expect(Diagnosis(running).lines.joined().contains("martlet cluster recover"))
+        var down = without(2, .failed(.refused))
+        down.view?.topics = [topic]
+        #expect(!Diagnosis(down).lines.joined().contains("martlet cluster recover"))
+    }
+
     @Test func aClusterWhoseNodesAnswerIsWell() {
         let diagnosis = Diagnosis(facts())
         #expect(diagnosis.findings == [])

@@ -54,6 +54,10 @@ extension BrokerConfigs {
             "node.state", .string, "active", .oneOf(NodeState.allCases.map(\.rawValue)), .honoured, .ofNode,
             "The state that the cluster assigns to this node: active; drained (it leads nothing); or leaving (it is being decommissioned, and its replicas move to other nodes)."
         ),
+        ConfigDefinition(
+            NodeRemoval.consentSetting, .boolean, "false", .any, .honoured, .ofNode,
+            "Whether this node may be decommissioned although the cluster then survives fewer node failures. Set together with node.state=leaving, as martlet cluster remove-node --allow-lower-fault-tolerance does."
+        ),
     ]
 
     private static let security: [ConfigDefinition] = [

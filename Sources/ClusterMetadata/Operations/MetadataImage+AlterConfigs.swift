@@ -33,6 +33,7 @@ extension MetadataImage {
             configs[operation.name] = value
         }
         if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
+        if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
         let names = Set(configs.keys).union(table.current.keys).sorted()
         let changes = names.filter { configs[$0] != table.current[$0] }.map { ConfigChange(name: $0, value: configs[$0]) }
         return changes.isEmpty ? nil : table.command(changes)

@@ -117,7 +117,8 @@ extension MetadataImage {
     }
 
     /// Replicas chosen by hand: nodes that exist, each once, as many as the other partitions have.
-    func check(_ replicas: [NodeID], count: Int) throws(OperationError) {
+    /// - Parameter current: the partition's present replicas. A node that is being decommissioned may keep a replica, but gets no new one.
+    func check(_ replicas: [NodeID], count: Int, current: [NodeID] = []) throws(OperationError) {
         guard !replicas.isEmpty else {
             throw OperationError(.invalidAssignment, "The manual partition assignment includes an empty replica list")
         }
@@ -126,6 +127,10 @@ extension MetadataImage {
             guard nodes[node] != nil else {
                 throw OperationError(
                     .invalidAssignment, "The manual partition assignment names node \(node), but no such broker is registered")
+            }
+            guard state(of: node) != .leaving || (current.contains(node) && replicas.count <= current.count) else {
+                throw OperationError(
+                    .invalidAssignment, "The manual partition assignment names node \(node), which is being decommissioned")
             }
             guard seen.insert(node).inserted else {
                 throw OperationError(.invalidAssignment, "The manual partition assignment names node \(node) more than once")

@@ -37,7 +37,7 @@ extension MetadataImage {
         }
         let replicas: [NodeID]
         if let wanted = move.replicas {
-            try check(wanted, count: wanted.count)
+            try check(wanted, count: wanted.count, current: partition.replicas)
             guard changesFactor || wanted.count == (moves[partition.group] ?? partition.replicas).count else {
                 throw OperationError(
                     .invalidReplicationFactor, "the reassignment would change the partition's replication factor to \(wanted.count)")
@@ -51,8 +51,17 @@ extension MetadataImage {
         return .moveReplicas(topic: topic.id, [ReplicaMove(partition: move.partition, replicas: replicas)])
     }
 
-    /// Takes a node out of the books. It must hold nothing any more.
-    public func unregister(_ node: NodeID) -> MetadataDecision<OperationError?> {
+    /// Ends the reassignments whose Raft groups have reached these replicas, unless a partition has been reassigned again since.
+    public func endMoves(arrivedAt replicas: [GroupID: [NodeID]]) -> MetadataDecision<Void> {
+        let ended = topics.values.flatMap { topic in
+            topic.partitions.filter { replicas[$0.group] == $0.replicas && moves[$0.group] != nil }.map(\.group)
+        }
+        return MetadataDecision(ended.isEmpty ? [] : [.endMoves(ended.sorted())], ())
+    }
+
+    /// Unregisters a node. It must have no replicas and no votes.
+    /// - Parameter votes: how many Raft groups of the metadata and the coordinators may still count it as a voter.
+    public func unregister(_ node: NodeID, votes: Int = 0) -> MetadataDecision<OperationError?> {
         guard nodes[node] != nil else {
             return MetadataDecision([], OperationError(.unknownNode, "Broker ID \(node) is not currently registered"))
         }
@@ -67,14 +76,19 @@ extension MetadataImage {
                     `martlet cluster status` lists the unavailable nodes
                     """))
         }
+        guard votes == 0 else {
+            let message = "node \(node) is still a voter of \(votes) Raft groups of the metadata and the coordinators"
+            return MetadataDecision([], OperationError(.invalidRequest, message))
+        }
         return MetadataDecision([.unregisterNode(node)], nil)
     }
 
     /// Replicas that stand on a node, or shall, those of coordinators among them.
     public func holdings(of node: NodeID) -> Int {
-        let partitions = topics.values.reduce(0) {
-            $0 + $1.partitions.count { $0.replicas.contains(node) || moves[$0.group]?.contains(node) == true }
-        }
-        return partitions + (shards.map { $0.replicas.contains(node) ? Int($0.count) : 0 } ?? 0)
+        partitionsHeld(by: node) + coordinators.reduce(0) { $0 + ($1.replicas.contains(node) ? Int($1.count) : 0) }
+    }
+
+    func partitionsHeld(by node: NodeID) -> Int {
+        topics.values.reduce(0) { $0 + $1.partitions.count { $0.replicas.contains(node) || moves[$0.group]?.contains(node) == true } }
     }
 }

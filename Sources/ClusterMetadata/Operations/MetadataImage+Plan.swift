@@ -35,18 +35,33 @@ extension MetadataImage {
     /// One node more or less at a time: the groups follow, and must be able to.
     private func coordinators(_ current: [NodeID], _ targets: [NodeID]) -> [NodeID] {
         let others = targets.filter { !current.contains($0) }
-        if let leaving = current.firstIndex(where: { nodes[$0] == nil || state(of: $0) == .leaving }) {
-            var replicas = current
-            // Fewer than three only where there are no more nodes: one that is away for a moment is waited for.
-            let isLast = nodesForReplicas.allSatisfy { current.contains($0.id) }
-            if let other = others.first {
-                replicas[leaving] = other
-            } else if current.count > (isLast ? 1 : 3) {
-                replicas.remove(at: leaving)
-            }
-            return replicas
+        let leaving = current.filter { nodes[$0] == nil || state(of: $0) == .leaving }
+        // A node without consent goes first: the consent is for the last step down, and ends with its node's removal.
+        if let next = leaving.first(where: { !allowsLowerFaultTolerance($0) }) ?? leaving.first {
+            if let other = others.first { return current.map { $0 == next ? other : $0 } }
+            return mayShrink(current, leaving: leaving) ? current.filter { $0 != next } : current
         }
         return current.count < 3 && current.count + others.count >= 3 ? current + others.prefix(3 - current.count) : current
+    }
+
+    /// Whether the metadata and the coordinators may lose a voter that no other node replaces. This is the last step of a removal, so a
+    /// removal that cannot finish never takes it.
+    private func mayShrink(_ current: [NodeID], leaving: [NodeID]) -> Bool {
+        // Fewer than three only where there are no more nodes: one that is away for a moment is waited for.
+        let isLast = nodesForReplicas.allSatisfy { current.contains($0.id) }
+        guard current.count > (isLast ? leaving.count : 3), leaving.allSatisfy({ partitionsHeld(by: $0) == 0 }) else { return false }
+        let lowersTolerance =
+            NodeRemoval.failuresTolerated(byVoters: current.count - 1) < NodeRemoval.failuresTolerated(byVoters: current.count)
+        return !lowersTolerance || leaving.contains { nodes[$0] == nil || allowsLowerFaultTolerance($0) }
+    }
+
+    /// The node that takes over a replica: in a rack that the partition's other replicas do not use if possible, and with the fewest replicas.
+    private func successor(of leaving: NodeID, in replicas: [NodeID], among targets: [NodeID], _ load: [NodeID: Int]) -> NodeID? {
+        let racks = Set(replicas.filter { $0 != leaving }.compactMap { nodes[$0]?.rack })
+        func rank(_ node: NodeID) -> (Int, Int, NodeID) {
+            (nodes[node]?.rack.map(racks.contains) ?? false ? 1 : 0, load[node] ?? 0, node)
+        }
+        return targets.filter { !replicas.contains($0) }.min { rank($0) < rank($1) }
     }
 
     private func departures(_ targets: [NodeID]) -> [MetadataCommand] {
@@ -61,7 +76,7 @@ extension MetadataImage {
             for (index, partition) in topic.partitions.enumerated() where moves[partition.group] == nil {
                 guard moves.count + commands.count + begun.count < Self.movesMax,
                     let place = partition.replicas.firstIndex(where: leaving.contains),
-                    let other = targets.filter({ !partition.replicas.contains($0) }).min(by: { (load[$0] ?? 0, $0) < (load[$1] ?? 0, $1) })
+                    let other = successor(of: partition.replicas[place], in: partition.replicas, among: targets, load)
                 else { continue }
                 var replicas = partition.replicas
                 replicas[place] = other

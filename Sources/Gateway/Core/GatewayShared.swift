@@ -11,6 +11,7 @@ public final class GatewayShared: Sendable {
     public let environment: any NodeEnvironment
     public let limits: Limits
     public let metadata: MetadataCell
+    public let recovery = RecoveryGate()
     public let leaders: LeaderTable
     public let sync = SyncTable()
     /// The other nodes, as this one hears them.

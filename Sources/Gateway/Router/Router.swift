@@ -5,6 +5,7 @@ import KafkaProtocol
 enum Router {
     static func serve(_ request: Request, on core: GatewayCore) {
         guard let handler = handler(for: request.apiKey) else { violated("the connection must reject unsupported APIs") }
+        if core.shared.recovery.intercepts(request, on: core) { return }
         handler.serve(request, on: core)
     }
 

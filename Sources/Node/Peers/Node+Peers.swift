@@ -45,6 +45,7 @@ extension Node {
         case .recordTimes: tellTimes(question, number: number, to: peer)
         case .memberReport, .refound, .led: members.asked(question, number: number, by: peer)
         case .addresses: addresses.asked(question, number: number, by: peer)
+        case .endpoints: questions.answer(number, of: peer, EndpointCoding.response(configuration.endpoints))
         case .sync: hearSync(question, from: peer)
         case .cleaned: hearCleaned(question, from: peer)
         case .clientTraces: tellTraces(question, number: number, to: peer)

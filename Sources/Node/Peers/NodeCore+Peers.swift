@@ -72,11 +72,11 @@ extension NodeCore {
         guard !isRegistering, let controller = gateway.controller, controller.image.clusterID != .zero else { return }
         let record = node.record
         guard !node.hasCaughtUp || controller.image.nodes[record.id] != record else { return }
-        guard controller.image.nodes[record.id] != nil || controller.image.state(of: record.id) != .leaving else {
+        guard !controller.image.wasRemoved(record.id) else {
             if !hasToldOfRemoval {
                 node.environment.log(
                     .warning,
-                    "this node was removed from the cluster; to add it back, run `martlet cluster activate \(record.id)` against another node"
+                    "this node was removed from the cluster; to add it back, run `martlet cluster add-node \(record.id)` against another node"
                 )
             }
             hasToldOfRemoval = true
@@ -87,7 +87,8 @@ extension NodeCore {
         controller.perform { image in
             // One that does not know what the others use learns so from the image, and stops.
             let isDone = image.nodes[record.id] == record || image.objection(to: record.id, knowing: record.features) != nil
-            return MetadataDecision(isDone ? [] : [.registerNode(record)], ())
+            // A node that restarts learns of its removal only now.
+            return MetadataDecision(isDone || image.wasRemoved(record.id) ? [] : [.registerNode(record)], ())
         } done: { [weak self] result in
             // Whatever came of it shows in the metadata at the next beat.
             self?.isRegistering = false

@@ -5,6 +5,7 @@ enum QuestionKind: UInt8 {
     case logEnds = 128
     case recordTimes = 129
     case addresses = 130
+    case endpoints = 160
     case memberReport = 131
     case refound = 132
     /// No question, but news: not answered.

@@ -10,6 +10,8 @@ final class Core: Sendable {
     /// Whether a turn is due; set by whoever wakes, cleared by the turn before it looks at anything.
     private let isWoken = Atomic<Bool>(false)
     private let isStopped = Atomic<Bool>(false)
+    /// Held while a turn is posted, so that a thread that has passed the check of `isStopped` cannot post after ``stop()``.
+    private let posting = Mutex<Void>(())
     /// Sockets read since the last turn.
     private let reads = Atomic<Int>(0)
     private let confined: NIOLoopBoundBox<Confined>
@@ -39,17 +41,19 @@ final class Core: Sendable {
 
     /// No further turns. The body lives on with the core: sockets that close after this still call it.
     func stop() {
-        isStopped.store(true, ordering: .releasing)
+        posting.withLock { _ in isStopped.store(true, ordering: .releasing) }
         confined.value.timer?.cancel()
         confined.value.timer = nil
     }
 
     func wake() {
-        // Lanes may bring news after the loop has ended.
-        guard !isStopped.load(ordering: .acquiring) else { return }
         guard !isWoken.exchange(true, ordering: .acquiringAndReleasing) else { return }
-        // A turn may have come in between.
-        loop.execute { if self.isWoken.load(ordering: .acquiring) { self.turn() } }
+        posting.withLock { _ in
+            // Lanes may bring news after the loop has ended.
+            guard !isStopped.load(ordering: .acquiring) else { return }
+            // A turn may have come in between.
+            loop.execute { if self.isWoken.load(ordering: .acquiring) { self.turn() } }
+        }
     }
 
     /// Reading a socket and deciding on what it brought takes some 20 us: half a millisecond.

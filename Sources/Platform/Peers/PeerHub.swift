@@ -92,6 +92,7 @@ final class PeerHub {
     func end() {
         events = nil
         peers = [:]
+        for key in open.keys { outbox.close(key) }
         open = [:]
         let all = sockets
         sockets = [:]

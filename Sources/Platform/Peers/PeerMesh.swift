@@ -47,6 +47,8 @@ public final class PeerMesh: PeerLinks {
     private let outbox: PeerOutbox
     /// Nil before the start.
     private let hub: NIOLoopBoundBox<PeerHub?>
+    /// Held while work is posted, so that none is posted to a loop that has shut down.
+    private let isStopped = Mutex(false)
     private let listener = Mutex<(any Channel)?>(nil)
 
     public init(_ configuration: Configuration, log: @escaping @Sendable (LogLevel, String) -> Void) {
@@ -120,8 +122,9 @@ public final class PeerMesh: PeerLinks {
 
     public var bytesQueued: Int { outbox.bytesQueued }
 
-    /// Closes everything; the others hear of it at once. No event comes after this.
+    /// Closes everything; the others hear of it at once. No event comes after this, and frames that are sent later are dropped.
     public func stop() async throws {
+        isStopped.withLock { $0 = true }
         try await loop.submit { [hub] in
             hub.value?.end()
             hub.value = nil
@@ -131,6 +134,9 @@ public final class PeerMesh: PeerLinks {
     }
 
     private func post(_ work: @escaping @Sendable (PeerHub) -> Void) {
-        loop.execute { [hub] in if let hub = hub.value { work(hub) } }
+        isStopped.withLock { isStopped in
+            guard !isStopped else { return }
+            loop.execute { [hub] in if let hub = hub.value { work(hub) } }
+        }
     }
 }

@@ -109,6 +109,7 @@ extension ReplicationCore {
     }
 
     /// Whether a group does well without the replica here: it is no member any more, or others go on in a later term and do not speak to it.
+    /// The latter is no proof: a voter may hear of a new leader before it hears from that leader.
     public func isDispensable(_ group: GroupID) -> Bool {
         guard let replica = replicas[group], !isLed(group) else { return false }
         if !replica.raft.configuration.isMember(voter) { return replica.raft.configurationIndex <= replica.raft.commit }

@@ -20,7 +20,9 @@ final class ClientDoors: CustomStringConvertible {
     private let limits: ConnectionLimits
     /// Of the certificates; nil if no listener speaks TLS.
     let watcher: TLSWatcher?
-    private var listening: [ClientListener] = []
+    private let needLogin: Set<ListenerName>
+    private var listening: [ListenerName: ClientListener] = [:]
+    private var isWatching = false
 
     /// Reads the certificates.
     /// - Throws: `TLSProblem`.
@@ -50,25 +52,30 @@ final class ClientDoors: CustomStringConvertible {
                 security: securities.byListener[listener.name])
         }
         watcher = securities.watcher
+        needLogin = Set(options.listeners.filter { $0.login != nil }.map { ListenerName($0.name) })
     }
 
-    /// Accepts connections from now on.
+    /// Accepts connections from now on, on the listeners that are not open yet.
     ///
-    /// - Parameter registry: of the node.
-    func open(_ registry: ConnectionRegistry, door: @escaping @Sendable (_ core: Int) -> CoreDoor) async throws {
-        if let watcher {
+    /// - Parameters:
+    ///   - registry: of the node.
+    ///   - withLogins: whether to open listeners that need authentication. Clients treat a failed authentication as fatal, so a node
+    ///     without its users must keep them closed.
+    func open(_ registry: ConnectionRegistry, withLogins: Bool = true, door: @escaping @Sendable (_ core: Int) -> CoreDoor) async throws {
+        if let watcher, !isWatching {
+            isWatching = true
             watcher.start(on: cores.loop(of: 0))
             Signals.onHangUp { watcher.readAnew() }
         }
-        for configuration in configurations {
-            listening.append(
-                try await ClientListener.start(
-                    configuration, cores: cores, environment: environment, limits: limits, registry: registry, door: door))
+        for configuration in configurations where listening[configuration.name] == nil {
+            guard withLogins || !needLogin.contains(configuration.name) else { continue }
+            listening[configuration.name] = try await ClientListener.start(
+                configuration, cores: cores, environment: environment, limits: limits, registry: registry, door: door)
         }
     }
 
     /// Accepts no more.
     func close() async throws {
-        for listener in listening { try await listener.close() }
+        for listener in listening.values { try await listener.close() }
     }
 }

@@ -92,11 +92,17 @@ struct Server {
             let areRead = try await begun.value
             updates.append(Task { await keys.run(areRead: areRead) })
         }
-        try await waitUntilReady(node)
-        try await doors.open(node.gateway.connections) { core in
+        if entry.mesh != nil { updates.append(Task { await surveyForRecovery(node) }) }
+        let door: @Sendable (Int) -> CoreDoor = { core in
             guard let body = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
             return body.gateway.door
         }
+        try await waitUntilReady(node) { lost in
+            node.gateway.recovery.restrict(true)
+            try await doors.open(node.gateway.connections, withLogins: lost.survivor == node.configuration.id, door: door)
+        }
+        node.gateway.recovery.restrict(false)
+        try await doors.open(node.gateway.connections, door: door)
         await console?.open(node)
         admin.letsClientsIn()
         MemoryTuning.giveBack()
@@ -152,13 +158,24 @@ struct Server {
     /// How long the leaders of all groups here are waited for. Those that have none then may have lost the majority of their replicas: the others are served.
     private static let leaderTime: Duration = .seconds(5)
 
-    private func waitUntilReady(_ node: Node) async throws {
+    /// Until cancelled.
+    private func surveyForRecovery(_ node: Node) async {
+        var survey = RecoverySurvey(node)
+        while !Task.isCancelled {
+            await pause(.seconds(1))
+            survey.step()
+        }
+    }
+
+    /// - Parameter admitOperator: called again and again while only `martlet cluster recover` can make the node ready.
+    private func waitUntilReady(_ node: Node, admitOperator: (LostMajority) async throws -> Void) async throws {
         let deadline = ContinuousClock.now + Self.leaderTime
         var waited = 0
         while let obstacle = node.obstacle() {
             if ContinuousClock.now > deadline, node.obstacle(needsLeaders: false) == nil {
                 return logger.warning("accepting clients although \(obstacle)")
             }
+            if let lost = node.gateway.recovery.lostMajority { try await admitOperator(lost) }
             try await Task.sleep(for: .milliseconds(5))
             waited += 1
             if waited % 1000 == 0 { logger.warning("not accepting clients yet, after \(waited / 200) s: \(obstacle)") }

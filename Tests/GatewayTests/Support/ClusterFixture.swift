@@ -41,9 +41,15 @@ final class ClusterFixture {
 
     deinit { for member in members.values { member.node.close() } }
 
-    func start(_ id: Int32) throws {
+    /// Starts a stopped node with an empty data directory.
+    func startEmpty(_ id: Int32) throws {
+        disks[id] = nil
+        try start(id, directory: UInt64(id) + 100)
+    }
+
+    func start(_ id: Int32, directory: UInt64? = nil) throws {
         var configuration = NodeConfiguration()
-        (configuration.id, configuration.firstVoters, configuration.newDirectoryID) = (NodeID(id), voters, UInt64(id))
+        (configuration.id, configuration.firstVoters, configuration.newDirectoryID) = (NodeID(id), voters, directory ?? UInt64(id))
         configuration.endpoints = [Endpoint(listener: "PLAINTEXT", host: "node-\(id)", port: 9092)]
         configuration.limits.groups.shards = 1
         configure(&configuration)

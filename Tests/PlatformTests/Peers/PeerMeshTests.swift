@@ -26,6 +26,17 @@ import Testing
         for peer in all { try await peer.mesh.stop() }
     }
 
+    /// The cores outlive the mesh. A queued frame would post a task to its loop, which has shut down.
+    @Test func aStoppedMeshQueuesNothing() async throws {
+        let first = try await TestPeer(1)
+        let second = try await TestPeer(2, peers: [first.address])
+        try await first.wait(for: "the other") { $0.connected.count == 1 }
+        try await first.mesh.stop()
+        for lane in PeerFrame.Lane.allCases { first.say(0..<1, lane, bytes: 100, to: second.node) }
+        #expect(first.mesh.bytesQueued == 0)
+        try await second.mesh.stop()
+    }
+
     @Test func framesOfALaneArriveInOrderWhateverTheirSize() async throws {
         let first = try await TestPeer(1)
         let second = try await TestPeer(2, peers: [first.address])

@@ -29,6 +29,9 @@ enum DescribeQuorumHandler: RequestHandler {
         else {
             return refuse(message, request)
         }
+        if core.shared.leaders.leader(of: .metadata) == nil, let lost = core.shared.recovery.lostMajority {
+            return request.respond(describe(lost, for: request))
+        }
         QuorumSurvey.begin(on: core) { reports in
             var response = DescribeQuorumResponse()
             let partition = describe(reports, core)
@@ -50,6 +53,33 @@ enum DescribeQuorumHandler: RequestHandler {
             }
             request.respond(response)
         }
+    }
+
+    /// A quorum that waits for `martlet cluster recover`. The nodes that lost their data are listed as voters with their former directories, and
+    /// as observers with their new ones. The only node with an address is the one to send the recovery to.
+    static func describe(_ lost: LostMajority, for request: Request) -> DescribeQuorumResponse {
+        func state(_ member: VoterID) -> DescribeQuorumResponse.ReplicaState {
+            .with {
+                ($0.replicaId, $0.logEndOffset) = (member.node.rawValue, -1)
+                $0.replicaDirectoryId = KafkaUUID(high: 0, low: member.directory)
+            }
+        }
+        var partition = Partition()
+        (partition.errorCode, partition.errorMessage, partition.leaderId) = (.leaderNotAvailable, lost.text, -1)
+        (partition.currentVoters, partition.observers) = (lost.voters.map(state), lost.emptied.map(state))
+        var response = DescribeQuorumResponse()
+        response.topics = [.with { ($0.topicName, $0.partitions) = (topic, [partition]) }]
+        guard let survivor = lost.survivor else { return response }
+        let endpoints = lost.survivorEndpoints.filter { $0.listener == request.context.listener.rawValue }
+        response.nodes = [
+            .with {
+                $0.nodeId = survivor.rawValue
+                $0.listeners = endpoints.map { endpoint in
+                    .with { ($0.name, $0.host, $0.port) = (endpoint.listener, endpoint.host, endpoint.port) }
+                }
+            }
+        ]
+        return response
     }
 
     /// Whatever else is asked for has no quorum.

@@ -1,7 +1,7 @@
 import Environment
 import Replication
 
-/// Asks every node that lives what it has of the metadata's group. Confined to its core.
+/// Asks every node that lives what it has of some Raft groups. Confined to its core.
 final class QuorumSurvey {
     private unowned let core: GatewayCore
     private let done: ([MemberReport]) -> Void
@@ -19,14 +19,16 @@ final class QuorumSurvey {
     }
 
     /// - Parameter done: gets the reports in order of nodes.
-    static func begin(on core: GatewayCore, _ done: @escaping ([MemberReport]) -> Void) { QuorumSurvey(on: core, done).ask() }
+    static func begin(of groups: [GroupID] = [.metadata], on core: GatewayCore, _ done: @escaping ([MemberReport]) -> Void) {
+        QuorumSurvey(on: core, done).ask(groups)
+    }
 
-    private func ask() {
+    private func ask(_ groups: [GroupID]) {
         let timer = core.setTimer(at: core.now + Self.patience) { [self] in end() }
         giveUp.append { [unowned core] in core.cancelTimer(timer) }
         for node in open.sorted() {
             giveUp.append(
-                core.ask({ core.shared.members.askMembers(of: [.metadata], on: node, $0) }) { [self] reports in
+                core.ask({ core.shared.members.askMembers(of: groups, on: node, $0) }) { [self] reports in
                     self.reports += reports
                     open.remove(node)
                     if open.isEmpty { end() }

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import Replication
 
 /// UnregisterBroker, v0: takes a node that is gone for good out of the cluster's books. It must hold nothing any more.
 enum UnregisterBrokerHandler: RequestHandler {
@@ -13,7 +14,20 @@ enum UnregisterBrokerHandler: RequestHandler {
 
     static func handle(_ message: UnregisterBrokerRequest, _ request: Request, on core: GatewayCore) {
         let node = NodeID(message.brokerId)
-        core.onController({ image in image.unregister(node) }) { result in
+        // The metadata says only where the coordinators should be. Their Raft groups follow later, and until then they count on the node.
+        let groups = [GroupID.metadata] + core.metadata.coordinators.flatMap(\.groups)
+        QuorumSurvey.begin(of: groups, on: core) { [unowned core] reports in
+            let reports = Dictionary(grouping: reports, by: \.group)
+            let votes = zip(groups, core.shared.leaders.leaders(of: groups)).count { group, leader in
+                guard let leader, let reports = reports[group] else { return true }
+                return !reports.provesNoVote(of: node, leader: leader.node)
+            }
+            unregister(node, votes: votes, request, on: core)
+        }
+    }
+
+    private static func unregister(_ node: NodeID, votes: Int, _ request: Request, on core: GatewayCore) {
+        core.onController({ image in image.unregister(node, votes: votes) }) { result in
             request.respond(
                 UnregisterBrokerResponse.with {
                     switch result {

@@ -1,6 +1,9 @@
+import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
+import Node
 
 /// Moves partitions between nodes and has nodes drained or emptied, while everybody else works. At the end it puts all back: each partition on every node.
 ///
@@ -62,6 +65,8 @@ final class ClusterOperator: SimulatedClient {
             let all = world.topics.flatMap { topic in
                 topic.partitions.enumerated().map { (topic.name, Int32($0), $1.replicas.map(\.rawValue)) }
             }
+            // A node that is still leaving rejects new replicas, so a failure starts over.
+            restoring = .states
             move(all, link, world) { [unowned self] in restoring = .nothing }
         }
     }
@@ -100,7 +105,33 @@ final class ClusterOperator: SimulatedClient {
         let isOpen = world.profile.traffic.admins + world.profile.traffic.watchers > 0
         let chosen = Int.random(in: 1...nodes, using: &random)
         let state = (isOpen ? ["drained"] : ["drained", "leaving"]).randomElement(using: &random)
+        if state == "leaving" { return forceLeaving(NodeID(Int32(chosen)), world) }
         set(Dictionary(uniqueKeysWithValues: (1...nodes).map { ($0, $0 == chosen ? state : nil) }), link, world) { world.saw(.nodeDrained) }
+    }
+
+    /// Some topics here stay on every node, so the controller would refuse any removal. This writes what a controller of release 0.2.0 writes
+    /// instead, which keeps partitions and coordinator shards moving.
+    private func forceLeaving(_ leaving: NodeID, _ world: SimulatedWorld) {
+        for node in world.nodes where node.pausedUntil <= world.queue.now {
+            guard let alive = node.alive, alive.cores.contains(where: { $0.gateway.controller?.isLeading ?? false }) else { continue }
+            world.saw(.nodeDrained)
+            alive.node.gateway.inboxes[alive.node.gateway.owner(of: .metadata)].post { core in
+                core.controller?.perform({ MetadataDecision(Self.commands(forcing: leaving, $0), ()) }, done: { _ in })
+            }
+        }
+    }
+
+    private static func commands(forcing leaving: NodeID, _ image: MetadataImage) -> [MetadataCommand] {
+        var commands = image.nodesInOrder.map { node in
+            MetadataCommand.setBrokerConfigs(
+                node: node.id, [ConfigChange(name: NodeState.setting, value: node.id == leaving ? NodeState.leaving.rawValue : nil)])
+        }
+        // Where a spare node exists, the controller replaces the voter by itself.
+        if var shards = image.shards, shards.replicas.count == image.nodes.count {
+            shards.replicas.removeAll { $0 == leaving }
+            commands.append(.placeShards(shards))
+        }
+        return commands
     }
 
     private func set(_ states: [Int: String?], _ link: ClientLink, _ world: SimulatedWorld, done: @escaping () -> Void) {

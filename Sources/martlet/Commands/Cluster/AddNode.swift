@@ -1,4 +1,5 @@
 import ArgumentParser
+import enum ClusterMetadata.NodeState
 import KafkaClient
 
 struct AddNode: AsyncParsableCommand {
@@ -7,7 +8,7 @@ struct AddNode: AsyncParsableCommand {
         discussion: """
             Prints the command that starts the node, including the addresses of its peers. When the node has joined, replicas move \
             to it from the nodes that have the most, until the counts are even. New topics use the node in any case. If you \
-            interrupt the command and run it again, it resumes.
+            interrupt the command and run it again, it resumes. A node that was decommissioned can be added again.
 
             EXAMPLES
               martlet cluster add-node 4
@@ -53,6 +54,7 @@ struct AddNode: AsyncParsableCommand {
                 case .table: Console.line(settings.command)
                 }
             }
+            try await admit(client)
             try await awaitNode(client, settings)
             let moved = spread ? try await spread(client) : 0
             switch output {
@@ -82,6 +84,23 @@ struct AddNode: AsyncParsableCommand {
             command: "martlet serve --node-id \(node) --peers \(peers) --peer-listen HOST:9094 --listen HOST:9092 --data-dir DIRECTORY")
     }
 
+    /// A decommissioned node keeps the state `leaving`, which prevents it from registering and from keeping replicas.
+    private func admit(_ client: KafkaClient) async throws {
+        let isRegistered = try await client.preflight { [node] layout throws(Refusal) in
+            guard layout.nodes[node]?.state == .leaving else { return layout.nodes[node] != nil }
+            throw Refusal(
+                "node \(node) is being decommissioned: let `martlet cluster remove-node \(node)` finish, or cancel that with "
+                    + "`martlet cluster activate \(node)`", isTransient: true)
+        }
+        guard !isRegistered else { return }
+        do throws(KafkaClientError) {
+            try await client.alterNodeConfigs(node, [ConfigChange(key: NodeState.setting, value: nil)])
+        } catch {
+            // The cluster has never had this node. Or the user may not change settings, which a new node does not need.
+            guard error.code == .invalidRequest || error.code == .clusterAuthorizationFailed else { throw error }
+        }
+    }
+
     private func awaitNode(_ client: KafkaClient, _ settings: Settings) async throws {
         var hasTold = false
         while true {
@@ -99,15 +118,26 @@ struct AddNode: AsyncParsableCommand {
 
     private func spread(_ client: KafkaClient) async throws -> Int {
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
-        var spread = ReplicaSpread(onto: node, of: view, among: view.brokers.map(\.id))
-        let moves = spread.moves().sorted { $0.key < $1.key }
-        for first in stride(from: 0, to: moves.count, by: Self.movesMax) {
-            let batch = moves[first..<min(first + Self.movesMax, moves.count)]
-            Console.note("\(moves.count - first) replicas left to move to node \(node)")
-            try await client.moveReplicas(Dictionary(uniqueKeysWithValues: batch.map { ($0.key, $0.value) }))
-            let wanted = Set(batch.map(\.key))
-            while try await !client.moves().allSatisfy({ !wanted.contains($0) }) { try await Task.sleep(for: .milliseconds(200)) }
+        let (targets, begun) = try await client.preflight { [node] layout throws(Refusal) in
+            guard layout.isUp(node) else { throw Refusal("node \(node) is down", isTransient: true) }
+            var spread = ReplicaSpread(onto: node, of: view, among: layout.stayingNodes)
+            let targets = spread.moves()
+            for partition in layout.partitions {
+                guard let target = targets[partition.place], let obstacle = layout.obstacle(to: target, for: partition) else { continue }
+                throw Refusal("node \(node) has joined, but replicas cannot move to it: \(obstacle)", isTransient: true)
+            }
+            // The moves of an interrupted run count toward the node's share, but have not arrived.
+            return (targets, layout.partitions.filter { $0.move?.adding.contains(node) ?? false })
         }
-        return moves.count
+        try await ReassignmentProgress.wait(
+            for: Dictionary(uniqueKeysWithValues: begun.map { ($0.place, $0.replicas) }), client, timeout: cluster.timeout)
+        let moves = targets.sorted { $0.key < $1.key }
+        for first in stride(from: 0, to: moves.count, by: Self.movesMax) {
+            let batch = Dictionary(uniqueKeysWithValues: moves[first..<min(first + Self.movesMax, moves.count)].map { ($0.key, $0.value) })
+            Console.note("\(moves.count - first) replicas left to move to node \(node)")
+            try await client.moveReplicas(batch)
+            try await ReassignmentProgress.wait(for: batch, client, timeout: cluster.timeout)
+        }
+        return begun.count + moves.count
     }
 }

@@ -33,7 +33,16 @@ struct ConfigureCluster: AsyncParsableCommand {
         var value: String?
     }
 
+    /// Rejects Martlet's own settings and limits, which a node reads only when it starts. The cluster knows only Kafka's names.
+    static func requireDynamic(_ keys: [String]) throws(Refusal) {
+        guard let key = keys.first(where: { LimitKeys.all[$0] != nil || OwnKey(rawValue: $0) != nil }) else { return }
+        throw Refusal(
+            "\(key) cannot change at run time: set it in the configuration of each node, and do a rolling restart (martlet cluster upgrade)"
+        )
+    }
+
     func run() async throws {
+        try Self.requireDynamic(settings.map(\.key) + deleted)
         let whose = node.map { "node \($0)" } ?? "all nodes"
         try await cluster.withClient { client in
             let changes = settings.map(\.change) + deleted.map { ConfigChange(key: $0, value: nil) }

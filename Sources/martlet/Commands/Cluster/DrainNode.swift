@@ -19,8 +19,29 @@ struct DrainNode: AsyncParsableCommand {
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
+    /// Each partition needs another replica that can lead it.
+    static func check(_ node: Int32, _ layout: ClusterLayout) throws(Refusal) {
+        guard layout.nodes[node]?.state != .leaving else {
+            throw Refusal("node \(node) is being decommissioned; `martlet cluster activate \(node)` cancels that", isTransient: true)
+        }
+        guard layout.isUp(node) else { return }
+        for partition in layout.partitions where partition.replicas.count > 1 && partition.replicas.contains(node) {
+            guard !partition.replicas.contains(where: { $0 != node && layout.isUp($0) && layout.nodes[$0]?.state == .active }) else {
+                continue
+            }
+            throw Refusal(
+                "node \(node) cannot be drained: the other replicas of \(partition.place) are down, drained or being decommissioned",
+                isTransient: true)
+        }
+    }
+
     func run() async throws {
         try await cluster.withClient { client in
+            do {
+                try await client.preflight { [node] layout throws(Refusal) in try Self.check(node, layout) }
+            } catch KafkaClientError.refused(.clusterAuthorizationFailed, _, _) {
+                Console.note("not checking whether other nodes can take over: that needs Describe on the cluster")
+            }
             try await client.alterNodeConfigs(node, [ConfigChange(key: "node.state", value: "drained")])
             try await Progress.wait("leaderships on node \(node)", client, timeout: cluster.timeout) { view in
                 view.topics.reduce(0) { $0 + $1.partitions.count { $0.leader == node && $0.replicas != [node] } }

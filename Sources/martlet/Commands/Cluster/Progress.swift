@@ -1,14 +1,13 @@
 import ArgumentParser
 import Foundation
 import KafkaClient
-import KafkaProtocol
 
 /// Waiting for a cluster, with a line whenever it has come nearer.
 enum Progress {
     /// Until `count` finds nothing left.
-    /// - Parameter timeout: seconds; nil: as long as it takes.
+    /// - Parameter timeout: seconds.
     static func wait(
-        _ what: String, _ client: KafkaClient, timeout: Double?, count: (ClusterView) -> Int
+        _ what: String, _ client: KafkaClient, timeout: Double, count: (ClusterView) -> Int
     ) async throws {
         let began = ContinuousClock.now
         var last: Int?
@@ -17,23 +16,11 @@ enum Progress {
             if left == 0 { return }
             if left != last { Console.note("remaining \(what): \(left)") }
             last = left
-            if let timeout, ContinuousClock.now - began > .seconds(timeout) {
+            if ContinuousClock.now - began > .seconds(timeout) {
                 throw ValidationError(
                     "remaining \(what) after \(timeout) s: \(left). Is another node available for them? See martlet cluster status")
             }
             try await Task.sleep(for: .milliseconds(200))
-        }
-    }
-
-    /// Until the cluster no longer refuses because something is left.
-    static func retry(for patience: Duration, _ attempt: () async throws -> Void) async throws {
-        let deadline = ContinuousClock.now + patience
-        while true {
-            do {
-                return try await attempt()
-            } catch KafkaClientError.refused(.invalidRequest, _, _) where ContinuousClock.now < deadline {
-                try await Task.sleep(for: .milliseconds(200))
-            }
         }
     }
 }

@@ -15,6 +15,8 @@ struct RecoverGroups: AsyncParsableCommand {
             Data that may still come back is never discarded. While a node is down whose disk may hold the missing data, the command \
             reports this and changes nothing. If that disk is lost, first start the node with an empty data directory.
 
+            --bootstrap may name any node. A node that has lost its data directs the command to the node with the most complete copy.
+
             EXAMPLES
               martlet cluster recover                 # shows which partitions have no leader
               martlet cluster recover --execute
@@ -36,11 +38,30 @@ struct RecoverGroups: AsyncParsableCommand {
         var problem: String?
     }
 
-    /// As Kafka calls what coordinates groups, and what knows the topics.
-    private static let own = ["__cluster_metadata", "__consumer_offsets"]
+    /// As Kafka calls the metadata, the group coordinators and the transaction coordinators.
+    private static let metadata = "__cluster_metadata"
+    private static let coordinators = ["__consumer_offsets", "__transaction_state"]
 
     func run() async throws {
-        let places = try await cluster.withClient { client in execute ? try await recover(client) : try await leaderless(client) }
+        let options = try cluster.client()
+        let target = try await RecoveryTarget.find(among: try cluster.addresses(), options)
+        let places: [Place]
+        if let lost = target.lost, !execute || !topic.isEmpty {
+            let copy = lost.survivor.map { "; node \($0) has the most complete copy" } ?? ""
+            let problem = "has lost its majority with the disks of nodes \(lost.emptied.abridged)\(copy)"
+            guard !execute else { throw Refusal("the metadata \(problem). Recover everything first: omit --topic") }
+            Console.note("the coordinators and partitions on those disks are affected too")
+            places = [Place(name: "\(Self.metadata)-0", isRecovered: false, problem: problem)]
+        } else {
+            let client = KafkaClient(bootstrap: target.addresses, options: options)
+            do {
+                places = execute ? try await recover(client) : try await leaderless(client)
+            } catch {
+                await client.close()
+                throw error
+            }
+            await client.close()
+        }
         switch output {
         case .json: try Console.json(places)
         case .table:
@@ -73,12 +94,22 @@ struct RecoverGroups: AsyncParsableCommand {
     private func recover(_ client: KafkaClient) async throws -> [Place] {
         var results: [ElectionResult] = []
         // One after the other: nodes tell the metadata who they are now, and only then can they have a part in the rest.
-        if topic.isEmpty { for name in Self.own { results += try await client.electUnclean([(name, [])]) } }
+        if topic.isEmpty {
+            results = try await client.electUnclean([(Self.metadata, [])])
+            guard results.allSatisfy({ $0.error.isNone || $0.error == .electionNotNeeded }) else { return places(results) }
+            // A node that was waiting for the recovery serves this request only once it has replayed the metadata.
+            _ = try await client.moves()
+            for name in Self.coordinators { results += try await client.electUnclean([(name, [])]) }
+        }
         let orphans = Dictionary(grouping: try await orphans(client), by: \.topic)
         if !orphans.isEmpty {
             results += try await client.electUnclean(orphans.sorted { $0.key < $1.key }.map { ($0.key, $0.value.map(\.partition)) })
         }
-        return results.filter { $0.error != .electionNotNeeded }.map { result in
+        return places(results)
+    }
+
+    private func places(_ results: [ElectionResult]) -> [Place] {
+        results.filter { $0.error != .electionNotNeeded }.map { result in
             Place(
                 name: "\(result.place)", isRecovered: result.error.isNone,
                 problem: result.error.isNone ? nil : result.message ?? result.error.message)

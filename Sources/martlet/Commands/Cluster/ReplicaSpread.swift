@@ -5,6 +5,7 @@ struct ReplicaSpread {
     private let node: Int32
     private let racks: [Int32: String]
     private var partitions: [(place: TopicPartition, replicas: [Int32])]
+    private let staying: Set<Int32>
     private var load: [Int32: Int] = [:]
     private var preferred = 0
     /// What the node shall have: an equal part of all replicas, and of all leaderships.
@@ -14,6 +15,7 @@ struct ReplicaSpread {
     /// - Parameter nodes: that may have replicas, this one among them.
     init(onto node: Int32, of view: ClusterView, among nodes: [Int32]) {
         self.node = node
+        staying = Set(nodes)
         racks = Dictionary(uniqueKeysWithValues: view.brokers.compactMap { broker in broker.rack.map { (broker.id, $0) } })
         partitions = view.topics.flatMap { topic in topic.partitions.map { (TopicPartition(topic.name, $0.index), $0.replicas) } }
         for id in nodes { load[id] = 0 }
@@ -41,6 +43,8 @@ struct ReplicaSpread {
     private func next() -> (partition: Int, donor: Int)? {
         var best: (partition: Int, donor: Int, rank: (Int, Int, Int))?
         for (index, partition) in partitions.enumerated() where !partition.replicas.contains(node) {
+            // The controller is moving this partition off a node that is being decommissioned.
+            guard staying.isSuperset(of: partition.replicas) else { continue }
             for (donor, replica) in partition.replicas.enumerated() {
                 let others = partition.replicas.filter { $0 != replica }
                 let sharesRack = racks[node].map { rack in others.contains { racks[$0] == rack } } ?? false

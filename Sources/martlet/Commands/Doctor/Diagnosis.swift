@@ -21,6 +21,7 @@ struct Diagnosis: Encodable, Equatable {
     var isWell: Bool { findings.isEmpty }
 
     init(_ facts: DoctorFacts) {
+        if judgeLostMajority(facts) { return }
         judgeDoors(facts)
         if let view = facts.view {
             clusterID = view.clusterID
@@ -91,7 +92,8 @@ struct Diagnosis: Encodable, Equatable {
                 .noLeader,
                 "\(report.withoutLeader.count) partitions have no leader, and can be neither written nor read: "
                     + Self.named(report.withoutLeader),
-                "a majority of each partition's replicas must be running; `martlet cluster status` shows which nodes hold them")
+                Self.adviceForLostPartitions(facts)
+                    ?? "a majority of each partition's replicas must be running; `martlet cluster status` shows which nodes hold them")
         }
         if !report.underReplicated.isEmpty {
             add(

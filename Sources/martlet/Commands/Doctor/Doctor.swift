@@ -36,7 +36,10 @@ struct Doctor: AsyncParsableCommand {
         options.connectTimeout = patience
         options.requestTimeout = patience
         options.retryTimeout = patience
-        let diagnosis = Diagnosis(await Examination(addresses: try cluster.addresses(), options: options).facts())
+        let examination = Examination(addresses: try cluster.addresses(), options: options)
+        var facts = await examination.facts()
+        facts.lostMajority = await examination.lostMajority(facts)
+        let diagnosis = Diagnosis(facts)
         switch output {
         case .json:
             try Console.json(

@@ -19,6 +19,8 @@ struct DoctorFacts: Sendable {
     var nodes: [Int32: Visit] = [:]
     /// Why no coordinator of consumer groups was found; nil: there is one.
     var coordinatorFailure: String?
+    /// Set if the cluster waits for `martlet cluster recover`.
+    var lostMajority: RecoveryProbe?
     /// Transactions without an outcome.
     var openTransactions: [TransactionDescription] = []
 }

@@ -5,6 +5,7 @@ struct Finding: Encodable, Equatable {
         case unknownHost, refused, silent, noRoute, otherProtocol, noKafka
         case certificateNotTrusted, certificateExpired, certificateForOthers, certificateEnds, certificateWanted, tlsFailed
         case advertisedLocally, advertisedWrongly, otherCluster, nodeDown, nodeUnknown, nodesApart
+        case lostMajority
         case clockOff, oldServer, notCompacted, notArchived
         case noController, noLeader, underReplicated, noCoordinator, clusterUntold, longTransaction
     }

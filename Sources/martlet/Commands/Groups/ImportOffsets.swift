@@ -36,9 +36,13 @@ struct ImportOffsets: AsyncParsableCommand {
             for description in try await client.describeGroups(groups.map(\.name)) {
                 try GroupMessages.requireNoMembers(description, to: "importing offsets")
             }
+            // Plan all groups first, so that an error in a later one leaves the earlier ones unchanged.
+            var plans: [[PlannedOffset]] = []
             for (name, lines) in groups {
                 let committed = try await client.committedOffsets(of: name)
-                let plan = try await Self.plan(lines, name, committed, skipMissing: skipMissing, client)
+                plans.append(try await Self.plan(lines, name, committed, skipMissing: skipMissing, client))
+            }
+            for ((name, lines), plan) in zip(groups, plans) {
                 if execute { try await Self.commit(plan, lines, name, client) }
                 switch output {
                 case .json: try Console.json(ResetOffsets.Line(group: name, executed: execute, partitions: plan))

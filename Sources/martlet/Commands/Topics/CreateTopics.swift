@@ -1,10 +1,13 @@
 import ArgumentParser
+import enum ClusterMetadata.TopicName
 import KafkaClient
 
 struct CreateTopics: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Create topics.",
         discussion: """
+            The command checks all topics first, and creates none if one is invalid.
+
             EXAMPLES
               martlet topics create orders
               martlet topics create orders payments --partitions 6 --replication-factor 3
@@ -35,9 +38,11 @@ struct CreateTopics: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
-            for name in names {
-                let topic = NewTopic(
-                    name: name, partitions: partitions, replicationFactor: replicationFactor, configs: configs.map(\.change))
+            let topics = names.map {
+                NewTopic(name: $0, partitions: partitions, replicationFactor: replicationFactor, configs: configs.map(\.change))
+            }
+            if topics.count > 1 { try await check(topics, client) }
+            for (name, topic) in zip(names, topics) {
                 var isNew = true
                 do throws(KafkaClientError) {
                     try await client.createTopics([topic], validateOnly: validateOnly)
@@ -50,6 +55,20 @@ struct CreateTopics: AsyncParsableCommand {
                 case .json: try Console.json(Line(topic: name, created: isNew && !validateOnly))
                 case .table: Console.line(validateOnly ? "\(name) can be created" : isNew ? "\(name) created" : "\(name) already exists")
                 }
+            }
+        }
+    }
+
+    private func check(_ topics: [NewTopic], _ client: KafkaClient) async throws {
+        var seen: [String: String] = [:]
+        for topic in topics {
+            if let other = seen.updateValue(topic.name, forKey: TopicName.collisionKey(topic.name)), other != topic.name || !ifNotExists {
+                throw Refusal(other == topic.name ? "\(other) is named twice" : "\(other) and \(topic.name) differ only in '.' and '_'")
+            }
+            do throws(KafkaClientError) {
+                try await client.createTopics([topic], validateOnly: true)
+            } catch {
+                guard ifNotExists, error.code == .topicAlreadyExists else { throw error }
             }
         }
     }

@@ -5,7 +5,7 @@ struct DeleteTopics: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete topics and all their records.",
         discussion: """
-            This cannot be undone.
+            This cannot be undone. If one of the topics does not exist, none is deleted, unless you give --if-exists.
 
             EXAMPLES
               martlet topics delete orders
@@ -27,6 +27,15 @@ struct DeleteTopics: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
+            var seen: Set<String> = []
+            let names = names.filter { seen.insert($0).inserted }
+            if names.count > 1 {
+                let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: names) }
+                for topic in view.topics where topic.error != .leaderNotAvailable && !(ifExists && topic.error == .unknownTopicOrPartition)
+                {
+                    try topic.error.require("topic \(topic.name)", nil)
+                }
+            }
             for name in names {
                 var wasThere = true
                 do throws(KafkaClientError) {

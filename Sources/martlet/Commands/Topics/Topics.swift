@@ -2,14 +2,18 @@ import ArgumentParser
 
 struct Topics: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Create, list, describe, alter and delete topics.",
+        abstract: "Create, list, describe, alter, reassign and delete topics.",
         discussion: """
             EXAMPLES
               martlet topics create orders --partitions 6 --config retention.ms=86400000
               martlet topics list
               martlet topics describe orders --output json
               martlet topics alter orders --partitions 12
+              martlet topics reassign orders:0 --replicas 2,3,4
               martlet topics delete orders
             """,
-        subcommands: [CreateTopics.self, ListTopics.self, DescribeTopics.self, AlterTopic.self, DeleteTopics.self])
+        subcommands: [
+            CreateTopics.self, ListTopics.self, DescribeTopics.self, AlterTopic.self, ReassignPartitions.self, ListReassignments.self,
+            DeleteTopics.self,
+        ])
 }

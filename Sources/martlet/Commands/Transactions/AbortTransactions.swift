@@ -33,8 +33,9 @@ struct AbortTransactions: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             if let topic, let partition { return try await abort(in: TopicPartition(topic, partition), client) }
-            for (id, transaction) in zip(ids, try await client.describeTransactions(ids)) {
-                let known = try client.known(transaction, id)
+            // Look up all ids first, so that an unknown one aborts nothing.
+            let transactions = try zip(ids, try await client.describeTransactions(ids)).map { try client.known($1, $0) }
+            for (id, known) in zip(ids, transactions) {
                 guard known.summary.isOpen else {
                     Console.line("\(id) has no open transaction")
                     continue

@@ -1,0 +1,83 @@
+public import Environment
+
+/// Whether a node can be decommissioned, and what that costs. The controller and `martlet cluster remove-node` both decide with it.
+public struct NodeRemoval: Sendable {
+    /// The per-node setting with which an operator accepts that the removal lowers fault tolerance.
+    public static let consentSetting = "node.allow.lower.fault.tolerance"
+
+    private let node: NodeID
+    private let remaining: Int
+    private let voters: Int
+    private let topicsTooWide: [(name: String, replicas: Int)]
+
+    /// Topics that a message names; the rest are counted.
+    private static let namedMax = 3
+
+    /// - Parameters:
+    ///   - remaining: the number of other nodes that are not being decommissioned.
+    ///   - voters: the number of voters of the metadata and of each coordinator shard.
+    ///   - topics: the largest replication factor of each topic's partitions.
+    public init(of node: NodeID, remaining: Int, voters: Int, topics: [(name: String, replicas: Int)]) {
+        (self.node, self.remaining, self.voters) = (node, remaining, voters)
+        topicsTooWide = topics.filter { $0.replicas > remaining }.sorted { $0.name < $1.name }
+    }
+
+    /// How many nodes of a Raft group may fail while it keeps a majority.
+    public static func failuresTolerated(byVoters count: Int) -> Int { max(0, count - 1) / 2 }
+
+    /// Why the removal could never finish; nil if it can.
+    public var obstacle: String? {
+        guard remaining > 0 else { return "node \(node) cannot be removed: no other node would remain" }
+        guard !topicsTooWide.isEmpty else { return nil }
+        let named = topicsTooWide.prefix(Self.namedMax).map { "\($0.name) (\($0.replicas))" }.joined(separator: ", ")
+        let more = topicsTooWide.count > Self.namedMax ? " and \(topicsTooWide.count - Self.namedMax) more" : ""
+        return "node \(node) cannot be removed: \(Self.counted(remaining, "node")) would remain, fewer than the replication factor of "
+            + "\(named)\(more). Add a node first (martlet cluster add-node), or lower the replication factor (martlet topics reassign)"
+    }
+
+    /// How the removal lowers fault tolerance; nil if it does not.
+    public var toleranceLoss: String? {
+        let (before, after) = (Self.failuresTolerated(byVoters: voters), Self.failuresTolerated(byVoters: min(voters, remaining)))
+        guard after < before else { return nil }
+        let consequence =
+            after == 0
+            ? "the failure of any one node would stop the cluster"
+            : "the cluster would survive the failure of \(Self.counted(after, "node")) instead of \(before)"
+        return "removing node \(node) lowers fault tolerance: the metadata and the coordinators would have "
+            + "\(Self.counted(remaining, "voter")) instead of \(voters), so \(consequence)"
+    }
+
+    /// Why the removal must not start; nil if it may.
+    public func refusal(hasConsent: Bool) -> String? {
+        if let obstacle { return obstacle }
+        guard !hasConsent, let toleranceLoss else { return nil }
+        return "\(toleranceLoss). Add a node first, or run `martlet cluster remove-node \(node) --allow-lower-fault-tolerance`"
+    }
+
+    private static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
+}
+
+extension MetadataImage {
+    func removal(of node: NodeID) -> NodeRemoval {
+        NodeRemoval(
+            of: node, remaining: nodesForReplicas.count { $0.id != node }, voters: shards?.replicas.count ?? 0,
+            topics: topics.values.map { ($0.name, $0.partitions.map(\.replicas.count).max() ?? 0) })
+    }
+
+    func allowsLowerFaultTolerance(_ node: NodeID) -> Bool { brokerConfigs[node]?[NodeRemoval.consentSetting] == "true" }
+
+    /// Checks a node's new dynamic settings. An operator's consent applies to one removal, so it ends when the node no longer leaves.
+    func checkRemoval(of node: NodeID, _ configs: inout [String: String]) throws(OperationError) {
+        guard configs[NodeState.setting] == NodeState.leaving.rawValue else {
+            configs[NodeRemoval.consentSetting] = nil
+            return
+        }
+        guard state(of: node) != .leaving, nodes[node] != nil,
+            let refusal = removal(of: node).refusal(hasConsent: configs[NodeRemoval.consentSetting] == "true")
+        else { return }
+        throw OperationError(.invalidRequest, refusal)
+    }
+
+    /// Whether the node was decommissioned. It must not register again until an operator adds it back.
+    public func wasRemoved(_ node: NodeID) -> Bool { nodes[node] == nil && state(of: node) == .leaving }
+}

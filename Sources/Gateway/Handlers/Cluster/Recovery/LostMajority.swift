@@ -1,0 +1,49 @@
+public import ClusterMetadata
+public import Environment
+import Raft
+public import Replication
+
+/// Proof that a Raft group cannot elect a leader without `martlet cluster recover`: the nodes of too many voters run with new data directories.
+/// A node that is merely down proves nothing, because it may return with its data.
+public struct LostMajority: Equatable, Sendable {
+    /// The voters according to the most complete remaining replica.
+    public var voters: [VoterID]
+    /// The new identities of the voters' nodes that have lost their data.
+    public var emptied: [VoterID]
+    /// The node with the most complete remaining replica; nil if no node that responded has any entries.
+    public var survivor: NodeID?
+    /// The survivor's advertised addresses, if they are known.
+    public var survivorEndpoints: [Endpoint] = []
+
+    /// - Parameter reports: of one Raft group, from the nodes that responded.
+    /// - Returns: nil if the group has a leader, or may still elect one.
+    public init?(_ reports: [MemberReport]) {
+        let reports = reports.sorted { $0.member < $1.member }
+        // An emptied node may have copied the log as a learner before the last leader stepped down. The recovery continues from a voter.
+        let voting = reports.filter { $0.voters.contains($0.member) }
+        guard !reports.contains(where: \.isLed),
+            let best = (voting.isEmpty ? reports : voting).max(by: { !$0.last.isAtLeastAsUpToDate(as: $1.last) })
+        else { return nil }
+        voters = best.voters
+        emptied = reports.map(\.member).filter { member in
+            !best.voters.contains(member) && best.voters.contains { $0.node == member.node }
+        }
+        guard !emptied.isEmpty, voters.count - emptied.count <= voters.count / 2 else { return nil }
+        survivor = best.last.index > .zero ? best.member.node : nil
+    }
+
+    /// What has happened to the metadata, and what to do.
+    public var text: String {
+        "the cluster has lost the majority of its metadata, because \(Self.describe(emptied: emptied.map(\.node))). "
+            + (survivor.map { "Node \($0) has the most complete copy. " } ?? "") + Self.advice
+    }
+
+    public static let advice =
+        "If a disk is only not mounted, restart that node with it. If the data is lost, or this is a restore from a backup, "
+        + "run `martlet cluster recover --execute`"
+
+    public static func describe(emptied nodes: [NodeID]) -> String {
+        let names = nodes.map { "\($0)" }.joined(separator: ", ")
+        return nodes.count == 1 ? "node \(names) runs with a new data directory" : "nodes \(names) run with new data directories"
+    }
+}

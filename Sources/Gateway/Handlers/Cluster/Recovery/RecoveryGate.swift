@@ -1,0 +1,37 @@
+import Environment
+import KafkaProtocol
+import Synchronization
+
+/// Lets an operator reach a node that is not ready for clients, while the cluster waits for `martlet cluster recover`. Any thread.
+///
+/// Such a node has no metadata, or has metadata that no majority can confirm. It therefore serves no records, offsets or settings.
+public final class RecoveryGate: Sendable {
+    private let isRestricted = Atomic<Bool>(false)
+    private let lost = Mutex<LostMajority?>(nil)
+
+    /// Set while the metadata is known to have lost its majority.
+    public var lostMajority: LostMajority? {
+        get { lost.withLock { $0 } }
+        set { lost.withLock { $0 = newValue } }
+    }
+
+    /// Call with `true` before the listeners open early, and with `false` when the node is ready.
+    public func restrict(_ isRestricted: Bool) { self.isRestricted.store(isRestricted, ordering: .releasing) }
+
+    /// Serves or rejects a request to a restricted node.
+    /// - Returns: false if the request's own handler is to serve it.
+    func intercepts(_ request: Request, on core: GatewayCore) -> Bool {
+        guard isRestricted.load(ordering: .acquiring), request.apiKey != .apiVersions else { return false }
+        let lost = lostMajority
+        if let lost, request.apiKey == .describeQuorum {
+            // Not authorized: a node without metadata has no ACLs. The response holds only node ids and an address, as Metadata does.
+            request.respond(DescribeQuorumHandler.describe(lost, for: request))
+            return true
+        }
+        if lost?.survivor == core.shared.node, Self.recoveryAPIs.contains(request.apiKey) { return false }
+        request.connection.close(.server("this node accepts no clients until the cluster is recovered"))
+        return true
+    }
+
+    private static let recoveryAPIs: Set<ApiKey> = [.saslHandshake, .saslAuthenticate, .electLeaders]
+}

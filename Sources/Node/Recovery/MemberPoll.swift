@@ -1,0 +1,27 @@
+import Environment
+import Replication
+import Synchronization
+
+/// Asks nodes what they have of some Raft groups, and collects the responses until ``finish()``. Any thread.
+struct MemberPoll: Sendable {
+    private final class Responses: Sendable {
+        let reports = Mutex<[MemberReport]>([])
+    }
+
+    private let responses: Responses
+    private let cancellations: [@Sendable () -> Void]
+
+    init(of groups: [GroupID], on nodes: [NodeID], _ members: NodeMemberDesk) {
+        let responses = Responses()
+        self.responses = responses
+        cancellations = nodes.sorted().map { node in
+            members.askMembers(of: groups, on: node) { reports in responses.reports.withLock { $0 += reports } }
+        }
+    }
+
+    /// Stops waiting, and returns what has arrived.
+    func finish() -> [GroupID: [MemberReport]] {
+        for cancel in cancellations { cancel() }
+        return Dictionary(grouping: responses.reports.withLock { $0 }, by: \.group)
+    }
+}

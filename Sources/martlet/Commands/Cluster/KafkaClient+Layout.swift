@@ -1,0 +1,139 @@
+import enum ClusterMetadata.NodeState
+import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+
+extension KafkaClient {
+    /// How long a transient refusal must last before a command gives up.
+    private static let preflightPatience: Duration = .seconds(3)
+    /// How long a single node has to report its state.
+    private static let statePatience: Duration = .seconds(5)
+
+    /// Plans a change on the cluster's current layout. Changes nothing.
+    func preflight<Plan: Sendable>(_ plan: @Sendable (ClusterLayout) throws(Refusal) -> Plan) async throws -> Plan {
+        var deadline: ContinuousClock.Instant?
+        while true {
+            let layout = try await layout(withStates: true)
+            do throws(Refusal) {
+                return try plan(layout)
+            } catch {
+                let end = deadline ?? .now + Self.preflightPatience
+                deadline = end
+                guard error.isTransient, ContinuousClock.now < end else { throw error }
+            }
+            try await Task.sleep(for: .milliseconds(300))
+        }
+    }
+
+    /// The layout as the controller sees it.
+    /// - Parameter withStates: whether to ask each node for its state, which costs a request per node.
+    func layout(withStates: Bool = false) async throws(KafkaClientError) -> ClusterLayout {
+        var layout = try await retrying { () async throws(KafkaClientError) in try await self.layoutOnce() }
+        guard withStates else { return layout }
+        for id in layout.nodes.keys.sorted() where layout.isUp(id) { layout.nodes[id]?.state = await state(of: id) }
+        return layout
+    }
+
+    private func layoutOnce() async throws(KafkaClientError) -> ClusterLayout {
+        // The controller may have changed since the last call.
+        _ = try await cluster()
+        // The replicas first: a partition that has its target here and is not listed as moving afterwards has arrived.
+        let request = MetadataRequest.with { ($0.topics, $0.allowAutoTopicCreation) = (nil, false) }
+        let view = ClusterView(try await send(request, to: .controller))
+        let moves = try await reassignments()
+        var nodes = Dictionary(view.brokers.map { ($0.id, ClusterLayout.Node(rack: $0.rack)) }) { first, _ in first }
+        if try await version(of: DescribeClusterRequest.self, at: .controller) ?? 0 >= 2 {
+            let request = DescribeClusterRequest.with { ($0.includeFencedBrokers, $0.includeNode) = (true, true) }
+            let response = try await send(request, to: .controller)
+            for broker in response.brokers {
+                // A node is fenced only after seconds of silence. Martlet also reports which nodes it hears now.
+                let isHeard = response.nodeId < 0 || response.nodeId == broker.brokerId || response.heardNodes.contains(broker.brokerId)
+                nodes[broker.brokerId] = ClusterLayout.Node(rack: broker.rack, isUp: isHeard && !broker.isFenced)
+            }
+        }
+        let partitions = view.topics.flatMap { topic in
+            topic.partitions.map { partition in
+                let place = TopicPartition(topic.name, partition.index)
+                let move = moves[place]
+                // Apache Kafka also lists the replicas that are being removed.
+                let replicas = partition.replicas.filter { !(move?.removing.contains($0) ?? false) }
+                return ClusterLayout.Partition(place: place, replicas: replicas, hasLeader: partition.leader >= 0, move: move)
+            }
+        }
+        return ClusterLayout(nodes: nodes, partitions: partitions)
+    }
+
+    private func reassignments() async throws(KafkaClientError) -> [TopicPartition: ClusterLayout.Move] {
+        let response = try await send(ListPartitionReassignmentsRequest.with { $0.topics = nil }, to: .controller)
+        try response.errorCode.require("partition reassignments", response.errorMessage)
+        var moves: [TopicPartition: ClusterLayout.Move] = [:]
+        for topic in response.topics {
+            for partition in topic.partitions {
+                moves[TopicPartition(topic.name, partition.partitionIndex)] = ClusterLayout.Move(
+                    adding: partition.addingReplicas, removing: partition.removingReplicas)
+            }
+        }
+        return moves
+    }
+
+    /// Active if the node cannot be reached from here, or the user may not read its settings.
+    private func state(of node: Int32) async -> NodeState {
+        let request = DescribeConfigsRequest.with { request in
+            request.resources = [.with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (4, "\(node)", [NodeState.setting]) }]
+        }
+        do throws(KafkaClientError) {
+            let configs = try await send(request, to: .node(node), timeout: Self.statePatience).results.first?.configs
+            return configs?.first { $0.name == NodeState.setting }?.value.flatMap(NodeState.init) ?? .active
+        } catch {
+            Console.note("cannot read the state of node \(node): \(error)")
+            return .active
+        }
+    }
+
+    /// Starts reassignments, which may change the replication factor. A nil target cancels one. Without targets, this only checks the user's ACLs.
+    func reassign(_ targets: [TopicPartition: [Int32]?]) async throws(KafkaClientError) {
+        let request = AlterPartitionReassignmentsRequest.with { request in
+            request.topics = Dictionary(grouping: targets, by: \.key.topic).sorted { $0.key < $1.key }.map { topic, targets in
+                .with {
+                    $0.name = topic
+                    $0.partitions = targets.sorted { $0.key < $1.key }.map { target in
+                        .with { ($0.partitionIndex, $0.replicas) = (target.key.partition, target.value) }
+                    }
+                }
+            }
+        }
+        try await retrying { () async throws(KafkaClientError) in
+            let response = try await self.send(request, to: .controller)
+            try response.errorCode.require("partition reassignments", response.errorMessage)
+            for topic in response.responses {
+                for partition in topic.partitions {
+                    try partition.errorCode.require("\(topic.name)-\(partition.partitionIndex)", partition.errorMessage)
+                }
+            }
+        }
+    }
+
+    /// The nodes that vote in the metadata quorum, and with it in the coordinator shards.
+    func voters() async throws(KafkaClientError) -> [Int32] {
+        try await retrying { () async throws(KafkaClientError) in
+            let response = try await self.send(DescribeQuorumRequest.ofMetadata, to: .controller)
+            try response.errorCode.require("the metadata quorum", response.errorMessage)
+            guard let quorum = response.topics.first?.partitions.first else { throw .invalid("the metadata quorum was not described") }
+            try quorum.errorCode.require("the metadata quorum", quorum.errorMessage)
+            return Set(quorum.currentVoters.map(\.replicaId)).sorted()
+        }
+    }
+}
+
+extension DescribeQuorumRequest {
+    static var ofMetadata: Self {
+        .with { $0.topics = [.with { ($0.topicName, $0.partitions) = ("__cluster_metadata", [.with { $0.partitionIndex = 0 }]) }] }
+    }
+}
+
+extension ErrorCode {
+    /// Throws unless this is no error.
+    func require(_ about: String, _ detail: String?) throws(KafkaClientError) {
+        if !isNone { throw .refused(self, about: about, detail: detail) }
+    }
+}

@@ -1,0 +1,31 @@
+import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+import NIOPosix
+
+/// A cluster whose metadata has lost its majority for good, as any of its nodes reports it in DescribeQuorum: also one that accepts no clients.
+struct RecoveryProbe: Equatable, Sendable {
+    /// The voters' nodes that run with new data directories.
+    var emptied: [Int32]
+    /// The node with the most complete copy of the metadata.
+    var survivor: Int32?
+    /// Its address on the listener that was asked; nil if the responding node does not know it.
+    var address: BrokerAddress?
+
+    /// - Returns: nil unless the response describes a lost majority.
+    init?(_ response: DescribeQuorumResponse) {
+        guard let quorum = response.topics.first?.partitions.first, quorum.errorCode == .leaderNotAvailable else { return nil }
+        emptied = quorum.observers.map(\.replicaId).filter(Set(quorum.currentVoters.map(\.replicaId)).contains)
+        guard !emptied.isEmpty else { return nil }
+        survivor = response.nodes.first?.nodeId
+        address = response.nodes.first?.listeners.first.map { BrokerAddress(host: $0.host, port: Int($0.port)) }
+    }
+
+    /// - Returns: nil if the node reports no lost majority.
+    static func ask(_ address: BrokerAddress, _ options: ClientOptions) async throws(KafkaClientError) -> RecoveryProbe? {
+        let connection = try await KafkaConnection.connect(to: address, on: MultiThreadedEventLoopGroup.singleton, options: options)
+        defer { connection.close() }
+        guard connection.versions[.describeQuorum] != nil else { return nil }
+        return RecoveryProbe(try await connection.send(DescribeQuorumRequest.ofMetadata))
+    }
+}

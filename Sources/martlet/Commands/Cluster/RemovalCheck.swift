@@ -1,0 +1,51 @@
+import struct ClusterMetadata.NodeRemoval
+import Environment
+import KafkaClient
+
+/// What `cluster remove-node` checks before it starts and while it waits. The controller enforces ``NodeRemoval`` too, but it waits for nodes
+/// that are down, and a controller of an earlier release checks nothing.
+struct RemovalCheck {
+    let node: Int32
+    /// Of the metadata and the coordinators.
+    let voters: [Int32]
+
+    /// - Returns: how the removal lowers fault tolerance, if it does.
+    func admit(_ layout: ClusterLayout, hasConsent: Bool) throws(Refusal) -> String? {
+        let topics = Dictionary(layout.partitions.map { ($0.place.topic, $0.replicas.count) }, uniquingKeysWith: max)
+        let removal = NodeRemoval(
+            of: NodeID(node), remaining: layout.stayingNodes.count { $0 != node }, voters: voters.count,
+            topics: topics.map { ($0.key, $0.value) })
+        if let reason = removal.refusal(hasConsent: hasConsent) { throw Refusal(reason) }
+        if let obstacle = status(layout).obstacle ?? voterObstacle(layout) {
+            throw Refusal("node \(node) cannot be removed now: \(obstacle)", isTransient: true)
+        }
+        return removal.toleranceLoss
+    }
+
+    /// A replica counts until its move has ended, not only until the move has begun.
+    func status(_ layout: ClusterLayout) -> MoveWatch.Status {
+        let left = layout.partitions.filter { $0.replicas.contains(node) || $0.move?.removing.contains(node) ?? false }
+        let staying = layout.stayingNodes.filter { $0 != node }
+        let obstacles = left.lazy.compactMap { partition -> String? in
+            guard partition.move == nil else { return layout.obstacle(to: partition.replicas, for: partition) }
+            let candidates = staying.filter { !partition.replicas.contains($0) }
+            guard let successor = candidates.first(where: layout.isUp) ?? candidates.first else {
+                return "every other node already has a replica of \(partition.place)"
+            }
+            return layout.obstacle(to: partition.replicas.map { $0 == node ? successor : $0 }, for: partition)
+        }
+        return MoveWatch.Status(left: left.count, obstacle: obstacles.first)
+    }
+
+    private func voterObstacle(_ layout: ClusterLayout) -> String? {
+        guard voters.contains(node) else { return nil }
+        let others = voters.filter { $0 != node }
+        let spares = layout.stayingNodes.filter { !voters.contains($0) }
+        let successor = spares.first(where: layout.isUp)
+        if successor == nil, !spares.isEmpty, voters.count <= 3 {
+            return "node \(spares.abridged) is down, so it cannot take over the metadata and the coordinators"
+        }
+        let after = others + (successor.map { [$0] } ?? [])
+        return layout.hasMajority(after) ? nil : "too few of the nodes \(after.abridged) are running to keep the metadata available"
+    }
+}

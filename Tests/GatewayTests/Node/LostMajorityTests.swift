@@ -1,0 +1,46 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import Node
+import Testing
+
+@Suite struct LostMajorityTests {
+    /// Runs the survey of every node, as the server does.
+    private func survey(_ cluster: ClusterFixture) throws -> [Int32: LostMajority] {
+        var surveys = cluster.members.sorted { $0.key < $1.key }.map { RecoverySurvey($0.value.node) }
+        for _ in 0..<8 {
+            for index in surveys.indices { surveys[index].step() }
+            try cluster.advance(by: .seconds(1))
+        }
+        return cluster.members.compactMapValues(\.node.gateway.recovery.lostMajority)
+    }
+
+    @Test func everyNodeNamesTheSurvivorAndTheRecovery() throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        for id in [1, 3] as [Int32] { try cluster.stop(id) }
+        for id in [1, 3] as [Int32] { try cluster.startEmpty(id) }
+        let found = try survey(cluster)
+        #expect(found.count == 3 && found.values.allSatisfy { $0.survivor == NodeID(2) && $0.emptied.map(\.node.rawValue) == [1, 3] })
+        let emptied = try #require(cluster.members[1]).node
+        #expect(emptied.obstacle()?.contains("martlet cluster recover") == true)
+
+        emptied.gateway.recovery.restrict(true)
+        let request = DescribeQuorumRequest.with {
+            $0.topics = [.with { ($0.topicName, $0.partitions) = ("__cluster_metadata", [.with { $0.partitionIndex = 0 }]) }]
+        }
+        let response: DescribeQuorumResponse = try cluster.send(request, version: 2)
+        #expect(response.nodes.map(\.nodeId) == [2] && response.nodes.first?.listeners.map(\.host) == ["node-2"])
+    }
+
+    @Test func aNodeThatIsOnlyDownIsNotLost() throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        try cluster.stop(2)
+        try cluster.stop(3)
+        try cluster.advance(by: .seconds(3))
+        try cluster.startEmpty(3)
+        #expect(try survey(cluster).isEmpty)
+        #expect(cluster.members[1]?.node.gateway.leaders.leader(of: .metadata) == nil)
+    }
+}
