@@ -31,6 +31,7 @@ public final class NodeCore: CoreBody {
     private var journalEraser: JournalEraser?
     private let segmentEraser: SegmentEraser
     var majorities = MajorityWatch()
+    var departures = DepartureCheck()
     var absences: AbsenceWatch
     var nextSteering: Instant
     /// The ``ReplicationCore/presenceVersion`` that groups were steered for.

@@ -45,6 +45,7 @@ extension Node {
         case .recordTimes: tellTimes(question, number: number, to: peer)
         case .memberReport, .refound, .led: members.asked(question, number: number, by: peer)
         case .addresses: addresses.asked(question, number: number, by: peer)
+        case .endpoints: questions.answer(number, of: peer, EndpointCoding.response(configuration.endpoints))
         case .sync: hearSync(question, from: peer)
         case .repair: RepairLink.respond(to: question, number: number, of: peer, on: self)
         case .disk: inboxes[home].post { $0.diskWatch?.hear(question, from: peer) }
