@@ -62,6 +62,7 @@ let package = Package(
             name: "Quotas",
             dependencies: ["Environment", "KafkaProtocol", .product(name: "HashTreeCollections", package: "swift-collections")],
             swiftSettings: settings),
+        .target(name: "ClusterHealth", dependencies: ["Environment"], swiftSettings: settings),
 
         // Replication
         .target(name: "Raft", dependencies: ["Environment", bytes], swiftSettings: settings),
@@ -111,6 +112,7 @@ let package = Package(
         .target(
             name: "Gateway",
             dependencies: [
+                "ClusterHealth",
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas", "Raft",
                 "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", logging, bytes,
                 "CPCRE2", .product(name: "DequeModule", package: "swift-collections"),
@@ -157,6 +159,7 @@ let package = Package(
         .target(
             name: "Node",
             dependencies: [
+                "ClusterHealth",
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal", "RecordLog",
                 "Replication",
                 "Coordination",
@@ -166,6 +169,7 @@ let package = Package(
         .target(
             name: "AdminAPI",
             dependencies: [
+                "ClusterHealth",
                 "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
                 "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors", "Platform", logging,
                 bytes,
@@ -176,6 +180,7 @@ let package = Package(
         .target(
             name: "Simulator",
             dependencies: [
+                "ClusterHealth",
                 "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
                 "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol", "KafkaMessages",
                 "KafkaRecords",
@@ -202,6 +207,7 @@ let package = Package(
         .executableTarget(
             name: "martlet",
             dependencies: [
+                "ClusterHealth",
                 "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway", "Node", "Platform",
                 "ClientListeners", "Simulator", "KafkaClient",
                 "KafkaProtocol", "ObjectStorage", "SeaweedMQ", "Browsing",
@@ -237,6 +243,7 @@ let package = Package(
             path: "Tests/RequestCosts", swiftSettings: settings),
         .testTarget(
             name: "AuthorizationTests", dependencies: ["Authorization", "Environment", "KafkaProtocol"], swiftSettings: settingsUnoptimised),
+        .testTarget(name: "ClusterHealthTests", dependencies: ["ClusterHealth", "Environment"], swiftSettings: settingsUnoptimised),
         .testTarget(name: "QuotasTests", dependencies: ["Quotas", "Environment", "KafkaProtocol"], swiftSettings: settingsUnoptimised),
         .testTarget(name: "AuthenticationTests", dependencies: ["Authentication", "Environment"], swiftSettings: settingsUnoptimised),
         .testTarget(name: "EnvironmentTests", dependencies: ["Environment"], swiftSettings: settingsUnoptimised),
@@ -280,6 +287,7 @@ let package = Package(
         .testTarget(
             name: "GatewayTests",
             dependencies: [
+                "ClusterHealth",
                 "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator", "KafkaMessages",
                 "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator",
                 "Raft", "Coordination", "Journal",
@@ -306,6 +314,7 @@ let package = Package(
         .testTarget(
             name: "MartletTests",
             dependencies: [
+                "ClusterHealth",
                 "martlet", "AdminAPI", "ClusterMetadata", "Environment", "Gateway", "Journal", "KafkaClient", "KafkaMessages",
                 "KafkaRecords",
                 "Node", "Platform", "TransportSecurity", logging, bytes,
@@ -350,7 +359,7 @@ let package = Package(
 // Notes on a module's design are in a README.md beside its code.
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
-    "Replication", "Storage", "TransactionCoordinator", "martlet",
+    "Replication", "Storage", "TransactionCoordinator", "martlet", "ClusterHealth",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

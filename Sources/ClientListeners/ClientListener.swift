@@ -80,6 +80,7 @@ public final class ClientListener: Sendable {
                     guard let core = cores.core(of: channel.eventLoop) else { violated("a connection must run on a core's event loop") }
                     guard admission == .admitted else {
                         door(core).note(refused: admission)
+                        registry.note(rejected: admission, at: environment.clock.now)
                         // The 1st, 2nd, 4th, 8th...: a client that keeps trying must not fill the log.
                         let refusals = registry.refusals
                         if refusals & (refusals - 1) == 0 {

@@ -120,6 +120,8 @@ public enum Mutant: String, CaseIterable, Sendable {
     case publishedTooEarly
     /// The files of deleted partitions stay.
     case deletedFilesKept
+    /// The health verdict treats drained and leaving nodes as active.
+    case healthIgnoresNodeState
 
     // Bugs that the simulator once found. Each has a scripted regression test that runs with and without it.
 

@@ -88,7 +88,7 @@ public final class Node: Sendable {
             node: configuration.id, environment: environment, limits: configuration.limits, metadata: MetadataCell(),
             leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) }, nodes: nodes, members: members,
             staticConfigs: configuration.settings, logins: configuration.logins, authorization: configuration.authorization,
-            mutant: configuration.mutant)
+            health: NodeHealth(release: configuration.release, problems: problems), mutant: configuration.mutant)
         budget = NodeBudget(bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         do throws(ImageCheckpointError) {
             metadataCheckpoint = try MetadataCheckpoint.read(from: environment.disk, directory: MetadataMachine.directory)

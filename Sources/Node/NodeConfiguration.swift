@@ -18,6 +18,8 @@ public struct NodeConfiguration: Sendable {
     /// Who may do everything, and the like; nil: everybody may.
     public var authorization: Authorizer.Settings?
     public var limits = Limits()
+    /// The version of the program, which `martlet cluster status` shows.
+    public var release = ""
     /// The feature levels that this node knows; others than the release's are for tests.
     public var features = FeatureLevel.known
     /// The voters with which the cluster's metadata group began (``ClusterIdentity/founders``); nil: this node alone.

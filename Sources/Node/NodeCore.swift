@@ -31,6 +31,7 @@ public final class NodeCore: CoreBody {
     /// The ``ReplicationCore/presenceVersion`` that groups were steered for.
     var steeredPresence = 0
     var syncNews = SyncNews()
+    private var healthWatch = HealthWatch()
     /// The node is about to stop, and leads nothing any more if it can.
     var isResigning = false
     /// The controller has been asked to know this node as it is.
@@ -80,6 +81,7 @@ public final class NodeCore: CoreBody {
         cleanLogs(at: now)
         let archivingNext = Instant.earliest(Instant.earliest(archiveLogs(at: now), copyOffsets(at: now)), publishLogs(at: now))
         noteMemory(at: now)
+        healthWatch.look(at: now, replication, gateway)
         if replication.waitsForSpace != hasNotedFullDisk {
             hasNotedFullDisk.toggle()
             node.note(waitsForSpace: hasNotedFullDisk, on: index)

@@ -158,6 +158,7 @@ extension SimulatedWorld {
         try verifyOffsetFiles()
         try verifyPublished()
         try verifyRestore()
+        try HealthCheck(self).run()
     }
 
     /// The controller raises it when it looks at the cluster next, once all nodes have told what they know.

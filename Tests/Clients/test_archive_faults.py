@@ -108,6 +108,14 @@ def test_the_console_does_not_take_a_slow_store_for_the_end_of_a_topic(store: Fa
     assert [record["offset"] for record in json.loads(api.call(oldest))["records"]] == [0, 1, 2]
 
 
+def test_a_new_topic_is_listed_at_once(start: Start) -> None:
+    node = start()
+    node.martlet("topics", "create", "local")
+    for topic in ("a", "b", "c"):
+        node.martlet("topics", "create", topic, "--config", "remote.storage.enable=true")
+        assert json.loads(node.martlet("archive", "status", "--output", "json"))[-1:] == [{"topic": topic, "bytes": 0, "waitingBytes": 0}]
+
+
 def test_a_full_store_is_told_with_the_room_that_is_left(store: FaultyStore, start: Start) -> None:
     node = start()
     assert "no topic is archived" in node.martlet("archive", "status")

@@ -142,3 +142,20 @@ def test_nobody_there_is_said_plainly():
     assert kinds(doctor(f"nowhere.invalid:{port}")) == [("unknownHost", None)]
     done = subprocess.run([binary(), "doctor", "--bootstrap", f"127.0.0.1:{port}"], capture_output=True, text=True, timeout=60)
     assert done.returncode == 1 and "1. " in done.stdout and "   -> " in done.stdout
+
+
+def test_a_wrong_or_missing_password_is_not_blamed_on_the_node(new_node, tmp_path: Path) -> None:
+    node: Node = new_node({"sasl.enabled.mechanisms": "SCRAM-SHA-512"})
+    node.martlet("users", "set", "alice", password="right\n")
+    for name in ("right", "wrong"):
+        (tmp_path / name).write_text(name)
+    address, right = f"127.0.0.1:{node.login_port}", ["--user", "alice", "--password-file", str(tmp_path / "right")]
+    until([], address, *right)
+    for arguments, words in [
+        ([address, "--user", "alice", "--password-file", str(tmp_path / "wrong")], "authentication of alice"),
+        ([address, *right, "--mechanism", "SCRAM-SHA-256"], "only SCRAM-SHA-512"),
+        ([address], "requires authentication with SCRAM-SHA-512"),
+        ([node.address, *right], "does not use SASL"),
+    ]:
+        found = doctor(*arguments)
+        assert kinds(found) == [("authenticationFailed", None)] and words in found["findings"][0]["what"], found

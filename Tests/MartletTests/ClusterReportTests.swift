@@ -1,3 +1,4 @@
+import ClusterHealth
 import Environment
 import KafkaMessages
 import KafkaProtocol
@@ -7,8 +8,10 @@ import Testing
 @testable import martlet
 
 struct ClusterReportTests {
-    private func view(_ partitions: [(leader: Int32, replicas: [Int32], inSync: [Int32])], controller: Int32 = 1) -> ClusterView {
-        ClusterView(
+    private let now = WallTime(milliseconds: 1_800_000_000_000)
+
+    private func view(_ partitions: [(leader: Int32, replicas: [Int32], inSync: [Int32])], controller: Int32 = 1) -> ClusterSurvey {
+        let view = ClusterView(
             MetadataResponse.with { response in
                 response.clusterId = "c"
                 response.controllerId = controller
@@ -33,6 +36,15 @@ struct ClusterReportTests {
                     }
                 ]
             })
+        return ClusterSurvey(view: view, now: now)
+    }
+
+    /// The response of a node that has contact with the other one.
+    private func response(of node: Int32, _ change: (inout NodeAccount) -> Void = { _ in }) -> ClusterSurvey.Response {
+        var account = NodeAccount()
+        (account.node, account.clusterID, account.hears) = (node, "c", [3 - node])
+        change(&account)
+        return .account(account)
     }
 
     @Test func aWholeClusterIsWellAndItsLeadersAreCounted() {
@@ -58,19 +70,57 @@ struct ClusterReportTests {
     }
 
     @Test func aCertificateThatEndsWithinAMonthIsToldAndNothingElseLacks() {
-        var report = ClusterReport(view([(1, [1, 2], [1, 2])]))
-        let now = WallTime(milliseconds: 1_800_000_000_000)
-        func ends(_ days: Int64) -> CertificateEnd {
-            CertificateEnd(
-                NodeAccount.Certificate(file: "/n.pem", end: WallTime(milliseconds: now.milliseconds + days * 86_400_000)), at: now)
+        func report(endingIn days: Int64...) -> ClusterReport {
+            var survey = view([(1, [1], [1])])
+            survey.responses[2] = response(of: 2) { account in
+                account.certificates = days.map { .init(file: "/n.pem", end: WallTime(milliseconds: now.milliseconds + $0 * 86_400_000)) }
+            }
+            return ClusterReport(survey)
         }
-        report.nodes[1].certificates = [ends(30)]
-        #expect(report.lines.last == "all is well")
-        report.nodes[1].certificates = [ends(29), ends(30)]
-        #expect(report.lines.last?.hasPrefix("the certificate in /n.pem on node 2 expires in 29 days, on 2027-02-13; ") == true)
-        #expect(report.isWell)
-        report.nodes[1].certificates = [ends(-1)]
-        #expect(report.lines.last?.contains("expired on 2027-01-14") == true)
+        #expect(report(endingIn: 30).lines.last == "all is well")
+        let soon = report(endingIn: 29, 30)
+        #expect(soon.lines.suffix(2).first == "1. the certificate in /n.pem on node 2 expires in 29 days, on 2027-02-13")
+        #expect(soon.lines.last?.hasPrefix("   -> replace the certificate") == true)
+        #expect(soon.hasOnlyWarnings && soon.nodes[1].certificates.map(\.daysLeft) == [29, 30])
+        #expect(report(endingIn: -1).lines.suffix(2).first?.contains("expired on 2027-01-14") == true)
+    }
+
+    @Test func addressesThatAllLeadToOneNodeAreNotWell() {
+        var survey = view([])
+        survey.responses = [1: response(of: 1), 2: response(of: 1)]
+        let report = ClusterReport(survey)
+        #expect(report.problems.map(\.text) == ["node 2 advertises h2:9092, but that address leads to node 1"])
+        #expect(!report.hasOnlyWarnings && report.nodes[1].problem != nil && report.nodes[1].answersInMs == nil)
+    }
+
+    @Test func aSharedAddressIsFoundAlsoWhereNoNodeSaysWhichItIs() {
+        var survey = view([])
+        survey.view.brokers[1].address = survey.view.brokers[0].address
+        survey.responses = [1: .account(NodeAccount()), 2: .account(NodeAccount())]
+        let report = ClusterReport(survey)
+        #expect(report.problems.map(\.kind) == [.advertisedWrongly])
+        #expect(report.lines.contains { $0.hasPrefix("the nodes' own problems and states were not checked") })
+    }
+
+    @Test func theBootstrapNodeShowsThatNodesWithUselessAddressesAreRunning() {
+        var survey = view([])
+        survey.responses = [1: .failed("refused"), 2: .failed("refused")]
+        var account = NodeAccount()
+        (account.node, account.hears) = (1, [2])
+        survey.bootstrapAccounts = [account]
+        #expect(ClusterReport(survey).problems.map(\.kind) == [.advertisedWrongly, .advertisedWrongly])
+    }
+
+    @Test func releasesThatDoNotStateTheirVersionAreRecognised() {
+        var survey = view([])
+        survey.responses = [1: response(of: 1), 2: response(of: 2) { $0.metadataAge = .zero }]
+        survey.legacyStates = [2: "drained"]
+        #expect(survey.legacyNodes == [1, 2])
+        #expect(ClusterReport(survey).nodes.map(\.release) == ["0.1.0", "0.2.0"])
+        #expect(ClusterReport(survey).problems.map(\.kind) == [.nodeDrained])
+        survey.responses[1] = response(of: 1) { ($0.release, $0.nodeStates) = ("1.2.3", [1: "active", 2: "leaving"]) }
+        #expect(survey.legacyNodes == [])
+        #expect(ClusterReport(survey).nodes.map { "\($0.release ?? "") \($0.state)" } == ["1.2.3 active", "0.2.0 leaving"])
     }
 
     @Test func aClusterWithoutAControllerIsNotWell() {

@@ -195,6 +195,25 @@ struct DiagnosisTests {
         #expect(partition(1, [1, 2, 4], [1, 2, 4]) == [.nodeUnknown])
     }
 
+    @Test func aProblemOfAnUnknownKindIsPassedOn() throws {
+        let problem = NodeAccount.Problem(kind: "fan_too_loud", text: "its fan is loud", remedy: "oil it")
+        let finding = try #require(Diagnosis(facts { $0.nodes[2] = answer(2) { $0.problems = [problem] } }).findings.first)
+        #expect((finding.kind.name, finding.node, finding.what, finding.advice) == ("fanTooLoud", 2, "node 2: its fan is loud", "oil it"))
+    }
+
+    @Test func aPartitionWithoutAMajorityIsAFinding() {
+        let partition = ClusterView.Partition(
+            index: 0, error: .none, leader: 1, leaderEpoch: 0, replicas: [1, 2, 3], inSync: [1], offline: [])
+        let topic = ClusterView.Topic(name: "t", id: .zero, error: .none, isInternal: false, partitions: [partition])
+        #expect(kinds(facts { $0.view?.topics = [topic] }).map(\.name) == ["noMajority"])
+    }
+
+    @Test func aRejectedPasswordIsNotBlamedOnTheNode() {
+        for visit in [Visit.loginRejected("wrong password"), .loginRequired(["PLAIN"])] {
+            #expect(kinds(facts { $0.nodes[2] = visit }) == [.authenticationFailed])
+        }
+    }
+
     @Test func aTransactionThatStaysOpenIsNamedWithWhatEndsIt() {
         func findings(openFor minutes: Int64) -> [Finding] {
             let summary = TransactionSummary(id: "payments", producerID: 7, state: "Ongoing", coordinator: 1)

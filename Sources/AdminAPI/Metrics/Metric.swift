@@ -28,6 +28,7 @@ extension Metric {
     }
 
     static let sections = [
+        Section(title: "Health", metrics: health),
         Section(title: "Node", metrics: node), Section(title: "Clients", metrics: clients),
         Section(title: "Consumer groups", metrics: groups),
         Section(title: "Transactions", metrics: transactions),

@@ -1,3 +1,4 @@
+import ClusterHealth
 import ClusterMetadata
 import Environment
 import Gateway
@@ -29,6 +30,7 @@ extension MetricsText {
         writeTransactions(survey)
         omitted += writeTopics(survey, seriesMax: seriesMax)
         writeReplication(survey)
+        write(HealthVerdict(survey.node.gateway.healthFacts))
         writeNode(survey, omitted: omitted)
         if let process { write(process) }
     }

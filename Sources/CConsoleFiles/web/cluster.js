@@ -2,7 +2,7 @@
 
 import { address } from "./api.js";
 import { h } from "./dom.js";
-import { count, counted, sentence, size, sum } from "./format.js";
+import { count, sentence, size, sum } from "./format.js";
 import { badge, card, figures, heading, link, muted, notice, pager, replicas, table } from "./widgets.js";
 
 /** @param {string} label @param {number} value @param {number} max @param {(value: number) => string} format */
@@ -18,8 +18,9 @@ function nodeCard(node, { disks, report }) {
   const { memory, certificates } = node;
   return h("section.card", { key: `${node.id}`, "aria-label": `Node ${node.id}` },
     h("div.row", {}, h("h2", {}, h("a", { href: address("node", { name: node.id }) }, `Node ${node.id}`)),
-      node.problem ? badge("bad", "Not responding") : badge("good", "Up"), node.isController && badge("plain", "Controller")),
-    h("p.muted", {}, node.address, node.rack && ` · rack ${node.rack}`, certificates[0] && ` · certificate valid until ${certificates[0].endsOn}`),
+      node.problem ? badge("bad", "Not responding") : badge("good", "Up"), node.isController && badge("plain", "Controller"),
+      node.state !== "active" && badge("warn", node.state === "drained" ? "Drained" : "Leaving")),
+    h("p.muted", {}, node.address, node.release && ` · release ${node.release}`, node.rack && ` · rack ${node.rack}`, certificates[0] && ` · certificate valid until ${certificates[0].endsOn}`),
     gauge("Partitions led", node.leads, report.partitions, count, false),
     gauge("Replicas in sync", node.inSync, node.replicas, count, false),
     disk && gauge("Disk", disk.totalBytes - disk.freeBytes, disk.totalBytes, size),
@@ -31,11 +32,12 @@ function nodeCard(node, { disks, report }) {
 }
 
 /** @param {ClusterPage} page */
-function verdict({ isWell, findings, report, paging }) {
-  if (isWell) return notice("good", h("strong", {}, "All is well."), " Every node responds, and every partition has a leader and is fully replicated.");
-  if (findings.length) return findings.map(({ what, advice }) => notice("bad", h("strong", {}, sentence(what)), h("p", {}, sentence(advice))));
-  return notice("warn", h("strong", {}, "The cluster is not healthy."),
-    ` Replicas are missing in ${counted(paging.total, "partition")} and ${counted(report.shardsLacking, "coordinator shard")}.`);
+function verdict({ isWell, findings, report }) {
+  if (isWell) return notice("good", h("strong", {}, "All is well."), " Every node responds, every partition is fully replicated, and nothing is stuck.");
+  // The findings include the report's problems, unless the cluster recovered between the two.
+  const shown = findings.length ? findings : report.problems.map(({ text, remedy }) => ({ what: text, advice: remedy }));
+  const warnings = report.problems.filter(({ severity }) => severity === "warning").map(({ text }) => text);
+  return shown.map(({ what, advice }) => notice(warnings.includes(what) ? "warn" : "bad", h("strong", {}, sentence(what)), h("p", {}, sentence(advice))));
 }
 
 /** @param {ClusterPage} page */

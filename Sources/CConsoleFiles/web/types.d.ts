@@ -25,11 +25,12 @@ interface Replicas { leader?: number; replicas: number[]; missing: number[] }
 
 interface ClusterNode {
   id: number; address: string; rack?: string; isController: boolean; leads: number; replicas: number; inSync: number; problem?: string;
-  certificates: { endsOn: string }[]; memory: { kind: string; bytes: number; bytesMax: number }[];
+  release?: string; state: string; certificates: { endsOn: string }[]; memory: { kind: string; bytes: number; bytesMax: number }[];
 }
+interface HealthProblem { severity: string; text: string; remedy: string }
 interface Disk { node: number; totalBytes: number; freeBytes: number; recordBytes: number }
 interface ClusterPage {
-  report: { clusterID?: string; nodes: ClusterNode[]; topics: number; partitions: number; shardsLacking: number; featureLevel?: number };
+  report: { clusterID?: string; nodes: ClusterNode[]; topics: number; partitions: number; featureLevel?: number; problems: HealthProblem[] };
   isWell: boolean; findings: { what: string; advice: string }[]; disks: Disk[];
   lacking: { what: string; place: Place & Replicas }[]; paging: Paging;
 }

@@ -24,6 +24,7 @@ public final class ConnectionRegistry: Sendable {
     }
 
     private let counts: Mutex<ConnectionCounts>
+    private let lastOverflow = Mutex<(admission: Admission, at: Instant)?>(nil)
 
     public init(_ limits: ConnectionLimits) { counts = Mutex(ConnectionCounts(limits)) }
 
@@ -39,6 +40,17 @@ public final class ConnectionRegistry: Sendable {
     /// Counts a connection from `address` if it may come in. Each one admitted is released once.
     /// - Parameter filesFull: how many files and sockets the process may have open, if it has no more for clients.
     public func admit(_ address: String, filesFull: Int? = nil) -> Admission { counts.withLock { $0.admit(address, filesFull: filesFull) } }
+
+    /// Remembers a rejected connection for the health verdict. A limit for one address is the operator's policy, and does not count.
+    public func note(rejected admission: Admission, at now: Instant) {
+        switch admission {
+        case .admitted, .addressFull: break
+        case .nodeFull, .filesFull: lastOverflow.withLock { $0 = (admission, now) }
+        }
+    }
+
+    /// The last connection that was rejected because the node was full.
+    var overflow: (admission: Admission, at: Instant)? { lastOverflow.withLock { $0 } }
 
     public func release(_ address: String) { counts.withLock { $0.release(address) } }
 }

@@ -21,6 +21,7 @@ public final class GatewayShared: Sendable {
     public let certificates = NodeCertificates()
     public let compaction = CompactionTroubles()
     public let archive = ArchiveStanding()
+    public let health: NodeHealth
     public let memory: RecordMemory
     public let inboxes: [Inbox<GatewayCore>]
     /// Who may come in.
@@ -41,7 +42,7 @@ public final class GatewayShared: Sendable {
         node: NodeID, environment: any NodeEnvironment, limits: Limits, metadata: MetadataCell, leaders: LeaderTable,
         nodes: PeerTable = PeerTable(), members: any MemberDesk = NoMembers(), staticConfigs: [String: String],
         logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil,
-        mutant: Mutant? = nil
+        health: NodeHealth = NodeHealth(), mutant: Mutant? = nil
     ) {
         self.node = node
         self.environment = environment
@@ -56,6 +57,7 @@ public final class GatewayShared: Sendable {
         self.tokens = TokenRules(staticConfigs)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(staticConfigs))
         self.refusals = Refusals(isTrial: authorization?.isTrial ?? false)
+        self.health = health
         self.mutant = mutant
         self.memory = RecordMemory(limits)
         self.connections = ConnectionRegistry(limits.connections)

@@ -56,6 +56,20 @@ public struct NodeAccount: Hashable, Sendable {
         public var seconds: Double
     }
 
+    /// Something that is wrong on the node, in its own words.
+    public struct Problem: Hashable, Sendable {
+        /// For example `slow_disk`. Newer releases add kinds.
+        public var kind: String
+        public var text: String
+        public var remedy: String
+
+        public init(kind: String, text: String, remedy: String) {
+            self.kind = kind
+            self.text = text
+            self.remedy = remedy
+        }
+    }
+
     /// Nil: it does not tell. Only Martlet does.
     public var node: Int32?
     public var clusterID: String?
@@ -71,7 +85,7 @@ public struct NodeAccount: Hashable, Sendable {
     public var memory: [MemoryShare] = []
     public var compactionTroubles: [PartitionTrouble] = []
     public var archives: [TopicArchive] = []
-    /// What its disk takes until producers are refused; told only with ``archives``.
+    /// What its disk takes until producers are refused. Release 0.2.0 reports it only with ``archives``.
     public var diskRoomBytes: Int64?
     /// What clients may not do, and wanted to, lately.
     public var refusals: [AccessRefusal] = []
@@ -81,6 +95,18 @@ public struct NodeAccount: Hashable, Sendable {
     public var quotaRests: [QuotaRest] = []
     /// Those that the node uses, where it tells them; else the one that it has shown.
     public var certificates: [Certificate] = []
+
+    /// The version of its program. Releases up to 0.2.0 report neither this nor the properties below.
+    public var release: String?
+    public var problems: [Problem] = []
+    /// The setting `node.state` of every registered node.
+    public var nodeStates: [Int32: String] = [:]
+    /// The nodes that should vote in the metadata group and in the coordinator shards.
+    public var metadataVoters: [Int32] = []
+    /// Coordinator shards for which it knows no leader.
+    public var shardsWithoutLeader = 0
+    /// Partitions that are being reassigned.
+    public var moves: [TopicPartition] = []
 
     public init() {}
 }
@@ -118,6 +144,12 @@ extension KafkaConnection {
         if !response.certificates.isEmpty {
             account.certificates = response.certificates.map { .init(file: $0.file, end: WallTime(milliseconds: $0.endsAtMs)) }
         }
+        account.release = response.release.isEmpty ? nil : response.release
+        account.problems = response.problems.map { .init(kind: $0.kind, text: $0.text, remedy: $0.remedy) }
+        for node in response.nodeStates { account.nodeStates[node.nodeId] = node.state }
+        account.metadataVoters = response.metadataVoters
+        account.shardsWithoutLeader = Int(response.shardsWithoutLeader)
+        account.moves = response.moves.flatMap { move in move.partitions.map { TopicPartition(move.topic, $0) } }
         return account
     }
 }

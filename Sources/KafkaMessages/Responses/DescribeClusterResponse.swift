@@ -51,6 +51,18 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var archives: [TopicArchive] = []
     /// All versions, tag 10011.
     public var diskRoomBytes: Int64 = -1
+    /// All versions, tag 10012.
+    public var release: String = ""
+    /// All versions, tag 10013.
+    public var problems: [ReportedProblem] = []
+    /// All versions, tag 10014.
+    public var nodeStates: [RegisteredNode] = []
+    /// All versions, tag 10015.
+    public var metadataVoters: [Int32] = []
+    /// All versions, tag 10016.
+    public var shardsWithoutLeader: Int32 = 0
+    /// All versions, tag 10017.
+    public var moves: [MovingPartitions] = []
 
     public init() {}
 
@@ -113,6 +125,27 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 for _ in 0..<archivesCount { self.archives.append(try TopicArchive(from: &reader, version: version)) }
             case 10011:
                 self.diskRoomBytes = try reader.int64()
+            case 10012:
+                self.release = try reader.string(true)
+            case 10013:
+                let problemsCount = try reader.arrayCount(true, wireBytes: 4, memoryBytes: MemoryLayout<ReportedProblem>.stride)
+                self.problems = []
+                self.problems.reserveCapacity(problemsCount)
+                for _ in 0..<problemsCount { self.problems.append(try ReportedProblem(from: &reader, version: version)) }
+            case 10014:
+                let nodeStatesCount = try reader.arrayCount(true, wireBytes: 6, memoryBytes: MemoryLayout<RegisteredNode>.stride)
+                self.nodeStates = []
+                self.nodeStates.reserveCapacity(nodeStatesCount)
+                for _ in 0..<nodeStatesCount { self.nodeStates.append(try RegisteredNode(from: &reader, version: version)) }
+            case 10015:
+                self.metadataVoters = try reader.int32s(true)
+            case 10016:
+                self.shardsWithoutLeader = try reader.int32()
+            case 10017:
+                let movesCount = try reader.arrayCount(true, wireBytes: 3, memoryBytes: MemoryLayout<MovingPartitions>.stride)
+                self.moves = []
+                self.moves.reserveCapacity(movesCount)
+                for _ in 0..<movesCount { self.moves.append(try MovingPartitions(from: &reader, version: version)) }
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -155,6 +188,18 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasArchives { tags += 1 }
         let hasDiskRoomBytes = self.diskRoomBytes != -1
         if hasDiskRoomBytes { tags += 1 }
+        let hasRelease = self.release != ""
+        if hasRelease { tags += 1 }
+        let hasProblems = !self.problems.isEmpty
+        if hasProblems { tags += 1 }
+        let hasNodeStates = !self.nodeStates.isEmpty
+        if hasNodeStates { tags += 1 }
+        let hasMetadataVoters = !self.metadataVoters.isEmpty
+        if hasMetadataVoters { tags += 1 }
+        let hasShardsWithoutLeader = self.shardsWithoutLeader != 0
+        if hasShardsWithoutLeader { tags += 1 }
+        let hasMoves = !self.moves.isEmpty
+        if hasMoves { tags += 1 }
         writer.tagCount(tags)
         if hasNodeId {
             let mark = writer.beginTag(10000)
@@ -220,6 +265,39 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasDiskRoomBytes {
             let mark = writer.beginTag(10011)
             writer.int64(self.diskRoomBytes)
+            writer.endTag(mark)
+        }
+        if hasRelease {
+            let mark = writer.beginTag(10012)
+            writer.string(self.release, true)
+            writer.endTag(mark)
+        }
+        if hasProblems {
+            let mark = writer.beginTag(10013)
+            writer.arrayCount(self.problems.count, true)
+            for index in self.problems.indices { self.problems[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasNodeStates {
+            let mark = writer.beginTag(10014)
+            writer.arrayCount(self.nodeStates.count, true)
+            for index in self.nodeStates.indices { self.nodeStates[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasMetadataVoters {
+            let mark = writer.beginTag(10015)
+            writer.int32s(self.metadataVoters, true)
+            writer.endTag(mark)
+        }
+        if hasShardsWithoutLeader {
+            let mark = writer.beginTag(10016)
+            writer.int32(self.shardsWithoutLeader)
+            writer.endTag(mark)
+        }
+        if hasMoves {
+            let mark = writer.beginTag(10017)
+            writer.arrayCount(self.moves.count, true)
+            for index in self.moves.indices { self.moves[index].write(to: &writer, version: version) }
             writer.endTag(mark)
         }
     }
@@ -444,6 +522,82 @@ extension DescribeClusterResponse {
             writer.int64(self.bytes)
             writer.int64(self.waitingBytes)
             writer.nullableString(self.trouble, true)
+            writer.noTags()
+        }
+    }
+}
+
+extension DescribeClusterResponse {
+    /// Within ``DescribeClusterResponse``.
+    public struct ReportedProblem: WireStruct {
+        /// All versions.
+        public var kind: String = ""
+        /// All versions.
+        public var text: String = ""
+        /// All versions.
+        public var remedy: String = ""
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.kind = try reader.string(true)
+            self.text = try reader.string(true)
+            self.remedy = try reader.string(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.string(self.kind, true)
+            writer.string(self.text, true)
+            writer.string(self.remedy, true)
+            writer.noTags()
+        }
+    }
+}
+
+extension DescribeClusterResponse {
+    /// Within ``DescribeClusterResponse``.
+    public struct RegisteredNode: WireStruct {
+        /// All versions.
+        public var nodeId: Int32 = 0
+        /// All versions.
+        public var state: String = ""
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.nodeId = try reader.int32()
+            self.state = try reader.string(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.int32(self.nodeId)
+            writer.string(self.state, true)
+            writer.noTags()
+        }
+    }
+}
+
+extension DescribeClusterResponse {
+    /// Within ``DescribeClusterResponse``.
+    public struct MovingPartitions: WireStruct {
+        /// All versions.
+        public var topic: String = ""
+        /// All versions.
+        public var partitions: [Int32] = []
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.topic = try reader.string(true)
+            self.partitions = try reader.int32s(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.string(self.topic, true)
+            writer.int32s(self.partitions, true)
             writer.noTags()
         }
     }

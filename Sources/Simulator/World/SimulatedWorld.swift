@@ -206,7 +206,7 @@ final class SimulatedWorld {
         }
     }
 
-    private func handle(_ event: Event) {
+    func handle(_ event: Event) {
         switch event {
         case .turn(let key, let core):
             act(key, event) { node, alive in

@@ -1,3 +1,5 @@
+import ClusterHealth
+
 /// A number of bytes as people write it: `65536`, `64KiB`, `128MiB`, `2GiB`.
 struct ByteSize: Hashable, CustomStringConvertible {
     private static let units = [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)]
@@ -16,11 +18,7 @@ struct ByteSize: Hashable, CustomStringConvertible {
     }
 
     /// For people: `900 B`, `1.2 MiB`.
-    static func rounded(_ bytes: Int64) -> String {
-        guard let unit = units.first(where: { bytes >= $0.1 }) else { return "\(bytes) B" }
-        let tenths = (Double(bytes) / Double(unit.1) * 10).rounded() / 10
-        return "\(tenths) \(unit.0)"
-    }
+    static func rounded(_ bytes: Int64) -> String { roundedSize(bytes) }
 
     /// In the largest unit that leaves no rest.
     var description: String {

@@ -69,6 +69,7 @@ struct Server {
         #endif
         for warning in options.warnings { logger.warning("\(warning)") }
         var configuration = options.node
+        configuration.release = Martlet.version
         configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / 2)
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         let doors = try ClientDoors(options, cores: cores, environment: environment)

@@ -1,4 +1,6 @@
 import Browsing
+import ClusterHealth
+import Environment
 import KafkaClient
 import TransportSecurity
 
@@ -26,7 +28,7 @@ actor Viewer {
     private var closing: Task<Void, any Error>?
     private var census: (value: GroupCensus, at: ContinuousClock.Instant, isDoubted: Bool)?
     private var counting: Task<GroupCensus, any Error>?
-    private var examined: (findings: [Finding], signs: [Int], at: ContinuousClock.Instant)?
+    private var examined: (findings: [Finding], signs: [String], at: ContinuousClock.Instant)?
 
     init(_ door: Door, login: ClientLogin?) {
         self.door = door
@@ -109,8 +111,8 @@ actor Viewer {
     /// What `martlet doctor` finds from this node.
     func findings(given report: ClusterReport, _ client: KafkaClient) async -> [Finding] {
         let signs =
-            [report.withoutLeader.count, report.underReplicated.count, Int(report.controller ?? -1)]
-            + report.nodes.map { $0.problem == nil ? 0 : 1 }
+            [report.withoutLeader.count, report.underReplicated.count, Int(report.controller ?? -1)].map(String.init)
+            + report.problems.map { "\($0.kind) \($0.node?.rawValue ?? -1)" }
         // What is wrong changes by the second, and who mends it wants to see that.
         if let examined, examined.signs == signs, .now - examined.at < Self.findingsAgeMax / (examined.findings.isEmpty ? 1 : 6) {
             return examined.findings

@@ -1,3 +1,4 @@
+import ClusterHealth
 import ClusterMetadata
 import Environment
 import KafkaMessages
@@ -40,16 +41,11 @@ enum DescribeClusterHandler: RequestHandler {
             response.clusterAuthorizedOperations = core.access(of: request).operationsOnCluster
         }
         if message.includeNode { describe(core.shared, core.metadata, in: &response) }
-        guard !response.archives.isEmpty else { return request.respond(response) }
-        // What cannot be archived fills the disk: operators need to know for how long that can go on.
-        core.volumeSpace { space in
-            if space.usable >= 0 { response.diskRoomBytes = max(0, space.usable - core.shared.limits.journal.freeBytesReserve) }
-            request.respond(response)
-        }
+        request.respond(response)
     }
 
-    /// Logs that cannot be compacted and are told of.
-    private static let troublesMax = 100
+    /// Reassignments that are listed. The partitions of further ones may be reported as lacking a majority until their new replicas catch up.
+    private static let movesMax = 10_000
     /// Clients beyond a quota that are told of.
     private static let restsMax = 1000
 
@@ -58,30 +54,16 @@ enum DescribeClusterHandler: RequestHandler {
         response.nodeId = node.node.rawValue
         response.timeMs = node.environment.clock.wallTime.milliseconds
         response.heardNodes = node.nodes.living.map(\.rawValue)
-        response.shardsLacking = Int32(
-            clamping: node.sync.view.count {
-                !$0.isPartition
-            } ledBy: {
-                node.leaders.leader(of: $0)?.node
-            })
+        response.shardsLacking = Int32(clamping: node.underReplicatedShards)
         response.certificates = node.certificates.ends.sorted { $0.key < $1.key }.map { file, end in
             .with {
                 $0.file = file
                 $0.endsAtMs = end.milliseconds
             }
         }
-        let troubles = Dictionary(uniqueKeysWithValues: node.compaction.all.prefix(troublesMax).map { ($0.partition, $0.trouble) })
-        response.compactionTroubles =
-            troubles.isEmpty
-            ? []
-            : image.topicNamesInOrder.flatMap { name in
-                (image.topics[name]?.partitions ?? []).enumerated().compactMap { index, partition in
-                    troubles[partition.group].map { cause in
-                        .with { ($0.topic, $0.partition, $0.cause) = (name, Int32(index), cause) }
-                    }
-                }
-            }
+        response.compactionTroubles = node.compactionFailures(image)
         response.archives = node.archive.topics
+        describeHealth(node, image, in: &response)
         response.refusals = node.refusals.all.map { refusal, count in
             .with {
                 ($0.principal, $0.address) = (refusal.principal.text, refusal.address)
@@ -99,6 +81,28 @@ enum DescribeClusterHandler: RequestHandler {
                 $0.bytes = Int64(share.bytes)
                 $0.bytesMax = Int64(share.bytesMax)
             }
+        }
+    }
+
+    /// The facts of the health verdict that a Metadata response does not contain.
+    private static func describeHealth(_ node: GatewayShared, _ image: MetadataImage, in response: inout DescribeClusterResponse) {
+        let diskRoom = node.diskRoomBytes
+        response.diskRoomBytes = diskRoom ?? -1
+        response.release = node.health.release
+        response.problems = node.localProblems(image, diskRoomBytes: diskRoom).map { problem in
+            .with { ($0.kind, $0.text, $0.remedy) = (problem.kind.name, problem.text, problem.remedy) }
+        }
+        response.nodeStates = image.nodesInOrder.map { record in
+            .with { ($0.nodeId, $0.state) = (record.id.rawValue, image.state(of: record.id).rawValue) }
+        }
+        response.metadataVoters = (image.shards?.replicas ?? []).map(\.rawValue)
+        response.shardsWithoutLeader = Int32(clamping: node.leaderlessShards(image))
+        var left = image.moves.isEmpty ? 0 : movesMax
+        for name in left > 0 ? image.topicNamesInOrder : [] {
+            let partitions = image.topics[name]?.partitions ?? []
+            let moving = partitions.indices.filter { image.moves[partitions[$0].group] != nil }.prefix(left).map { Int32($0) }
+            left -= moving.count
+            if !moving.isEmpty { response.moves.append(.with { ($0.topic, $0.partitions) = (name, moving) }) }
         }
     }
 

@@ -1,5 +1,8 @@
 import ArgumentParser
+import ClusterHealth
+import Environment
 import KafkaClient
+import KafkaMessages
 
 struct ArchiveStatus: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -23,10 +26,34 @@ struct ArchiveStatus: AsyncParsableCommand {
         var trouble: String?
     }
 
+    /// Topics whose settings are read with one request.
+    private static let topicsPerRequestMax = 1000
+
+    /// The topics with tiered storage, among those whose settings this user may read. The nodes report a topic only some time after its
+    /// partitions have leaders.
+    private static func enabledTopics(_ client: KafkaClient) async throws -> [String] {
+        let setting = "remote.storage.enable"
+        let names = try await client.cluster(topics: nil).topics.map(\.name)
+        var enabled: [String] = []
+        for first in stride(from: 0, to: names.count, by: topicsPerRequestMax) {
+            var request = DescribeConfigsRequest()
+            request.resources = names[first...].prefix(topicsPerRequestMax).map { name in
+                .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, name, [setting]) }
+            }
+            for result in try await client.send(request, to: .any).results {
+                if result.configs.contains(where: { $0.name == setting && $0.value == "true" }) { enabled.append(result.resourceName) }
+            }
+        }
+        return enabled
+    }
+
     func run() async throws {
-        let accounts = try await cluster.withClient { client in try await client.accounts() }
+        let (accounts, enabled) = try await cluster.withClient { client in
+            (try await client.accounts(), try await Self.enabledTopics(client))
+        }
         // In steps: as one expression this takes the compiler half a minute.
         var topics: [String: Line] = [:]
+        for name in enabled { topics[name] = Line(topic: name, bytes: 0, waitingBytes: 0, trouble: nil) }
         for part in accounts.flatMap(\.account.archives) {
             var line = topics[part.topic] ?? Line(topic: part.topic, bytes: 0, waitingBytes: 0, trouble: nil)
             line.bytes += part.bytes
@@ -35,7 +62,7 @@ struct ArchiveStatus: AsyncParsableCommand {
             topics[part.topic] = line
         }
         let lines = topics.values.sorted { $0.topic < $1.topic }
-        let warnings = accounts.compactMap { NodeArchive($0.account)?.warning(of: $0.node) }
+        let warnings = accounts.compactMap { NodeArchive($0.account)?.facts.warning(of: NodeID($0.node)) }
         switch output {
         case .json: try Console.json(lines)
         case .table where lines.isEmpty:

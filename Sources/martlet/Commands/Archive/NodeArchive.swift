@@ -1,3 +1,4 @@
+import ClusterHealth
 import KafkaClient
 
 /// How far the partitions that one node leads are archived.
@@ -18,12 +19,6 @@ struct NodeArchive: Encodable, Equatable {
         trouble = account.archives.compactMap(\.trouble).first
     }
 
-    /// A store that is only slow is worth a word when more waits for it than the disk still takes.
-    func warning(of node: Int32) -> String? {
-        guard trouble != nil || waitingBytes > diskRoomBytes ?? .max else { return nil }
-        let what = trouble.map { "cannot archive: \($0)" } ?? "archives more slowly than records arrive"
-        let room =
-            diskRoomBytes.map { ", and produce requests will be rejected after \(ByteSize.rounded($0)) more is written to its disk" } ?? ""
-        return "node \(node) \(what); \(ByteSize.rounded(waitingBytes)) waiting for upload\(room)"
-    }
+    /// As the health verdict takes it.
+    var facts: NodeReport.Archive { .init(waitingBytes: waitingBytes, diskRoomBytes: diskRoomBytes, failure: trouble) }
 }

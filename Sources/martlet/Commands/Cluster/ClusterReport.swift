@@ -1,12 +1,18 @@
+import ClusterHealth
+import Environment
 import KafkaClient
 
-/// A cluster's state, counted from what one of its nodes tells of it.
+/// What `martlet cluster status` shows: the nodes, the partitions that lack something, and the health verdict.
 struct ClusterReport: Encodable, Equatable {
     struct Node: Encodable, Equatable {
         var id: Int32
         var address: String
         var rack: String?
         var isController: Bool
+        /// The version of its program; nil if it does not respond, or does not say.
+        var release: String?
+        /// The setting `node.state`.
+        var state = HealthFacts.Node.State.active.rawValue
         /// Partitions that it leads now.
         var leads: Int
         /// Partitions of which it is the first replica: what it leads when all is well.
@@ -59,51 +65,39 @@ struct ClusterReport: Encodable, Equatable {
     /// What all nodes may do together; nil if nobody told.
     var featureLevel: Int?
 
-    /// Whether nothing lacks.
-    var isWell: Bool {
-        controller != nil && withoutLeader.isEmpty && withoutMajority.isEmpty && underReplicated.isEmpty && unknownNodes.isEmpty
-            && shardsLacking == 0 && nodes.allSatisfy { $0.problem == nil }
-    }
+    /// Of the health verdict.
+    var problems: [HealthProblem]
+    /// Whether there is no problem at all.
+    var isWell: Bool
+    /// Whether the problems are only warnings. The exit status follows this.
+    var hasOnlyWarnings: Bool
 
-    init(_ view: ClusterView) {
-        clusterID = view.clusterID
-        controller = view.controller
-        var nodes = Dictionary(
-            uniqueKeysWithValues: view.brokers.map { broker in
-                (
-                    broker.id,
-                    Node(
-                        id: broker.id, address: "\(broker.address)", rack: broker.rack, isController: broker.id == view.controller,
-                        leads: 0,
-                        preferred: 0, replicas: 0, inSync: 0)
-                )
-            })
-        topics = view.topics.count
-        partitions = 0
-        withoutLeader = []
-        withoutMajority = []
-        underReplicated = []
+    init(_ survey: ClusterSurvey) {
+        let (view, facts) = (survey.view, survey.facts)
+        let verdict = HealthVerdict(facts)
+        (problems, isWell, hasOnlyWarnings) = (verdict.problems, verdict.isWell, verdict.hasOnlyWarnings)
+        (clusterID, controller) = (view.clusterID, view.controller)
+        (topics, partitions) = (view.topics.count, facts.partitions.count)
+        (withoutLeader, withoutMajority, underReplicated) = ([], [], [])
+        shardsLacking = facts.shardsUnderReplicated
+        var nodes = Dictionary(uniqueKeysWithValues: view.brokers.map { ($0.id, Node($0, survey, facts)) })
         var unknown: Set<Int32> = []
-        for topic in view.topics {
-            for partition in topic.partitions {
-                partitions += 1
-                nodes[partition.leader]?.leads += 1
-                if let first = partition.replicas.first { nodes[first]?.preferred += 1 }
-                for replica in partition.replicas {
-                    if nodes[replica] == nil { unknown.insert(replica) }
-                    nodes[replica]?.replicas += 1
-                    if partition.inSync.contains(replica) { nodes[replica]?.inSync += 1 }
-                }
-                let place = Partition(
-                    topic: topic.name, partition: partition.index, leader: partition.leader >= 0 ? partition.leader : nil,
-                    replicas: partition.replicas, missing: partition.replicas.filter { !partition.inSync.contains($0) })
-                if place.leader == nil {
-                    withoutLeader.append(place)
-                } else if partition.inSync.count <= partition.replicas.count / 2 {
-                    withoutMajority.append(place)
-                } else if !place.missing.isEmpty {
-                    underReplicated.append(place)
-                }
+        for partition in facts.partitions {
+            let place = Partition(
+                topic: partition.topic, partition: partition.index, leader: partition.leader?.rawValue,
+                replicas: partition.replicas.map(\.rawValue), missing: partition.missing.map(\.rawValue))
+            if let leader = place.leader { nodes[leader]?.leads += 1 }
+            if let first = place.replicas.first { nodes[first]?.preferred += 1 }
+            for replica in place.replicas {
+                if nodes[replica] == nil { unknown.insert(replica) }
+                nodes[replica]?.replicas += 1
+                if !place.missing.contains(replica) { nodes[replica]?.inSync += 1 }
+            }
+            switch partition.condition {
+            case .fullyReplicated: break
+            case .underReplicated: underReplicated.append(place)
+            case .withoutMajority: withoutMajority.append(place)
+            case .withoutLeader: withoutLeader.append(place)
             }
         }
         self.nodes = nodes.values.sorted { $0.id < $1.id }
@@ -111,10 +105,31 @@ struct ClusterReport: Encodable, Equatable {
     }
 }
 
-extension ClusterReport {
-    /// Milliseconds: nodes hear of each other several times a second.
-    private static let metadataAgeShown = 2000.0
+extension ClusterReport.Node {
+    /// Without the counts of partitions.
+    fileprivate init(_ broker: ClusterView.Broker, _ survey: ClusterSurvey, _ facts: HealthFacts) {
+        self.init(
+            id: broker.id, address: "\(broker.address)", rack: broker.rack, isController: broker.id == survey.view.controller, leads: 0,
+            preferred: 0, replicas: 0, inSync: 0)
+        guard let known = facts.nodes.first(where: { $0.id.rawValue == broker.id }) else { return }
+        state = known.state.rawValue
+        let account = survey.account(of: broker.id)
+        switch known.contact {
+        case .notTried: break
+        case .responds: answersInMs = account?.tookMs
+        case .failed(let reason): problem = reason
+        case .leadsElsewhere(_, let other): problem = "its address leads to \(other)"
+        }
+        guard let account else { return }
+        release = account.knownRelease
+        memory = account.memory
+        archive = NodeArchive(account)
+        metadataAgeMs = account.metadataAge.map { $0 / .milliseconds(1) }
+        certificates = account.certificates.sorted { $0.end < $1.end }.map { CertificateEnd($0, at: survey.now) }
+    }
+}
 
+extension ClusterReport {
     /// How many partitions of a kind are named on a screen.
     private static let namedMax = 10
 
@@ -125,31 +140,19 @@ extension ClusterReport {
         ]
         lines += nodeLines
         lines += memoryLines
-        for node in nodes {
-            guard let age = node.metadataAgeMs, age >= Self.metadataAgeShown else { continue }
-            lines.append(
-                "node \(node.id) uses ACLs and settings that may be \(Int(age / 1000)) s old: it has no contact with the controller")
-        }
         if let featureLevel { lines.append("feature level \(featureLevel)\(waitingForUpgrade)") }
         lines.append("\(topics) topic\(topics == 1 ? "" : "s"), \(partitions) partition\(partitions == 1 ? "" : "s")")
         if case let archives = nodes.compactMap(\.archive), !archives.isEmpty {
             let (bytes, waiting) = (archives.map(\.bytes).reduce(0, +), archives.map(\.waitingBytes).reduce(0, +))
             lines.append("\(ByteSize.rounded(bytes)) in the archive, \(ByteSize.rounded(waiting)) waiting for upload")
         }
-        lines += Self.named(withoutLeader, "without a leader: unavailable for reads and writes until one is elected")
-        lines += Self.named(
-            withoutMajority, "without a majority of their replicas: committed records can be read, but writes are unavailable")
-        lines += Self.named(underReplicated, "under-replicated, with replicas that are lagging or offline")
-        if shardsLacking > 0 { lines.append("under-replicated coordinator shards: \(shardsLacking)") }
-        if !unknownNodes.isEmpty {
-            lines.append("replicas on nodes that are not listed: \(unknownNodes.map(String.init).joined(separator: ", "))")
+        lines += Self.named(withoutLeader, "without a leader")
+        lines += Self.named(withoutMajority, "without a majority of their replicas")
+        lines += Self.named(underReplicated, "under-replicated")
+        if nodes.contains(where: { $0.answersInMs != nil && $0.release == nil }) {
+            lines.append("the nodes' own problems and states were not checked: that needs Martlet nodes, and Describe on the cluster")
         }
-        let ending = nodes.flatMap { node in node.certificates.compactMap { $0.warning(of: node.id) } }
-        lines += ending.map { "\($0); \(CertificateEnd.advice)" }
-        let unarchived = nodes.compactMap { $0.archive?.warning(of: $0.id) }
-        lines += unarchived
-        if isWell, ending.isEmpty, unarchived.isEmpty { lines.append("all is well") }
-        return lines
+        return lines + Console.problemLines(problems.map { ($0.text, $0.remedy) })
     }
 
     /// Who keeps the cluster from a level that others know.
@@ -162,11 +165,11 @@ extension ClusterReport {
 
     var nodeLines: [String] {
         Console.lines(
-            ["NODE", "ADDRESS", "RACK", "LEADS", "PREFERRED", "REPLICAS", "IN SYNC", "CERTIFICATE UNTIL", "RESPONDS"],
+            ["NODE", "ADDRESS", "RACK", "LEADS", "PREFERRED", "REPLICAS", "IN SYNC", "RELEASE", "STATE", "CERTIFICATE UNTIL", "RESPONDS"],
             nodes.map { node in
                 [
                     "\(node.id)", node.address, node.rack ?? "-", "\(node.leads)", "\(node.preferred)", "\(node.replicas)",
-                    "\(node.inSync)", node.certificates.first?.endsOn ?? "-",
+                    "\(node.inSync)", node.release ?? "-", node.state, node.certificates.first?.endsOn ?? "-",
                     node.answersInMs.map { "in \($0) ms" } ?? "no: \(node.problem ?? "not contacted")",
                 ]
             })

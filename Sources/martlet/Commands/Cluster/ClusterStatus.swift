@@ -3,9 +3,11 @@ import KafkaClient
 
 struct ClusterStatus: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Show the nodes, their leaderships, and leaderless or under-replicated partitions.",
+        commandName: "status", abstract: "Show the nodes, their releases and leaderships, and the cluster's problems.",
         discussion: """
-            Exits with status 1 if the cluster is not healthy, so that scripts can wait until it is fully replicated.
+            Prints "all is well" if the cluster would survive the loss of any one node as configured, and nothing is stuck. Otherwise \
+            it lists each problem with what to do. Exits with status 1 if something is unavailable or degraded, so that scripts can \
+            wait until the cluster is fully replicated. A warning, such as a drained node, leaves the exit status at 0.
 
             EXAMPLES
               martlet cluster status
@@ -23,6 +25,6 @@ struct ClusterStatus: AsyncParsableCommand {
         case .json: try Console.json(report)
         case .table: for line in report.lines { Console.line(line) }
         }
-        if !report.isWell { throw ExitCode(1) }
+        if !report.hasOnlyWarnings { throw ExitCode(1) }
     }
 }

@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import Foundation
 import KafkaClient
@@ -6,23 +7,31 @@ extension KafkaClient {
     /// All topics as one node sees them, and whether each node answers.
     func report() async throws(KafkaClientError) -> ClusterReport {
         let view = try await retrying { () async throws(KafkaClientError) in try await self.wholeCluster() }
-        var report = ClusterReport(view)
-        let now = WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000))
-        for index in report.nodes.indices {
+        var survey = ClusterSurvey(view: view, now: WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000)))
+        for broker in view.brokers {
             do throws(KafkaClientError) {
-                let account = try await connection(to: .node(report.nodes[index].id)).account()
-                report.shardsLacking = max(report.shardsLacking, account.shardsLacking)
-                report.nodes[index].answersInMs = account.tookMs
-                report.nodes[index].memory = account.memory
-                report.nodes[index].archive = NodeArchive(account)
-                report.nodes[index].metadataAgeMs = account.metadataAge.map { $0 / .milliseconds(1) }
-                report.nodes[index].certificates = account.certificates.sorted { $0.end < $1.end }.map { CertificateEnd($0, at: now) }
+                survey.responses[broker.id] = .account(try await connection(to: .node(broker.id)).account())
             } catch {
-                report.nodes[index].problem = "\(error)"
+                survey.responses[broker.id] = .failed("\(error)")
             }
         }
+        if survey.accounts.isEmpty {
+            // No advertised address works, so only the bootstrap node can say whether the nodes are running.
+            survey.bootstrapAccounts = [try await connection(to: .any).account()]
+        }
+        survey.legacyStates = await states(of: survey.legacyNodes)
+        var report = ClusterReport(survey)
         if let node = report.nodes.first(where: { $0.problem == nil })?.id { await tellFeatures(&report, asking: node) }
         return report
+    }
+
+    /// Reads `node.state` from the nodes' settings. A node is left out if this user may not read them, or if it has just stopped.
+    func states(of nodes: [Int32]) async -> [Int32: String] {
+        var states: [Int32: String] = [:]
+        for node in nodes {
+            do throws(KafkaClientError) { states[node] = try await nodeFacts(node)[NodeState.setting] } catch { continue }
+        }
+        return states
     }
 
     /// Other servers do not know what is asked, and the report goes without.
@@ -42,4 +51,7 @@ extension KafkaClient {
 extension NodeAccount {
     /// How long it took, as people want to read it.
     var tookMs: Double { (took / .milliseconds(1) * 100).rounded() / 100 }
+
+    /// The node's release; nil if it reports nothing about itself. The two releases that do not state theirs differ in what else they report.
+    var knownRelease: String? { release ?? (node == nil ? nil : metadataAge == nil ? "0.1.0" : "0.2.0") }
 }

@@ -8,11 +8,6 @@ extension Diagnosis {
                 ["  NODE", "ADDRESS", "RESPONDS", "CERTIFICATE UNTIL"],
                 nodes.map { ["  \($0.id)", $0.address, $0.answersInMs.map { "in \($0) ms" } ?? "no", $0.certificateEndsOn ?? "-"] })
         }
-        if isWell { return lines + ["all is well"] }
-        for (place, finding) in findings.enumerated() {
-            lines.append("\(place + 1). \(finding.what)")
-            lines.append("   -> \(finding.advice)")
-        }
-        return lines
+        return lines + Console.problemLines(findings.map { ($0.what, $0.advice) })
     }
 }

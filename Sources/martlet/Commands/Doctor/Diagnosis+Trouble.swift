@@ -27,6 +27,16 @@ extension Diagnosis {
                 .noKafka, "\(address) accepts connections, but does not respond as a Kafka listener: \(words)",
                 "check that this is the port of a client listener. If it is, the node is hung, paused or overloaded: check its log"
             )
+        case .loginRejected(let words):
+            return (
+                .authenticationFailed, words,
+                "check --user, the password and --mechanism, and that this is a SASL listener; the node logs the cause"
+            )
+        case .loginRequired(let mechanisms):
+            return (
+                .authenticationFailed, "\(address) requires authentication with \(mechanisms.joined(separator: " or "))",
+                "pass --user, --password-file and --mechanism; clients need the matching sasl.* settings"
+            )
         case .failed(let failure): return trouble(failure, at: address, now)
         }
     }

@@ -1,7 +1,8 @@
+import ClusterHealth
 import Environment
 import KafkaClient
 
-/// What the facts about a cluster mean: judged here, without a network, a clock or a disk.
+/// The health verdict, together with what only a client can find. It uses no network, clock or disk.
 struct Diagnosis: Encodable, Equatable {
     struct Node: Encodable, Equatable {
         var id: Int32
@@ -34,9 +35,9 @@ struct Diagnosis: Encodable, Equatable {
             for broker in view.brokers { judge(broker, view, facts) }
             // At a wrong address another node may have told of itself.
             let accounts = facts.nodes.compactMapValues(\.answer).filter { Self.isIt($0.key, $0.value, view) }.mapValues(\.account)
-            judgeLinks(accounts)
+            add(HealthVerdict(facts.survey(of: view).facts), view)
             judgeClocks(accounts)
-            judgeState(ClusterReport(view), facts)
+            judgeCoordinator(facts)
             judgeTransactions(facts)
         } else if let failure = facts.viewFailure {
             add(
@@ -75,31 +76,20 @@ struct Diagnosis: Encodable, Equatable {
 
     // MARK: The cluster
 
-    private mutating func judgeState(_ report: ClusterReport, _ facts: DoctorFacts) {
-        for node in report.unknownNodes {
-            add(
-                .nodeUnknown, node: node, "node \(node) has replicas, but the cluster does not list it",
-                "start node \(node), or decommission it: martlet cluster remove-node \(node)")
+    /// Adds the verdict's problems, except that a node is unreachable where a finding already says more exactly why.
+    private mutating func add(_ verdict: HealthVerdict, _ view: ClusterView) {
+        let explained = Set(findings.filter { $0.address != nil && $0.kind != .advertisedLocally }.compactMap(\.node))
+        for problem in verdict.problems {
+            let node = problem.node?.rawValue
+            let isUnreachable = problem.kind == .nodeDown || problem.kind == .advertisedWrongly
+            if isUnreachable, let node, explained.contains(node) { continue }
+            let address = isUnreachable ? node.flatMap(view.broker)?.address : nil
+            add(Finding.Kind(problem.kind), node: node, address: address, problem.text, problem.remedy)
         }
-        if report.controller == nil {
-            add(
-                .noController, "the cluster has no controller: topics cannot be created or changed now",
-                "a majority of the nodes must be running and connected to each other; start the nodes that are down")
-        }
-        if !report.withoutLeader.isEmpty {
-            add(
-                .noLeader,
-                "\(report.withoutLeader.count) partitions have no leader, and can be neither written nor read: "
-                    + Self.named(report.withoutLeader),
-                "a majority of each partition's replicas must be running; `martlet cluster status` shows which nodes hold them")
-        }
-        if !report.underReplicated.isEmpty {
-            add(
-                .underReplicated,
-                "\(report.underReplicated.count) partitions are under-replicated: \(Self.named(report.underReplicated))",
-                "the replicas catch up automatically once their nodes are running and have free disk space")
-        }
-        if let failure = facts.coordinatorFailure {
+    }
+
+    private mutating func judgeCoordinator(_ facts: DoctorFacts) {
+        if let failure = facts.coordinatorFailure, !findings.contains(where: { $0.kind == .noCoordinator }) {
             add(
                 .noCoordinator, "no group coordinator is available: \(failure)",
                 "consumers cannot join or commit until there is one; a majority of the nodes must be running")
@@ -119,10 +109,6 @@ struct Diagnosis: Encodable, Equatable {
                     + "consumers with isolation.level=read_committed wait for it in \(Self.named(transaction.partitions))",
                 "find out why its producer does not commit or abort it; martlet transactions abort \(id) aborts it")
         }
-    }
-
-    private static func named(_ partitions: [ClusterReport.Partition]) -> String {
-        named(partitions.map { TopicPartition($0.topic, $0.partition) })
     }
 
     private static func named(_ partitions: [TopicPartition]) -> String {

@@ -6,9 +6,9 @@ struct Doctor: AsyncParsableCommand {
         abstract: "Connect as a client does, and diagnose problems.",
         discussion: """
             Run it where the clients run. It connects to the given addresses, then to each node at its advertised address, and \
-            checks names, ports, TLS, certificates, clocks, missing nodes, leaders and coordinators. It changes nothing. It waits at \
-            most 5 seconds for each response, or less with --timeout. Exits with status 0 if all is well, and with 1 if something \
-            needs attention.
+            checks names, ports, TLS, authentication and clocks. It also lists every problem that martlet cluster status does. It \
+            changes nothing. It waits at most 5 seconds for each response, or less with --timeout. Exits with status 0 if all is \
+            well, and with 1 if something needs attention.
 
             It works with any server that speaks the Kafka protocol. Only Martlet reports clocks and the connections between nodes.
 

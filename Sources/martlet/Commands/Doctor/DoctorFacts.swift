@@ -21,4 +21,21 @@ struct DoctorFacts: Sendable {
     var coordinatorFailure: String?
     /// Transactions without an outcome.
     var openTransactions: [TransactionDescription] = []
+    /// See ``ClusterSurvey/legacyStates``.
+    var legacyStates: [Int32: String] = [:]
+
+    /// The part from which the health verdict is formed.
+    func survey(of view: ClusterView) -> ClusterSurvey {
+        var survey = ClusterSurvey(view: view, now: now, bootstrapAccounts: doors.compactMap(\.visit.answer?.account))
+        survey.legacyStates = legacyStates
+        for broker in view.brokers {
+            guard let visit = nodes[broker.id] else { continue }
+            if let answer = visit.answer {
+                survey.responses[broker.id] = answer.isOther ? .otherNode : .account(answer.account)
+            } else if let trouble = Diagnosis.trouble(visit, at: broker.address, now) {
+                survey.responses[broker.id] = .failed(trouble.what)
+            }
+        }
+        return survey
+    }
 }

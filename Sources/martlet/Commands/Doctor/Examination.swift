@@ -18,6 +18,8 @@ struct Examination: Sendable {
         .offsetFetch,
     ]
 
+    private static let loginErrors: [ErrorCode] = [.saslAuthenticationFailed, .unsupportedSaslMechanism, .illegalSaslState]
+
     let addresses: [BrokerAddress]
     let options: ClientOptions
     var loops: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
@@ -34,6 +36,7 @@ struct Examination: Sendable {
             facts.view = view
             let visits = await visitAll(view.brokers.map { ($0.address, $0.id) })
             facts.nodes = Dictionary(uniqueKeysWithValues: zip(view.brokers.map(\.id), visits))
+            facts.legacyStates = await client.states(of: facts.survey(of: view).legacyNodes)
             facts.coordinatorFailure = await coordinatorFailure(client)
             // Older servers do not tell of them.
             if facts.coordinatorFailure == nil, try await client.version(of: ListTransactionsRequest.self, at: .any) != nil {
@@ -76,6 +79,8 @@ struct Examination: Sendable {
             connection = try await connect(address, options)
         } catch .cannotConnect(_, let failure) where failure != .tls(.noTLS) {
             return .failed(failure)
+        } catch let error where error.code.map(Self.loginErrors.contains) ?? false {
+            return .loginRejected("\(error)")
         } catch {
             // Whoever speaks TLS hangs up on plaintext, and the other way round.
             return await speaksOtherwise(address) ?? .mute("\(error)")
@@ -84,7 +89,23 @@ struct Examination: Sendable {
         do throws(KafkaClientError) {
             return .answered(try await question(connection, expecting: node))
         } catch {
+            if case .closed = error, options.login == nil, let mechanisms = await requiredMechanisms(at: address) {
+                return .loginRequired(mechanisms)
+            }
             return .mute("\(error)")
+        }
+    }
+
+    /// A SASL listener closes the connection of a client that has not authenticated. It lists its mechanisms to one that asks for an unknown one.
+    /// - Returns: nil if it is no SASL listener.
+    private func requiredMechanisms(at address: BrokerAddress) async -> [String]? {
+        do throws(KafkaClientError) {
+            let connection = try await connect(address, options)
+            defer { connection.close() }
+            let response = try await connection.send(SaslHandshakeRequest.with { $0.mechanism = "MARTLET-DOCTOR" })
+            return response.errorCode == .unsupportedSaslMechanism && !response.mechanisms.isEmpty ? response.mechanisms : nil
+        } catch {
+            return nil
         }
     }
 

@@ -1,12 +1,18 @@
+import ClusterHealth
+
 /// Something that is wrong, or soon will be, and what to do about it.
 struct Finding: Encodable, Equatable {
     /// In one word, for programs.
-    enum Kind: String, Encodable {
+    enum Kind: Equatable {
         case unknownHost, refused, silent, noRoute, otherProtocol, noKafka
         case certificateNotTrusted, certificateExpired, certificateForOthers, certificateEnds, certificateWanted, tlsFailed
         case advertisedLocally, advertisedWrongly, otherCluster, nodeDown, nodeUnknown, nodesApart
         case clockOff, oldServer, notCompacted, notArchived
         case noController, noLeader, underReplicated, noCoordinator, clusterUntold, longTransaction
+
+        case authenticationFailed
+        /// Any other kind of the health verdict, in camel case.
+        case other(String)
     }
 
     var kind: Kind
@@ -17,4 +23,21 @@ struct Finding: Encodable, Equatable {
     var what: String
     /// What to do next; likewise.
     var advice: String
+}
+
+extension Finding.Kind: Encodable {
+    /// The verdict's `node_down` is `nodeDown` here, because the doctor's names were released first.
+    init(_ kind: HealthProblem.Kind) {
+        let words = kind.name.split(separator: "_")
+        let name = words.prefix(1).joined() + words.dropFirst().map { $0.prefix(1).uppercased() + $0.dropFirst() }.joined()
+        let shared: [Self] = [
+            .advertisedWrongly, .nodeDown, .nodeUnknown, .nodesApart, .certificateEnds, .notCompacted, .notArchived, .noController,
+            .noLeader, .underReplicated, .noCoordinator,
+        ]
+        self = shared.first { $0.name == name } ?? .other(name)
+    }
+
+    var name: String { if case .other(let name) = self { name } else { "\(self)" } }
+
+    func encode(to encoder: any Encoder) throws { try name.encode(to: encoder) }
 }

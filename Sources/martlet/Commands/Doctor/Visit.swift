@@ -11,6 +11,10 @@ enum Visit: Hashable, Sendable {
     case speaksPlaintext
     /// The connection came about, and nothing that a Kafka listener says came back.
     case mute(String)
+    /// The listener rejected the user's credentials or mechanism, with this message.
+    case loginRejected(String)
+    /// No credentials were given, and the listener requires them with one of these SASL mechanisms.
+    case loginRequired([String])
 
     struct Answer: Hashable, Sendable {
         var account: NodeAccount

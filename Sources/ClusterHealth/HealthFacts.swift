@@ -1,0 +1,101 @@
+public import Environment
+
+/// What is known about a cluster at one moment. A node gathers the facts from its own state, and a command from the responses of all nodes.
+public struct HealthFacts: Sendable {
+    public struct Node: Sendable {
+        /// The setting `node.state`.
+        public enum State: String, Sendable {
+            case active, drained, leaving
+        }
+
+        /// The result of connecting to the node's advertised address.
+        public enum Contact: Sendable, Equatable {
+            case notTried
+            case responds
+            case failed(reason: String)
+            /// Something else responds there, for example "node 2".
+            case leadsElsewhere(address: String, to: String)
+        }
+
+        public var id: NodeID
+        public var state: State
+        public var contact: Contact
+        /// What the node says about itself; nil if it was not asked, or did not say.
+        public var report: NodeReport?
+
+        public init(_ id: NodeID, state: State = .active, contact: Contact = .notTried, report: NodeReport? = nil) {
+            self.id = id
+            self.state = state
+            self.contact = contact
+            self.report = report
+        }
+    }
+
+    public struct Partition: Sendable {
+        public var topic: String
+        public var index: Int32
+        /// The leader, or the node that serves reads while there is no majority.
+        public var leader: NodeID?
+        /// The replicas that it should have. During a reassignment these are the new ones.
+        public var replicas: [NodeID]
+        /// Replicas that are offline, lagging or not voters yet.
+        public var missing: [NodeID]
+        public var isMoving: Bool
+
+        public init(topic: String, index: Int32, leader: NodeID?, replicas: [NodeID], missing: [NodeID] = [], isMoving: Bool = false) {
+            self.topic = topic
+            self.index = index
+            self.leader = leader
+            self.replicas = replicas
+            self.missing = missing
+            self.isMoving = isMoving
+        }
+    }
+
+    public var now: WallTime
+    /// The registered nodes, in order of id.
+    public var nodes: [Node] = []
+    /// False if the server may be another one than Martlet, whose partitions need no majority.
+    public var isMartlet = true
+    public var hasController = true
+    /// The nodes that should vote in the metadata group and in every coordinator shard; empty if unknown.
+    public var metadataVoters: [NodeID] = []
+    /// Coordinator shards that have no leader.
+    public var shardsWithoutLeader = 0
+    /// Coordinator shards, including the metadata group, with a replica that is offline, lagging or not a voter yet.
+    public var shardsUnderReplicated = 0
+    /// In order of topic and index.
+    public var partitions: [Partition] = []
+
+    public init(now: WallTime) { self.now = now }
+
+    /// Nodes that do not respond as themselves, and with which no other node has contact.
+    var downNodes: Set<NodeID> {
+        let heard = Set(nodes.flatMap { $0.report?.peers ?? [] })
+        let hasWitness = nodes.contains { $0.report?.peers != nil }
+        let down = nodes.filter { node in
+            guard node.report == nil, !heard.contains(node.id) else { return false }
+            switch node.contact {
+            case .responds: return false
+            case .failed: return true
+            case .notTried, .leadsElsewhere: return hasWitness
+            }
+        }
+        return Set(down.map(\.id))
+    }
+}
+
+extension HealthFacts.Partition {
+    public enum Condition: Sendable {
+        case fullyReplicated, underReplicated, withoutMajority, withoutLeader
+    }
+
+    public var condition: Condition {
+        guard leader != nil else { return .withoutLeader }
+        guard !missing.isEmpty else { return .fullyReplicated }
+        // The old replicas of a reassignment keep voting until the new ones have caught up.
+        return replicas.count - missing.count <= replicas.count / 2 && !isMoving ? .withoutMajority : .underReplicated
+    }
+
+    var name: String { "\(topic)-\(index)" }
+}

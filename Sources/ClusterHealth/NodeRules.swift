@@ -1,0 +1,119 @@
+import Environment
+
+/// Finds the problems of single nodes.
+struct NodeRules {
+    /// Nodes hear from each other several times a second.
+    private static let metadataAgeMax: Duration = .seconds(2)
+    /// A certificate is reported this many days before it expires, as in the nodes' logs.
+    private static let certificateWarningDays: Int64 = 30
+
+    let facts: HealthFacts
+    let down: Set<NodeID>
+
+    var problems: [HealthProblem] {
+        var problems = facts.nodes.compactMap(reachability)
+        problems += facts.nodes.compactMap(links)
+        problems += facts.nodes.compactMap(state)
+        for node in facts.nodes {
+            guard let report = node.report else { continue }
+            problems += report.problems.map { reported($0, by: node.id) }
+            problems += upkeep(report, of: node.id)
+        }
+        return problems
+    }
+
+    private func reachability(of node: HealthFacts.Node) -> HealthProblem? {
+        let id = node.id
+        if case .leadsElsewhere(let address, let other) = node.contact {
+            return HealthProblem(
+                .advertisedWrongly, .unavailable, node: id, "node \(id) advertises \(address), but that address leads to \(other)",
+                remedy: "each node must advertise its own address: set `advertised` on node \(id)")
+        }
+        let remedy = "start node \(id); the end of its log shows why it stopped. If it is running, check the network"
+        guard case .failed(let reason) = node.contact else {
+            guard down.contains(id) else { return nil }
+            return HealthProblem(.nodeDown, .degraded, node: id, "node \(id) is down, or cut off from the other nodes", remedy: remedy)
+        }
+        if down.contains(id) { return HealthProblem(.nodeDown, .degraded, node: id, "node \(id) is down: \(reason)", remedy: remedy) }
+        guard facts.hasController else {
+            return HealthProblem(
+                .nodeDown, .degraded, node: id, "node \(id) is running, but does not accept clients: \(reason)",
+                remedy: "a starting node waits for the controller: start the nodes that are down. If the disks of a majority are lost, "
+                    + "run `martlet cluster recover`")
+        }
+        return HealthProblem(
+            .advertisedWrongly, .unavailable, node: id,
+            "node \(id) is running, but its advertised address does not reach it from here: \(reason)",
+            remedy: "unless node \(id) is still starting, set its `advertised` to an address that clients here can reach, "
+                + "or give them their own listener (docs/deploy.md, Addresses)")
+    }
+
+    private func links(of node: HealthFacts.Node) -> HealthProblem? {
+        guard node.contact == .responds, let report = node.report, let peers = report.peers else { return nil }
+        let unheard = facts.nodes.filter {
+            $0.id != node.id && $0.contact == .responds && $0.report?.peers != nil && !peers.contains($0.id)
+        }
+        if !unheard.isEmpty {
+            let names = unheard.map { "node \($0.id)" }.joined(separator: " and ")
+            return HealthProblem(
+                .nodesApart, .degraded, node: node.id, "node \(node.id) has no contact with \(names), though clients reach both",
+                remedy: "check the network between them, their peer addresses and their certificates; both nodes log the cause")
+        }
+        guard facts.nodes.count > 1, let age = report.metadataAge, age >= Self.metadataAgeMax else { return nil }
+        return HealthProblem(
+            .staleMetadata, .degraded, node: node.id,
+            "node \(node.id) uses ACLs and settings that may be \(age.components.seconds) s old: it has no contact with the controller",
+            remedy: "start the nodes that are down, and check the network between the nodes")
+    }
+
+    private func state(of node: HealthFacts.Node) -> HealthProblem? {
+        let id = node.id
+        switch node.state {
+        case .active: return nil
+        // A drained node still votes. Scripts drain a node, restart it and wait for the cluster before they activate it.
+        case .drained:
+            return HealthProblem(
+                .nodeDrained, .warning, node: id, "node \(id) is drained: it keeps its replicas, but hands over their leadership",
+                remedy: "when its maintenance is over, run `martlet cluster activate \(id)`")
+        case .leaving:
+            return HealthProblem(
+                .nodeLeaving, .degraded, node: id, "node \(id) is being decommissioned: its replicas are moving to other nodes",
+                remedy: "run `martlet cluster remove-node \(id)` to finish, or `martlet cluster activate \(id)` to cancel")
+        }
+    }
+
+    private func reported(_ problem: NodeReport.Problem, by node: NodeID) -> HealthProblem {
+        HealthProblem(
+            problem.kind, problem.kind == .limitReached ? .warning : .degraded, node: node, "node \(node): \(problem.text)",
+            remedy: problem.remedy)
+    }
+
+    /// Background work that fails, and certificates that expire.
+    private func upkeep(_ report: NodeReport, of node: NodeID) -> [HealthProblem] {
+        var problems: [HealthProblem] = []
+        for failure in report.compactionFailures {
+            problems.append(
+                HealthProblem(
+                    .notCompacted, .warning, node: node, "node \(node) cannot compact \(failure.partition): \(failure.cause)",
+                    remedy: "free enough disk space for a copy of the largest segment, or fix the reported cause; "
+                        + "until then the topic keeps growing"))
+        }
+        if let warning = report.archive?.warning(of: node) {
+            problems.append(
+                HealthProblem(
+                    .notArchived, .warning, node: node, warning,
+                    remedy: "check that the node can reach the object store, and that the store accepts uploads and keeps up"))
+        }
+        for certificate in report.certificates {
+            let days = certificate.daysLeft(at: facts.now)
+            guard days < Self.certificateWarningDays else { continue }
+            let name = certificate.file.map { "the certificate in \($0) on node \(node)" } ?? "the certificate that node \(node) presents"
+            problems.append(
+                HealthProblem(
+                    .certificateEnds, .warning, node: node,
+                    "\(name) \(days < 0 ? "expired" : "expires in \(days) days,") on \(certificate.end.day)",
+                    remedy: "replace the certificate file: the node reloads it at once"))
+        }
+        return problems
+    }
+}

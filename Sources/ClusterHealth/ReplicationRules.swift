@@ -1,0 +1,122 @@
+import Environment
+
+/// Finds the problems of Raft groups: the metadata group, the coordinator shards and the partitions.
+struct ReplicationRules {
+    /// The smallest Raft group that keeps its majority when it loses a voter.
+    private static let votersMin = 3
+
+    private let facts: HealthFacts
+    private var unknownNodes: Set<NodeID> = []
+    private var withoutLeader = PartitionList()
+    private var withoutMajority = PartitionList()
+    private var underReplicated = PartitionList()
+    private var withTwoReplicas = PartitionList()
+    /// Reassignments, by the node that they wait for.
+    private var waitingForNode: [NodeID: PartitionList] = [:]
+    /// By leaving node: the partitions that already have a replica on every remaining node.
+    private var withoutTarget: [NodeID: PartitionList] = [:]
+
+    /// Goes through the partitions once, because every scrape of the metrics pays for it.
+    init(_ facts: HealthFacts, down: Set<NodeID>) {
+        self.facts = facts
+        let registered = facts.nodes.map(\.id)
+        let leaving = facts.nodes.filter { $0.state == .leaving }.map(\.id)
+        let staying = registered.filter { !leaving.contains($0) }
+        unknownNodes = Set(facts.metadataVoters).subtracting(registered)
+        for partition in facts.partitions {
+            switch partition.condition {
+            case .fullyReplicated: break
+            case .underReplicated: underReplicated.add(partition.name)
+            case .withoutMajority: withoutMajority.add(partition.name)
+            case .withoutLeader: withoutLeader.add(partition.name)
+            }
+            if facts.isMartlet, partition.replicas.count == 2 { withTwoReplicas.add(partition.name) }
+            for replica in partition.replicas {
+                if !registered.contains(replica) { unknownNodes.insert(replica) }
+                if partition.isMoving, down.contains(replica) { waitingForNode[replica, default: PartitionList()].add(partition.name) }
+                if leaving.contains(replica), staying.allSatisfy(partition.replicas.contains) {
+                    withoutTarget[replica, default: PartitionList()].add(partition.name)
+                }
+            }
+        }
+    }
+
+    var problems: [HealthProblem] { unregistered + unavailable + replication + voters + moves }
+
+    private var unregistered: [HealthProblem] {
+        unknownNodes.sorted().map { node in
+            HealthProblem(
+                .nodeUnknown, .degraded, node: node, "node \(node) has replicas, but the cluster does not list it",
+                remedy: "start node \(node), or decommission it: martlet cluster remove-node \(node)")
+        }
+    }
+
+    private var unavailable: [HealthProblem] {
+        let remedy =
+            "start the nodes that are down, and check the network between the nodes. If the disks of a majority are lost, "
+            + "run `martlet cluster recover`"
+        var found: [(kind: HealthProblem.Kind, text: String)] = []
+        if !facts.hasController { found.append((.noController, "the cluster has no controller: topics cannot be created or changed now")) }
+        if facts.shardsWithoutLeader > 0 {
+            let shards = counted(facts.shardsWithoutLeader, "coordinator shard")
+            found.append((.noCoordinator, "no leader for \(shards): their consumer groups and transactions are unavailable"))
+        }
+        if !withoutLeader.isEmpty { found.append((.noLeader, "no leader for \(withoutLeader): reads and writes are unavailable")) }
+        if !withoutMajority.isEmpty {
+            found.append((.noMajority, "no majority for \(withoutMajority): committed records can be read, but writes are unavailable"))
+        }
+        return found.map { HealthProblem($0.kind, .unavailable, $0.text, remedy: remedy) }
+    }
+
+    private var replication: [HealthProblem] {
+        var groups = underReplicated.isEmpty ? [] : ["\(underReplicated)"]
+        if facts.shardsUnderReplicated > 0 { groups.append(counted(facts.shardsUnderReplicated, "coordinator shard")) }
+        guard !groups.isEmpty else { return [] }
+        return [
+            HealthProblem(
+                .underReplicated, .degraded, "under-replicated: \(groups.joined(separator: " and "))",
+                remedy: "the replicas catch up automatically once their nodes are running and have free disk space; "
+                    + "do not stop another node until then")
+        ]
+    }
+
+    /// A single node and a replication factor of 1 are configured not to survive a loss. Two replicas look redundant, but are not.
+    private var voters: [HealthProblem] {
+        var problems: [HealthProblem] = []
+        let voters = facts.metadataVoters
+        let nodes = max(facts.nodes.count, voters.count)
+        if nodes > 1, !voters.isEmpty, voters.count < Self.votersMin {
+            // The controller adds voters by itself once there are enough nodes. With two nodes there is nothing to wait for.
+            let canGrow = nodes >= Self.votersMin
+            problems.append(
+                HealthProblem(
+                    .tooFewVoters, canGrow ? .degraded : .warning,
+                    "the metadata group and the coordinator shards have only \(counted(voters.count, "voter")) (\(named(voters))): "
+                        + "losing one stops the cluster",
+                    remedy: canGrow
+                        ? "keep three nodes running that are not being decommissioned: the controller then makes them voters"
+                        : "add a third node with `martlet cluster add-node`"))
+        }
+        if !withTwoReplicas.isEmpty {
+            problems.append(
+                HealthProblem(
+                    .tooFewVoters, .warning, "only 2 replicas for \(withTwoReplicas): a write needs both, so losing either stops writes",
+                    remedy: "raise the replication factor to 3"))
+        }
+        return problems
+    }
+
+    private var moves: [HealthProblem] {
+        let waiting = waitingForNode.sorted { $0.key < $1.key }.map { node, partitions in
+            HealthProblem(
+                .moveStuck, .degraded, node: node, "the reassignment of \(partitions) waits for node \(node), which is down",
+                remedy: "start node \(node), or reassign the partitions to nodes that are running")
+        }
+        let blocked = withoutTarget.sorted { $0.key < $1.key }.map { node, partitions in
+            HealthProblem(
+                .moveStuck, .degraded, node: node, "node \(node) cannot leave: no other node can take its replicas of \(partitions)",
+                remedy: "add a node or lower the replication factor, or cancel with `martlet cluster activate \(node)`")
+        }
+        return waiting + blocked
+    }
+}

@@ -1,0 +1,88 @@
+import Authorization
+import ClusterHealth
+import ClusterMetadata
+import Environment
+import KafkaProtocol
+import Quotas
+import Replication
+
+// The problems that only this node can know, in words. Any thread.
+
+extension GatewayShared {
+    /// A batch is rejected if it does not fit above the reserve, so the disk is full while a little room is still left.
+    private static let diskRoomMin: Int64 = 2 << 20
+    /// How long a rejected connection is reported. A command's own connection proves that the node is not full at that very moment.
+    private static let overflowReported: Duration = .seconds(60)
+    /// Entries of `node.problems` that are listed for each kind. The last one says how many more there are.
+    private static let problemsPerKindMax = 100
+
+    func localProblems(_ image: MetadataImage, diskRoomBytes: Int64?) -> [NodeReport.Problem] {
+        let findings = health.findings
+        var problems = notedProblems
+        if let diskRoomBytes, diskRoomBytes < Self.diskRoomMin {
+            let reserve = roundedSize(limits.journal.freeBytesReserve)
+            problems.append(
+                .init(
+                    .diskFull, "its disk is full except for the reserve of \(reserve), so it rejects records and offset commits",
+                    remedy: "enlarge the disk, delete topics or shorten their retention; the node resumes by itself"))
+        }
+        var stalled = PartitionList()
+        for name in findings.flatMap(\.stalledMoves) { stalled.add(name) }
+        if !stalled.isEmpty {
+            let seconds = NodeHealth.moveStallMax.components.seconds
+            problems.append(
+                .init(
+                    .moveStuck, "the reassignment of \(stalled) has made no progress for \(seconds) s",
+                    remedy: "look for the cause in the logs of this node and of the leader, or reassign the partitions to other nodes"))
+        }
+        if let (admission, at) = connections.overflow, environment.clock.now - at < Self.overflowReported {
+            problems.append(
+                .init(
+                    .limitReached, "it has rejected client connections in the last minute: \(admission)",
+                    remedy: "raise `max.connections` or the open file limit, or find the clients that open so many connections"))
+        }
+        if findings.contains(where: { $0.fullShards > 0 }) {
+            problems.append(
+                .init(
+                    .limitReached,
+                    "it rejects new consumer groups: a coordinator shard has reached its limit of \(limits.groups.groupsMax)",
+                    remedy: "delete unused groups, or raise `limits.groups.groups-max`"))
+        }
+        // Every node has the same metadata, so one of them reports its limits.
+        if leaders.leader(of: .metadata)?.node == node { problems += metadataLimits(image) }
+        return problems
+    }
+
+    private var notedProblems: [NodeReport.Problem] {
+        let all = health.problems.all
+        return NodeProblem.Kind.allCases.flatMap { kind in
+            let ofKind = all.filter { $0.kind == kind }
+            var listed = ofKind.prefix(Self.problemsPerKindMax).map { NodeReport.Problem(.init(kind.rawValue), $0.text, remedy: $0.remedy) }
+            if ofKind.count > listed.count { listed[listed.count - 1].text += " (and \(ofKind.count - listed.count) more of this kind)" }
+            return listed
+        }
+    }
+
+    private func metadataLimits(_ image: MetadataImage) -> [NodeReport.Problem] {
+        let now = environment.clock.wallTime
+        // Expired tokens make room for new ones.
+        let tokens = image.tokens.count < MetadataImage.tokensMax ? 0 : image.tokens.inOrder.count { $0.value.expires >= now }
+        let tables: [(what: String, count: Int, max: Int, remedy: String)] = [
+            (
+                "partitions", image.partitionCount, limits.metadata.partitionsMax,
+                "delete unused topics, or raise `limits.metadata.partitions-max` and the open file limit"
+            ),
+            ("ACLs", image.rules.count, MetadataImage.rulesMax, "delete unused ACLs, or replace them with prefixed ones"),
+            ("users", image.users.count, MetadataImage.usersMax, "delete unused users"),
+            ("quota entities", image.quotas.count, MetadataImage.quotasMax, "delete unused quotas, or replace them with a default"),
+            ("delegation tokens", tokens, MetadataImage.tokensMax, "expire unused tokens"),
+            (
+                "groups with their own settings", image.groupConfigs.count, limits.metadata.configuredGroupsMax,
+                "delete the settings of unused groups"
+            ),
+        ]
+        return tables.filter { $0.count >= $0.max }.map {
+            .init(.limitReached, "it rejects new \($0.what): the cluster has reached its limit of \($0.max)", remedy: $0.remedy)
+        }
+    }
+}

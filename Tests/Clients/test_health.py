@@ -1,0 +1,210 @@
+"""`cluster status`, `doctor`, the console and the metrics show the same problems of real nodes."""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import socket
+import subprocess
+import time
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from kafka import KafkaAdminClient, TopicPartition
+
+from harness import released
+from harness.admin import Metrics, ask
+from harness.cluster import Cluster
+from harness.console import Api
+from harness.node import Node, binary
+from harness.released import V0_1, V0_2, Release
+from harness.wire import Wire
+
+pytestmark = pytest.mark.sleeps(seconds=45)
+
+Problems = set[tuple[str, int | None]]
+"""Kinds, each with the node that it is about."""
+
+WARNINGS = {"node_drained", "too_few_voters", "limit_reached"}
+
+
+def run(node: Node, *words: str, program: str | None = None) -> subprocess.CompletedProcess[str]:
+    command = [program or binary(), *words, "--bootstrap", node.address, "--timeout", "10"]
+    return subprocess.run(command, capture_output=True, text=True, timeout=90)
+
+
+def status(node: Node) -> dict[str, Any]:
+    return json.loads(run(node, "cluster", "status", "--output", "json").stdout)
+
+
+def of_findings(findings: list[dict[str, Any]]) -> Problems:
+    return {(re.sub("[A-Z]", lambda letter: "_" + letter[0].lower(), each["kind"]), each.get("node")) for each in findings}
+
+
+def by_status(node: Node) -> tuple[Problems, bool] | str:
+    """Like each view, it returns the problems and whether all is well, or the output of an attempt that failed."""
+    done = run(node, "cluster", "status", "--output", "json")
+    if not done.stdout:
+        return done.stderr
+    report = json.loads(done.stdout)
+    assert all(each["text"] and each["remedy"] for each in report["problems"])
+    assert done.returncode == (0 if all(each["severity"] == "warning" for each in report["problems"]) else 1)
+    return {(each["kind"], each.get("node")) for each in report["problems"]}, report["isWell"]
+
+
+def by_doctor(node: Node) -> tuple[Problems, bool]:
+    done = run(node, "doctor", "--output", "json")
+    return of_findings(json.loads(done.stdout)["findings"]), done.returncode == 0
+
+
+def by_console(node: Node) -> tuple[Problems, bool] | str:
+    with Api(node).open("cluster") as response:
+        text = response.read().decode()
+    return (of_findings(json.loads(text)["findings"]), json.loads(text)["isWell"]) if response.status == 200 else text
+
+
+def by_metrics(nodes: list[Node]) -> tuple[Problems, bool]:
+    pages = [Metrics(node) for node in nodes if node.alive]
+    series = [labels for page in pages for labels, _ in page.values("martlet_health_problems")]
+    problems = {(each["kind"], int(each["affected_node"]) if each["affected_node"] else None) for each in series}
+    return problems, all(page.sum("martlet_healthy") == 1 for page in pages)
+
+
+def wait_for(expected: object, view: Callable[[], object], name: str) -> None:
+    end = time.monotonic() + 60
+    while (found := view()) != expected:
+        assert time.monotonic() < end, f"{name} shows {found}, not {expected}"
+        time.sleep(0.2)
+
+
+def all_show(nodes: list[Node], *problems: tuple[str, int | None], in_metrics: bool = True) -> None:
+    """Waits until each view shows exactly these problems."""
+    first, expected = nodes[0], (set(problems), not problems)
+    for view in (by_status, by_doctor, by_console):
+        wait_for(expected, lambda: view(first), view.__name__)
+    if in_metrics:
+        wait_for(expected, lambda: by_metrics(nodes), "the metrics")
+
+    def text() -> tuple[bool, int]:
+        done = run(first, "cluster", "status")
+        return "all is well" in done.stdout, done.returncode
+
+    wait_for((not problems, 0 if {kind for kind, _ in problems} <= WARNINGS else 1), text, "the table")
+
+
+@pytest.mark.timeout(400)
+def test_operator_actions_and_failures_show_in_every_view(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster()
+    nodes = cluster.nodes
+    first, second, third = nodes
+    first.martlet("topics", "create", "t", "--partitions", "1", "--replication-factor", "3")
+    first.martlet("topics", "create", "single", "--partitions", "1", "--replication-factor", "1")
+    all_show(nodes)
+    version = subprocess.run([binary(), "--version"], capture_output=True, text=True, timeout=20).stdout.split()[0]
+    wait_for([version] * 3, lambda: [node.get("release") for node in status(first)["nodes"]], "the releases")
+    first.martlet("topics", "delete", "single")
+
+    # A script can still drain a node, restart it, and wait for the cluster before it activates the node.
+    first.martlet("cluster", "drain", "2")
+    assert second.stop() == 0
+    second.start()
+    all_show(nodes, ("node_drained", 2))
+    wait_for(200, lambda: ask(second, "/ready")[0], "/ready")
+    assert Metrics(first).lint() == ""
+    first.martlet("cluster", "activate", "2")
+
+    fourth = cluster.add()
+    first.martlet("cluster", "configure", "--node", "4", "node.state=leaving")
+    all_show(nodes, ("node_leaving", 4))
+    first.martlet("cluster", "activate", "4")
+
+    fourth.kill()
+    with contextlib.closing(KafkaAdminClient(bootstrap_servers=[first.address])) as admin:
+        partition = TopicPartition("t", 0)
+        assert admin.alter_partition_reassignments({partition: [1, 2, 4]}) == {partition: None}
+    all_show(nodes, ("node_down", 4), ("under_replicated", None), ("move_stuck", 4))
+    fourth.start()
+    all_show(nodes)
+
+    for node in (second, third, fourth):
+        node.kill()
+    lost = {("node_down", 2), ("no_controller", None), ("no_coordinator", None), ("no_majority", None)}
+    wait_for(lost, lambda: by_metrics(nodes)[0] & lost, "the metrics")
+    wait_for(lost, lambda: by_doctor(first)[0] & lost, "the doctor")
+    wait_for(lost, lambda: {(each["kind"], each.get("node")) for each in status(first)["problems"]} & lost, "status")
+
+
+@pytest.mark.timeout(200)
+def test_two_nodes_are_too_few_voters(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(2)
+    all_show(cluster.nodes, ("too_few_voters", None))
+    cluster.add()
+    all_show(cluster.nodes)
+    cluster.nodes[0].martlet("topics", "create", "pair", "--replication-factor", "2")
+    all_show(cluster.nodes, ("too_few_voters", None))
+
+
+@pytest.mark.timeout(200)
+def test_addresses_that_all_lead_to_one_node_are_not_well(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(start=False)
+    for node in cluster.nodes[1:]:
+        node.arguments += ["--advertised", cluster.nodes[0].address]
+    cluster.start()
+    all_show(cluster.nodes, ("advertised_wrongly", 2), ("advertised_wrongly", 3), in_metrics=False)
+
+
+@pytest.mark.timeout(200)
+def test_a_full_disk_shows_until_there_is_space(new_node: Callable[..., Node], small_disk: pathlib.Path) -> None:
+    reserve = 24 << 20
+    node = new_node({"limits.journal.free-bytes-reserve": reserve}, start=False)
+    (node.directory / "data").symlink_to(small_disk)
+    node.start()
+    filler = small_disk / "filler"
+    with filler.open("wb") as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(small_disk).free - reserve // 2)
+    all_show([node], ("disk_full", 1))
+    filler.unlink()
+    all_show([node])
+
+
+@pytest.mark.timeout(200)
+def test_limits_show_when_the_node_rejects_work(new_node: Callable[..., Node]) -> None:
+    node = new_node({"limits.metadata.partitions-max": 2, "limits.groups.groups-max": 1, "max.connections": 20})
+    node.martlet("topics", "create", "t", "--partitions", "2")
+    all_show([node], ("limit_reached", 1))
+    with Wire(node.host, node.port) as wire:
+        assert wire.commit("g", "t", {0: 0}) == [0]
+    with contextlib.ExitStack() as connections:
+        for _ in range(21):
+            connections.enter_context(socket.create_connection((node.host, node.port), 10))
+        assert node.says("has reached its limit of 20 connections", 60)
+    words = ["rejected client connections", "rejects new consumer groups", "rejects new partitions"]
+    wait_for(words, lambda: [each for each in words if each in run(node, "cluster", "status").stdout], "status")
+
+
+@pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
+@pytest.mark.parametrize("release", [V0_1, V0_2], ids=lambda release: release.name)
+@pytest.mark.timeout(300)
+def test_old_and_new_commands_judge_old_and_new_nodes(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path, release: Release) -> None:
+    old = release.unpack_program(tmp_path)
+    cluster = new_cluster(start=False)
+    for node in cluster.nodes:
+        node.program = old
+    cluster.start()
+    first, _, third = cluster.nodes
+    wait_for((set(), True), lambda: by_status(first), "status")
+    first.martlet("cluster", "drain", "2")
+    for upgraded in (False, True):
+        if upgraded:
+            assert third.stop() == 0
+            third.program = None
+            third.start()
+        for view in (by_status, by_doctor):
+            wait_for(({("node_drained", 2)}, False), lambda: view(third), view.__name__)
+        expected = [True, True, not upgraded]
+        wait_for(expected, lambda: [node.get("release") == release.name for node in status(first)["nodes"]], "the releases")
+    for command in (["cluster", "status"], ["doctor"]):
+        wait_for(0, lambda: run(third, *command, program=old).returncode, f"the old {command}")

@@ -1,0 +1,138 @@
+# Prometheus alert rules for Martlet's health verdict. docs/health.md describes each problem and what to do about it.
+# Several nodes report the same problem, so each rule takes the maximum over the nodes of a job. Use one job for each cluster.
+groups:
+  - name: martlet
+    rules:
+      - alert: MartletUnavailable
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"no_controller|no_coordinator|no_leader|no_majority"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Partitions, coordinators or the controller are unavailable ({{ $labels.kind }})."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletNodeDown
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"node_down|node_unknown|stale_metadata"}) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} is down or cut off ({{ $labels.kind }})."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletDiskFull
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="disk_full"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of node {{ $labels.affected_node }} is full, and the node rejects records."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletDamagedData
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="damaged_data"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} has found damaged data on its disk."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletSlowDisk
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="slow_disk"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of node {{ $labels.affected_node }} is slow or stalled."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletErasureOverdue
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="erasure_overdue"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} still holds deleted records past their deadline."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletUnderReplicated
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="under_replicated"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Replicas are offline or lagging."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletTooFewVoters
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="too_few_voters"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The metadata, the coordinators or a partition would not survive the loss of one node."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletMoveStuck
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="move_stuck"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A reassignment or decommission is stuck at node {{ $labels.affected_node }}."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletNodeDrained
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="node_drained"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} has been drained for an hour."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletNodeLeaving
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="node_leaving"}) > 0
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} has been leaving the cluster for six hours."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletLimitReached
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="limit_reached"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} rejects clients' work because it has reached a limit."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletBackgroundWorkFailing
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_archived|not_compacted"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Tiered storage or compaction fails on node {{ $labels.affected_node }} ({{ $labels.kind }})."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletCertificateExpiring
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="certificate_ends"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A certificate of node {{ $labels.affected_node }} expires within 30 days."
+          description: martlet cluster status shows the details and what to do.
+
+      # Kinds that have no rule above, for example those of a newer release.
+      - alert: MartletOtherProblem
+        expr: >-
+          max by (job, kind, affected_node) (martlet_health_problems{
+            kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|stale_metadata",
+            kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
+            kind!~"node_drained|node_leaving|limit_reached|not_archived|not_compacted|certificate_ends"
+          }) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster has a problem of the kind {{ $labels.kind }}."
+          description: martlet cluster status shows the details and what to do.
+
+      # A node that is down reports nothing, and in a cluster of one no other node reports it. Change the job's name if yours differs.
+      - alert: MartletNotScraped
+        expr: up{job="martlet"} == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+          description: Check that the node is running and that its admin port is reachable.
