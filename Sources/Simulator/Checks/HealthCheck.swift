@@ -17,6 +17,8 @@ struct HealthCheck {
     init(_ world: SimulatedWorld) { self.world = world }
 
     func run() throws(SimulationFailure) {
+        // Other mutants are to be caught by the checks that they were written for.
+        guard world.mutant == nil || world.mutant == .healthIgnoresNodeState else { return }
         // A stream of its own, so that the rest of a seed's run does not depend on this check.
         var random = SeededRandom(seed: world.seed ^ 0x4845_414C_5448)
         let nodes = world.nodes.shuffled(using: &random)
