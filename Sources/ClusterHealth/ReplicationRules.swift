@@ -101,7 +101,7 @@ struct ReplicationRules {
             problems.append(
                 HealthProblem(
                     .tooFewVoters, .warning, "only 2 replicas for \(withTwoReplicas): a write needs both, so losing either stops writes",
-                    remedy: "raise the replication factor to 3"))
+                    remedy: "raise the replication factor to 3 with `martlet topics reassign`"))
         }
         return problems
     }
@@ -110,7 +110,7 @@ struct ReplicationRules {
         let waiting = waitingForNode.sorted { $0.key < $1.key }.map { node, partitions in
             HealthProblem(
                 .moveStuck, .degraded, node: node, "the reassignment of \(partitions) waits for node \(node), which is down",
-                remedy: "start node \(node), or reassign the partitions to nodes that are running")
+                remedy: "start node \(node), or cancel with `martlet topics reassign --cancel`")
         }
         let blocked = withoutTarget.sorted { $0.key < $1.key }.map { node, partitions in
             HealthProblem(

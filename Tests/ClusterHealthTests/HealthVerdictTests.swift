@@ -109,8 +109,8 @@ struct HealthVerdictTests {
     @Test func aNodeWithoutContactIsReported() {
         #expect(summary(verdict { $0.nodes[0].report?.peers = ids([2]) }) == ["nodes_apart degraded 1"])
         #expect(summary(verdict { $0.nodes[0].report?.metadataAge = .seconds(2) }) == ["stale_metadata degraded 1"])
-        #expect(verdict { $0.nodes[0].report?.metadataAge = .seconds(1) }.isWell)
-        #expect(verdict(nodes: 1) { $0.nodes[0].report?.metadataAge = .seconds(100) }.isWell)
+        #expect(summary(verdict { $0.nodes[0].report?.metadataAge = .seconds(1) }) == [])
+        #expect(summary(verdict(nodes: 1) { $0.nodes[0].report?.metadataAge = .seconds(100) }) == [])
     }
 
     @Test func aNodesOwnProblemsArePassedOnWhateverTheirKind() {
