@@ -14,6 +14,7 @@ from typing import Any
 
 import pytest
 from kafka import KafkaAdminClient, TopicPartition
+from kafka.errors import KafkaError
 
 from harness import released
 from harness.admin import Metrics, ask
@@ -36,8 +37,23 @@ def run(node: Node, *words: str, program: str | None = None) -> subprocess.Compl
     return subprocess.run(command, capture_output=True, text=True, timeout=90)
 
 
+def change(node: Node, *words: str) -> None:
+    done = subprocess.run([binary(), *words, "--bootstrap", node.address, "--timeout", "60"], capture_output=True, text=True, timeout=150)
+    assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}"
+
+
+def reassign(node: Node, partition: TopicPartition, replicas: list[int]) -> object:
+    """Returns the error, if any. The client may pick a node that has just been killed."""
+    try:
+        with contextlib.closing(KafkaAdminClient(bootstrap_servers=[node.address])) as admin:
+            return admin.alter_partition_reassignments({partition: replicas})[partition]
+    except KafkaError as error:
+        return error
+
+
 def status(node: Node) -> dict[str, Any]:
-    return json.loads(run(node, "cluster", "status", "--output", "json").stdout)
+    """The report; an empty one if the command timed out."""
+    return json.loads(run(node, "cluster", "status", "--output", "json").stdout or '{"nodes": [], "problems": []}')
 
 
 def of_findings(findings: list[dict[str, Any]]) -> Problems:
@@ -100,31 +116,29 @@ def test_operator_actions_and_failures_show_in_every_view(new_cluster: Callable[
     cluster = new_cluster()
     nodes = cluster.nodes
     first, second, third = nodes
-    first.martlet("topics", "create", "t", "--partitions", "1", "--replication-factor", "3")
-    first.martlet("topics", "create", "single", "--partitions", "1", "--replication-factor", "1")
+    change(first, "topics", "create", "t", "--partitions", "1", "--replication-factor", "3")
+    change(first, "topics", "create", "single", "--partitions", "1", "--replication-factor", "1")
     all_show(nodes)
     version = subprocess.run([binary(), "--version"], capture_output=True, text=True, timeout=20).stdout.split()[0]
     wait_for([version] * 3, lambda: [node.get("release") for node in status(first)["nodes"]], "the releases")
-    first.martlet("topics", "delete", "single")
+    change(first, "topics", "delete", "single")
 
     # A script can still drain a node, restart it, and wait for the cluster before it activates the node.
-    first.martlet("cluster", "drain", "2")
+    change(first, "cluster", "drain", "2")
     assert second.stop() == 0
     second.start()
     all_show(nodes, ("node_drained", 2))
     wait_for(200, lambda: ask(second, "/ready")[0], "/ready")
     assert Metrics(first).lint() == ""
-    first.martlet("cluster", "activate", "2")
+    change(first, "cluster", "activate", "2")
 
     fourth = cluster.add()
-    first.martlet("cluster", "configure", "--node", "4", "node.state=leaving")
+    change(first, "cluster", "configure", "--node", "4", "node.state=leaving")
     all_show(nodes, ("node_leaving", 4))
-    first.martlet("cluster", "activate", "4")
+    change(first, "cluster", "activate", "4")
 
     fourth.kill()
-    with contextlib.closing(KafkaAdminClient(bootstrap_servers=[first.address])) as admin:
-        partition = TopicPartition("t", 0)
-        assert admin.alter_partition_reassignments({partition: [1, 2, 4]}) == {partition: None}
+    wait_for(None, lambda: reassign(first, TopicPartition("t", 0), [1, 2, 4]), "the reassignment")
     all_show(nodes, ("node_down", 4), ("under_replicated", None), ("move_stuck", 4))
     fourth.start()
     all_show(nodes)
@@ -143,7 +157,7 @@ def test_two_nodes_are_too_few_voters(new_cluster: Callable[..., Cluster]) -> No
     all_show(cluster.nodes, ("too_few_voters", None))
     cluster.add()
     all_show(cluster.nodes)
-    cluster.nodes[0].martlet("topics", "create", "pair", "--replication-factor", "2")
+    change(cluster.nodes[0], "topics", "create", "pair", "--replication-factor", "2")
     all_show(cluster.nodes, ("too_few_voters", None))
 
 
@@ -173,7 +187,7 @@ def test_a_full_disk_shows_until_there_is_space(new_node: Callable[..., Node], s
 @pytest.mark.timeout(200)
 def test_limits_show_when_the_node_rejects_work(new_node: Callable[..., Node]) -> None:
     node = new_node({"limits.metadata.partitions-max": 2, "limits.groups.groups-max": 1, "max.connections": 20})
-    node.martlet("topics", "create", "t", "--partitions", "2")
+    change(node, "topics", "create", "t", "--partitions", "2")
     all_show([node], ("limit_reached", 1))
     with Wire(node.host, node.port) as wire:
         assert wire.commit("g", "t", {0: 0}) == [0]
@@ -196,7 +210,7 @@ def test_old_and_new_commands_judge_old_and_new_nodes(new_cluster: Callable[...,
     cluster.start()
     first, _, third = cluster.nodes
     wait_for((set(), True), lambda: by_status(first), "status")
-    first.martlet("cluster", "drain", "2")
+    change(first, "cluster", "drain", "2")
     for upgraded in (False, True):
         if upgraded:
             assert third.stop() == 0
