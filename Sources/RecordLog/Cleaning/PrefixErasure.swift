@@ -82,6 +82,7 @@ extension PartitionLog {
     /// - Returns: the prefix that needs no more work; nil if the job was stopped.
     public func finishErasure(of job: PrefixErasure, _ result: CleaningResult) -> DeletedPrefix? {
         finishCleaning(result)
+        if let failure = result.failure { noteDamage(failure) }
         guard let group = result.groups.first else { return job.stop.isSet ? nil : job.prefix }
         return group.entry.map { DeletedPrefix(segment: $0.id, endOffset: job.prefix.endOffset) }
     }
