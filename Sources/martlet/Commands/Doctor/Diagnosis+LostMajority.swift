@@ -38,7 +38,7 @@ extension Examination {
         options.requestTimeout = min(options.requestTimeout, .seconds(2))
         for door in facts.doors {
             switch door.visit {
-            case .failed, .speaksTLS, .speaksPlaintext: continue
+            case .failed, .speaksTLS, .speaksPlaintext, .loginRejected, .loginRequired: continue
             case .answered, .mute:
                 // The visit's own finding reports a failure of this address.
                 do throws(KafkaClientError) { if let lost = try await RecoveryProbe.ask(door.address, options) { return lost } } catch {
