@@ -220,6 +220,13 @@ extension LimitKeys {
         Bytes of the newest batches of a partition kept in memory for consumers at the tail. Older ones are read from the \
         segment files.
         """,
+        "limits.scrub.bytes-per-second": """
+        Bytes per second that the scrubber reads to verify the checksums of stored data, on all cores together.
+        """,
+        "limits.scrub.interval-ms": """
+        Time between the starts of two passes of the scrubber over all stored data. The first pass starts a minute after the \
+        node, or after this time if that is shorter.
+        """,
         "limits.snapshots.bytes-per-second": """
         Bytes per second of snapshot data that a node fetches from other nodes, on all cores together. The limit protects the \
         sending node, which also serves clients.
