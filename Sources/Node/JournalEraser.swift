@@ -15,7 +15,8 @@ struct ErasureTimes {
     func problem(_ files: String) -> NodeProblem {
         NodeProblem(
             .erasureOverdue, "\(files) may hold records that were deleted more than \(limit.milliseconds / 1000) s ago",
-            remedy: "look in the node's log for a full, slow or failing disk; the node erases the records as soon as it can")
+            remedy: "look in the node's log for a full, slow or failing disk, or with thousands of active partitions raise "
+                + "limits.disk.erasure-max-ms; the node erases the records as soon as it can")
     }
 }
 
@@ -75,8 +76,12 @@ struct JournalEraser {
             guard !own.isEmpty else { continue }
             inbox.post { replication in
                 let idle = own.filter { !(replication.replica($0)?.awaitsCheckpoint ?? false) }
+                // These only lack the record of their release. A copy would keep their records for another round.
+                let covered = idle.filter { replication.replica($0)?.isCoveredByCheckpoint ?? false }
                 replication.checkpoint(own)
-                if !idle.isEmpty { journal.continueErasure(moving: idle) }
+                replication.checkpoint(covered, always: true)
+                let moving = idle.filter { !covered.contains($0) }
+                if !moving.isEmpty { journal.continueErasure(moving: moving) }
             }
         }
     }

@@ -34,15 +34,22 @@ extension NodeCore {
             case .arrived: if image.moves[group] != nil { arrived[group] = wanted.voters.map(\.node) }
             }
         }
+        // A drained node does not wait for a preferred leader whose disk is slow.
+        let isActive = image.state(of: node.configuration.id) == .active
+        func leader(_ preferred: NodeID?, _ replicas: [NodeID]) -> NodeID? {
+            guard let preferred, !isActive else { return preferred }
+            return SlowDiskAvoidance(replication).firstCandidate(among: [preferred] + replicas.filter { image.state(of: $0) == .active })
+        }
         if isHome { steer(.metadata, toward: metadataMembers(image)) }
         for shards in image.coordinators {
             for group in shards.groups where owns(group) {
-                steer(group, toward: members(shards.replicas, leader: image.preferredLeader(of: group), image))
+                steer(group, toward: members(shards.replicas, leader: leader(image.preferredLeader(of: group), shards.replicas), image))
             }
         }
         let own = ownPartitions(image)
         for partition in own.led {
-            steer(partition.group, toward: members(partition.replicas, leader: image.leader(among: partition.replicas), image))
+            let wanted = leader(image.leader(among: partition.replicas), partition.replicas)
+            steer(partition.group, toward: members(partition.replicas, leader: wanted, image))
         }
         if !arrived.isEmpty { tell(arrived) }
         tell(replication.lacking, at: now)

@@ -20,6 +20,8 @@ final class SegmentEraser {
     private var failing: [GroupID: Instant] = [:]
     /// Partitions that were tried since the last look. One that fails must not keep the others waiting.
     private var tried: Set<GroupID> = []
+    /// Waiting partitions whose failure is in the log.
+    private var reported: Set<GroupID> = []
     private var isRewriting = false
     private var isFirstLook = true
     private var isOverdue = false
@@ -45,6 +47,7 @@ final class SegmentEraser {
             if partition.hasFilesToRemove, partition.replica.hasFailedCheckpoint { stillFailing[group] = failing[group] ?? since }
         }
         (erased, waiting, failing, tried) = (stillErased, stillWaiting, stillFailing, [])
+        reported.formIntersection(waiting.keys)
         replication.checkpoint(partitions.filter(\.hasFilesToRemove).map(\.group), always: true)
         engine.dropDeletedCopies()
         rewriteNext(at: now)
@@ -73,6 +76,7 @@ final class SegmentEraser {
             (erased[group], waiting[group]) = (prefix, nil)
             if engine.partition(group)?.hasFilesToRemove == true { replication.checkpoint([group], always: true) }
         case .failure(let error):
+            guard reported.insert(group).inserted else { break }
             node.environment.log(.warning, "Raft group \(group): cannot erase deleted records from its first segment: \(error)")
         }
         rewriteNext(at: node.environment.clock.now)

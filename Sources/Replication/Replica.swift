@@ -88,6 +88,8 @@ public final class Replica {
     public var hasSlowDisk: Bool { core.slowDisks.slow.contains(node) }
     /// Whether the journal has committed entries that a checkpoint, now or later, will release.
     public var awaitsCheckpoint: Bool { checkpointing || raft.applied > checkpointed.index || !stalled.isEmpty }
+    /// Whether the last checkpoint includes the whole log.
+    public var isCoveredByCheckpoint: Bool { hasCheckpoint && raft.last.index == checkpointed.index }
     /// Whether the last checkpoint failed, or could not remove its obsolete files.
     public var hasFailedCheckpoint: Bool { hasToldOfCheckpoint }
     /// It is so far behind that it gets a snapshot.

@@ -41,18 +41,17 @@ public struct PrefixErasure: Sendable {
     /// - Returns: false if no batch lies wholly in the prefix, or the job was stopped.
     private func copy(to next: inout CleanedSegment) throws(RecordLogError) -> Bool {
         var segment = segment
+        // The index gives the size of the rest, so that a full disk is noticed without reading the prefix.
+        let (reader, offset) = (segment, prefix.endOffset)
+        let kept = try segment.searching { index, file throws(RecordLogError) in try reader.batch(at: offset, index, file) }
+        let left = segment.size - (kept?.position ?? segment.size)
+        guard left < segment.size else { return false }
+        if left > 0, try onDisk({ () throws(DiskError) in try disk.freeBytes() }) - left < freeBytesMin {
+            throw .disk(DiskError(.noSpace, operation: "copy \(left) bytes of", path: directory))
+        }
         var batches = try BatchStream(&segment)
-        guard let first = try batches.next(), first.header.nextOffset <= prefix.endOffset else { return false }
-        var left = segment.size - Int64(first.header.sizeInBytes)
         while !stop.isSet, let batch = try batches.next() {
-            if batch.header.nextOffset <= prefix.endOffset {
-                left -= Int64(batch.header.sizeInBytes)
-                continue
-            }
-            if next.entry.size == 0, try onDisk({ () throws(DiskError) in try disk.freeBytes() }) - left < freeBytesMin {
-                throw .disk(DiskError(.noSpace, operation: "copy \(left) bytes of", path: directory))
-            }
-            try next.append(batch.bytes, isSame: false)
+            if batch.header.nextOffset > prefix.endOffset { try next.append(batch.bytes, isSame: false) }
         }
         return !stop.isSet
     }

@@ -44,11 +44,6 @@ extension PartitionLog {
         }
     }
 
-    /// Has the next batch start a new segment if the last one holds records below an offset, so that compaction can reach them.
-    public func closeLastSegment(ifStartingBelow offset: Int64) {
-        if let last = segments.last, last.baseOffset < offset { last.isClosed = true }
-    }
-
     /// Records whether the search for another copy of damaged records has finally failed.
     public func note(_ damage: SegmentDamage, hasNoHealthyCopy: Bool) {
         guard let segment = segment(damage.segment), let place = segment.damage.firstIndex(where: { $0.offsets == damage.offsets })

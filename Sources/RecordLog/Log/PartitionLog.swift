@@ -71,6 +71,14 @@ public final class PartitionLog {
 
     public var segmentCount: Int { segments.count }
 
+    /// The segment that is written to; nil if there is no record.
+    public var lastSegment: (baseOffset: Int64, size: Int64)? { segments.last.map { ($0.baseOffset, $0.size) } }
+
+    /// Has the next batch start a new segment, if the last one starts below an offset.
+    public func closeLastSegment(ifStartingBelow offset: Int64) {
+        if let last = segments.last, last.baseOffset < offset { last.isClosed = true }
+    }
+
     /// Bytes appended since the last checkpoint.
     public var uncheckpointedBytes: Int64 {
         var sum: Int64 = 0

@@ -30,7 +30,7 @@ extension Partition: StateMachine {
             case .batch(let bytes): batches.append(bytes, entry)
             case .endTransaction(let serial, let marker): batches.append(marker, entry, outcome: serial)
             case .advanceLogStart, .expireProducers, .noteArrival, .noteCleaned, .noteArchived, .advanceLocalStart, .notePublished,
-                .replaceArchived, .noteArchiveCleaned, .leaveArchive, .evictProducers:
+                .replaceArchived, .noteArchiveCleaned, .leaveArchive, .evictProducers, .rollSegment:
                 guard flush(&batches, upTo: position, &noted) else { return noted }
                 replay(content, entry)
                 noted = position + 1
@@ -41,6 +41,9 @@ extension Partition: StateMachine {
         }
         guard flush(&batches, upTo: entries.count, &noted) else { return noted }
         waiters.wake(below: highWatermark, stable: lastStableOffset)
+        if leadership?.rolls.isDue(for: log) == true, replica.featureLevel >= SharedRolls.featureLevel, !replica.members.isEmpty {
+            proposeQuietly(.rollSegment)
+        }
         return noted
     }
 
@@ -155,6 +158,7 @@ extension Partition: StateMachine {
         case .expireProducers(let before):
             image.expire(before: before)
         case .evictProducers(let offset): image.evictProducers(below: offset)
+        case .rollSegment: log.closeLastSegment(ifStartingBelow: .max)
         case .noteCleaned(let offset):
             image.cleanedUpTo = max(image.cleanedUpTo, offset)
             if image.transactions.aborted.first.map({ $0.lastOffset < image.cleanedUpTo }) ?? false { snapshotOnlyThrough = entry.index }

@@ -34,6 +34,8 @@ public enum PartitionEntry: Equatable, Sendable {
     case leaveArchive
     /// Producers whose last batch or marker is below the offset are evicted. Since ``PartitionImage/evictionLevel``.
     case evictProducers(below: Int64)
+    /// The next batch starts a new segment: see `SharedRolls`. Since feature level 10.
+    case rollSegment
 
     private static let version: UInt8 = 1
     /// A time of arrival stands in the log as an expiry of producers so long ago that it concerns none: nodes of the first release read no other kind.
@@ -51,6 +53,7 @@ public enum PartitionEntry: Equatable, Sendable {
         case noteArchiveCleaned = 10
         case leaveArchive = 11
         case evictProducers = 12
+        case rollSegment = 13
 
         /// More follows than a number.
         var isLong: Bool { self == .endTransaction || self == .noteArchived || self == .restore || self == .replaceArchived }
@@ -77,6 +80,7 @@ public enum PartitionEntry: Equatable, Sendable {
         case .noteArchiveCleaned(let offset): Self.encode(.noteArchiveCleaned, offset)
         case .leaveArchive: Self.encode(.leaveArchive, 0)
         case .evictProducers(let offset): Self.encode(.evictProducers, offset)
+        case .rollSegment: Self.encode(.rollSegment, 0)
         case .restore(let partition): Self.encode(.restore, 0, partition)
         case .advanceLocalStart(let offset): Self.encode(.advanceLocalStart, offset)
         case .notePublished(let offset): Self.encode(.notePublished, offset)
@@ -106,6 +110,7 @@ public enum PartitionEntry: Equatable, Sendable {
         case .noteArchiveCleaned: self = .noteArchiveCleaned(upTo: value)
         case .leaveArchive: self = .leaveArchive
         case .evictProducers: self = .evictProducers(below: value)
+        case .rollSegment: self = .rollSegment
         case .restore: self = .restore(rest)
         case .advanceLocalStart: self = .advanceLocalStart(value)
         case .notePublished: self = .notePublished(to: value)

@@ -39,6 +39,7 @@ struct PartitionLeadership {
     var cleaned: [VoterID: Int64] = [:]
     /// What was proposed of that.
     var cleanedProposed: Int64 = 0
+    var rolls = SharedRolls()
 
     var epoch: Int32 { term.leaderEpoch }
 

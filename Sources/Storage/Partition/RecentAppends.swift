@@ -1,6 +1,6 @@
 import Environment
 
-/// Knows which records were appended in the last few seconds. Consumers at the end of the log read those without verification: they have not been
+/// Knows which records were appended in the last minute. Consumers at the end of the log read those without verification: they have not been
 /// on the disk long enough to be damaged there.
 struct RecentAppends {
     /// The records from this offset on were appended at this time or later.
@@ -9,7 +9,7 @@ struct RecentAppends {
     private var older: Mark?
     private var newer: Mark?
 
-    private static let ageMax: Duration = .seconds(4)
+    private static let ageMax: Duration = .seconds(60)
 
     /// The log ends at `offset`, and is about to grow.
     mutating func note(_ offset: Int64, at now: Instant) {

@@ -203,13 +203,13 @@ private final class DamagedPartition: PartitionScript {
         #expect(try script.committed(on: 3) == DamagedPartition.all + ["f=later"])
     }
 
-    @Test func onlyTheRecordsOfTheLastSecondsCountAsRecent() {
+    @Test func onlyTheRecordsOfTheLastMinuteCountAsRecent() {
         var recent = RecentAppends()
         #expect(recent.first(at: .origin) == .max)
-        for second in 0...10 { recent.note(Int64(second), at: .origin + .seconds(second)) }
-        #expect(recent.first(at: .origin + .seconds(10)) == 8)
-        #expect(recent.first(at: .origin + .seconds(13)) == 10)
-        #expect(recent.first(at: .origin + .seconds(14)) == .max)
+        for second in 0...100 { recent.note(Int64(second), at: .origin + .seconds(second)) }
+        #expect(recent.first(at: .origin + .seconds(100)) == 60)
+        #expect(recent.first(at: .origin + .seconds(130)) == 90)
+        #expect(recent.first(at: .origin + .seconds(150)) == .max)
     }
 
     enum Loss: CaseIterable { case segment, endOfSegment, damagedManifest, manifest, everything }

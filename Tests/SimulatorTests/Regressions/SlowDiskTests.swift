@@ -65,6 +65,14 @@ import Testing
     }
 
     /// The other disks take up to 2 ms.
+    @Test func aDrainedNodeDoesNotKeepWhatASlowNodeGaveUp() throws {
+        let cluster = try cluster()
+        try cluster.commit(.setBrokerConfigs(node: NodeID(2), [ConfigChange(name: NodeState.setting, value: NodeState.drained.rawValue)]))
+        cluster.slowDown(1, for: .seconds(60))
+        try cluster.run(for: .seconds(15))
+        #expect(cluster.leader(among: [1, 2, 3]) == 3)
+    }
+
     @Test func aDiskThatIsAHundredTimesSlowerLosesItsLeaderships() throws {
         let cluster = try cluster()
         cluster.slowDown(1, for: .seconds(60), by: .milliseconds(100))
