@@ -2,6 +2,17 @@ public import Environment
 import Raft
 
 extension [MemberReport] {
+    /// The replica from which a recovery continues: the voter with the newest log. If no voter is left, it is the newest other replica.
+    /// A replica that cannot be opened reports no voters, and is chosen only if no other has any entries.
+    public var mostComplete: MemberReport? {
+        let all = sorted { $0.member < $1.member }
+        // An emptied node may have copied the log as a learner before the last leader stepped down.
+        let voting = all.filter { $0.voters.contains($0.member) }
+        let usable = all.filter { !$0.voters.isEmpty && $0.last.index > .zero }
+        let candidates: [MemberReport] = voting.isEmpty ? (usable.isEmpty ? all : usable) : voting
+        return candidates.max { !$0.last.isAtLeastAsUpToDate(as: $1.last) }
+    }
+
     /// Whether these reports of one Raft group prove that it no longer needs a node's vote: the leader's voters exclude the node, and a majority
     /// of those voters has the same configuration and entries of the same term.
     public func provesNoVote(of node: NodeID, leader: NodeID) -> Bool {

@@ -52,6 +52,18 @@ import Testing
         #expect(Self.verdict(reports, places: [1, 2, 3, 4, 5]) == .refound(on: NodeID(2), after: Term(100)))
     }
 
+    @Test func aLearnerIsTakenWhenEveryVoterIsEmpty() {
+        let emptied: [MemberReport] = [1, 2, 3].map { Self.report(Self.new($0), last: 0, term: 0) }
+        let reports = emptied + [Self.report(VoterID(node: NodeID(4), directory: 1))]
+        #expect(Self.verdict(reports) == .refound(on: NodeID(4), after: Term(100)))
+        #expect(LostMajority(reports)?.survivor == NodeID(4))
+    }
+
+    @Test func aReplicaThatCannotBeOpenedIsNotReplacedByAnEmptyOne() {
+        let emptied: [MemberReport] = [1, 2].map { Self.report(Self.new($0), last: 0, term: 0) }
+        #expect(Self.verdict(emptied + [Self.report(Self.old[2], voters: [])]) == .waits(for: [NodeID(3)]))
+    }
+
     @Test func whereNothingIsLeftThePartitionBeginsAnew() {
         #expect(
             Self.verdict([Self.report(Self.new(2), voters: [Self.old[1]], last: 0, term: 0)], places: [2])

@@ -28,9 +28,8 @@ struct LostGroup {
 
     func verdict(preferring order: [NodeID]) -> Verdict {
         if reports.contains(where: \.isLed) { return .isWell }
-        let voting = reports.filter { $0.voters.contains($0.member) }
         // Who has the newest log has the newest list of voters, too.
-        guard let best = voting.max(by: { !$0.last.isAtLeastAsUpToDate(as: $1.last) }) else { return withoutVoters(order) }
+        guard let best = reports.mostComplete, best.voters.contains(best.member) else { return withoutVoters(order) }
         let left = best.voters.filter(mayReturn)
         if left.count > best.voters.count / 2 {
             let away = left.map(\.node).filter { !present.contains($0) }
@@ -42,10 +41,15 @@ struct LostGroup {
         return .refound(on: best.member.node, after: max(lastTerm, best.last.term))
     }
 
-    /// Nobody who answered has a vote: all that there was is lost, unless it is on a node that is away.
+    /// Nobody who answered has a vote: all that there was is lost, unless it is on a learner or on a node that is away.
     private func withoutVoters(_ order: [NodeID]) -> Verdict {
         let away = places.filter { !present.contains($0) && registered[$0] != nil }
         guard away.isEmpty else { return .waits(for: away) }
+        if let best = reports.mostComplete, best.last.index > .zero {
+            // A replica that cannot be opened cannot lead until it is repaired.
+            guard !best.voters.isEmpty else { return .waits(for: [best.member.node]) }
+            return .refound(on: best.member.node, after: max(lastTerm, best.last.term))
+        }
         let empty = Set(reports.map(\.member.node))
         guard let first = order.first(where: empty.contains) else { return .waits(for: places) }
         return .refound(on: first, after: lastTerm)

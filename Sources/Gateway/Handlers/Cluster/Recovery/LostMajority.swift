@@ -19,11 +19,7 @@ public struct LostMajority: Equatable, Sendable {
     /// - Returns: nil if the group has a leader, or may still elect one.
     public init?(_ reports: [MemberReport]) {
         let reports = reports.sorted { $0.member < $1.member }
-        // An emptied node may have copied the log as a learner before the last leader stepped down. The recovery continues from a voter.
-        let voting = reports.filter { $0.voters.contains($0.member) }
-        guard !reports.contains(where: \.isLed),
-            let best = (voting.isEmpty ? reports : voting).max(by: { !$0.last.isAtLeastAsUpToDate(as: $1.last) })
-        else { return nil }
+        guard !reports.contains(where: \.isLed), let best = reports.mostComplete else { return nil }
         voters = best.voters
         emptied = reports.map(\.member).filter { member in
             !best.voters.contains(member) && best.voters.contains { $0.node == member.node }
