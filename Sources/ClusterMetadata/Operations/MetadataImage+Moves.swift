@@ -60,7 +60,7 @@ extension MetadataImage {
     }
 
     /// Unregisters a node. It must have no replicas and no votes.
-    /// - Parameter votes: how many Raft groups of the metadata and the coordinators may still count it as a voter.
+    /// - Parameter votes: how many Raft groups of the metadata, the coordinators and moving partitions may still count it as a voter.
     public func unregister(_ node: NodeID, votes: Int = 0) -> MetadataDecision<OperationError?> {
         guard nodes[node] != nil else {
             return MetadataDecision([], OperationError(.unknownNode, "Broker ID \(node) is not currently registered"))
@@ -77,7 +77,7 @@ extension MetadataImage {
                     """))
         }
         guard votes == 0 else {
-            let message = "node \(node) is still a voter of \(votes) Raft groups of the metadata and the coordinators"
+            let message = "node \(node) is still a voter of \(votes) Raft groups of the metadata, coordinators or moving partitions"
             return MetadataDecision([], OperationError(.invalidRequest, message))
         }
         return MetadataDecision([.unregisterNode(node)], nil)

@@ -15,7 +15,9 @@ enum UnregisterBrokerHandler: RequestHandler {
     static func handle(_ message: UnregisterBrokerRequest, _ request: Request, on core: GatewayCore) {
         let node = NodeID(message.brokerId)
         // The metadata says only where the coordinators should be. Their Raft groups follow later, and until then they count on the node.
-        let groups = [GroupID.metadata] + core.metadata.coordinators.flatMap(\.groups)
+        // The same holds for a partition whose reassignment was cancelled: its Raft group may already have moved to the former target.
+        let moving: [GroupID] = core.metadata.moves.keys.sorted()
+        let groups: [GroupID] = [GroupID.metadata] + core.metadata.coordinators.flatMap(\.groups) + moving
         QuorumSurvey.begin(of: groups, on: core) { [unowned core] reports in
             let reports = Dictionary(grouping: reports, by: \.group)
             let votes = zip(groups, core.shared.leaders.leaders(of: groups)).count { group, leader in
