@@ -58,6 +58,14 @@ extension NodeCore {
         if !withFiles.isEmpty { replication.checkpoint(withFiles, always: true) }
     }
 
+    /// Checkpoints the metadata soon after users, tokens or ACLs have changed.
+    /// - Returns: when it is to be called again.
+    func checkpointAccessChanges(at now: Instant) -> Instant? {
+        guard let controller = gateway.controller else { return nil }
+        if controller.takeDueCheckpoint(at: now) { replication.checkpoint([GroupID.metadata]) }
+        return controller.checkpointDue
+    }
+
     private var producerExpiration: Duration {
         let milliseconds = gateway.metadata.brokerValue(
             "producer.id.expiration.ms", node: node.configuration.id, staticConfigs: node.configuration.settings

@@ -85,7 +85,7 @@ public final class NodeCore: CoreBody {
         let erasureNext = Instant.earliest(journalEraser?.look(at: now), segmentEraser.look(at: now))
         let diskNext = Instant.earliest(erasureNext, diskWatch?.look(featureLevel: replication.featureLevel, at: now))
         let coordinatorsNext = Instant.earliest(gateway.coordinators.timePassed(at: now), gateway.transactions.timePassed(at: now))
-        let replicationNext = replication.turn(at: now)
+        let replicationNext = Instant.earliest(replication.turn(at: now), checkpointAccessChanges(at: now))
         let peersNext = Instant.earliest(meetPeers(at: now), steerGroups(at: now))
         let gatewayNext = gateway.endTurn(at: now)
         keepUp(at: now)

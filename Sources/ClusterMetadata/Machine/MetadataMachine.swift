@@ -25,6 +25,13 @@ public final class MetadataMachine: StateMachine {
     private let roleChange: (GroupRole) -> Void
     private let mutant: Mutant?
     private var leadership: Leadership?
+    /// When to checkpoint a change of users, tokens or ACLs; nil if none is waiting. A node that restarts without a majority knows only its
+    /// checkpoint, and admits the operator who recovers the cluster by it.
+    public private(set) var checkpointDue: Instant?
+    private var lastAccessChange = LogIndex.zero
+
+    /// Changes within this time share one checkpoint.
+    private static let checkpointDelay: Duration = .milliseconds(500)
 
     private struct Leadership {
         /// The image once all that was proposed is committed.
@@ -107,6 +114,7 @@ public final class MetadataMachine: StateMachine {
                 delta.note(command, before: image)
                 delegation.sees(entry.payload, at: image.version)
                 image.replay(command, mutant: mutant)
+                noteAccessChange(command, index: entry.index, at: now)
             } catch {
                 environment.crash("metadata entry \(entry.index): \(error)")
                 return 0
@@ -143,7 +151,25 @@ public final class MetadataMachine: StateMachine {
         })
     }
 
-    public func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {}
+    public func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
+        if outcome.isDurable, mark.index >= lastAccessChange { checkpointDue = nil }
+    }
+
+    /// Whether the host should begin a checkpoint now. It becomes due again until one has succeeded.
+    public func takeDueCheckpoint(at now: Instant) -> Bool {
+        guard let due = checkpointDue, due <= now else { return false }
+        checkpointDue = now + Self.checkpointDelay
+        return true
+    }
+
+    private func noteAccessChange(_ command: MetadataCommand, index: LogIndex, at now: Instant) {
+        switch command {
+        case .setCredential, .setToken, .addRules, .removeRules:
+            lastAccessChange = index
+            if checkpointDue == nil { checkpointDue = now + Self.checkpointDelay }
+        default: break
+        }
+    }
 
     public func snapshot(at mark: SnapshotMark) -> ByteBuffer { image.encoded }
 
@@ -167,6 +193,8 @@ public final class MetadataMachine: StateMachine {
         let delta = MetadataDelta(from: image, to: next)
         delegation.jumped()
         image = next
+        // Installing it has written a checkpoint.
+        checkpointDue = nil
         cell.publish(image)
         if !delta.isEmpty { changed(delta, image) }
     }
