@@ -48,6 +48,9 @@ public protocol StateMachine: AnyObject {
     /// - Returns: false while an entry that is valid only for the current members is not yet applied. The leader tries again later.
     func prepareToAdd(_ members: [VoterID]) -> Bool
 
+    /// Whether this replica is known to have damaged data that is not repaired yet.
+    var isDamaged: Bool { get }
+
     /// An intake that was saved before the node stopped; asked once, when the group is opened.
     func resumeSnapshot() -> (any SnapshotIntake)?
 
@@ -69,6 +72,7 @@ extension StateMachine {
 
     /// A machine without records.
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }
+    public var isDamaged: Bool { false }
 
     /// A machine that begins anew after a restart.
     public func resumeSnapshot() -> (any SnapshotIntake)? { nil }

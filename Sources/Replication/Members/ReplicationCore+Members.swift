@@ -49,11 +49,21 @@ extension ReplicationCore {
             // wanted may be gone for good, and nobody can say so but who takes its place.
             change(replica, voters: current.voters, learners: current.learners + strangers)
         } else if newcomers.allSatisfy({ isClose($0, in: replica) && hasHeardThatItBelongs($0, in: replica) }),
-            areMostHere(goal.voters, renewed: renewed)
+            areMostHere(goal.voters, renewed: renewed), !dropsRepairSource(goal.voters, of: replica)
         {
             change(replica, voters: goal.voters, learners: goal.learners)
         }
         return .onTheWay
+    }
+
+    /// Whether the change would remove a copy that a damaged replica may need for its repair. A node that is down or damaged has no such copy.
+    private func dropsRepairSource(_ voters: [VoterID], of replica: Replica) -> Bool {
+        let own = voter.node
+        func isDamaged(_ node: NodeID) -> Bool { node == own ? replica.machine.isDamaged : replica.isDamaged(on: node) }
+        let staying: [NodeID] = voters.map(\.node)
+        let dropped: [NodeID] = replica.raft.configuration.voters.map(\.node).filter { !staying.contains($0) }
+        let dropsHealthy = dropped.contains { ($0 == own || presence.isHere($0)) && !isDamaged($0) }
+        return dropsHealthy && staying.contains { isDamaged($0) }
     }
 
     /// A group that came to voters of whom most are away would stand still until they are back, though it did well without them.

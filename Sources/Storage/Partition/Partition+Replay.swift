@@ -6,6 +6,8 @@ import RecordLog
 public import Replication
 
 extension Partition: StateMachine {
+    public var isDamaged: Bool { log.isDamaged }
+
     public func replay(_ entries: [LogEntry], at now: Instant) -> Int {
         recentAppends.note(log.endOffset, at: now)
         var batches = Batches()
