@@ -115,6 +115,7 @@ struct OperatorPlanTests {
         #expect(refusal { try DrainNode.check(1, drained) }.contains("cannot be drained"))
         #expect(refusal { try TransferLeaders.check(2, drained) }.contains("node 2 is drained"))
         #expect(refusal { try DrainNode.check(2, drained) } == "accepted")
+        #expect(refusal { try DrainNode.check(3, drained) }.contains("node 3 is not part of the cluster"))
     }
 
     @Test(arguments: ["limits.groups.shards", "cores"]) func aStaticSettingNeedsARestart(key: String) {

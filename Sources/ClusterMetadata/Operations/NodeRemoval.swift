@@ -68,6 +68,13 @@ extension MetadataImage {
 
     /// Checks a node's new dynamic settings. An operator's consent applies to one removal, so it ends when the node no longer leaves.
     func checkRemoval(of node: NodeID, _ configs: inout [String: String]) throws(OperationError) {
+        if configs[NodeState.setting] == NodeState.drained.rawValue, state(of: node) == .leaving {
+            let reason =
+                wasRemoved(node)
+                ? "node \(node) is not part of the cluster"
+                : "node \(node) is being decommissioned; `martlet cluster activate \(node)` cancels that"
+            throw OperationError(.invalidRequest, reason)
+        }
         guard configs[NodeState.setting] == NodeState.leaving.rawValue else {
             configs[NodeRemoval.consentSetting] = nil
             return

@@ -21,6 +21,7 @@ struct DrainNode: AsyncParsableCommand {
 
     /// Each partition needs another replica that can lead it.
     static func check(_ node: Int32, _ layout: ClusterLayout) throws(Refusal) {
+        guard layout.nodes[node] != nil else { throw Refusal("node \(node) is not part of the cluster") }
         guard layout.nodes[node]?.state != .leaving else {
             throw Refusal("node \(node) is being decommissioned; `martlet cluster activate \(node)` cancels that", isTransient: true)
         }
