@@ -105,6 +105,18 @@ struct OperatorPlanTests {
         #expect(reason([[3]], down: 3).contains("t-0 has no leader"))
     }
 
+    @Test func removingTheLastNodeOfARackNeedsConsent() {
+        let racks = layout(4, [[1, 2, 3]]) { layout in
+            for (node, rack) in [1: "a", 2: "b", 3: "c", 4: "a"] as [Int32: String] { layout.nodes[node]?.rack = rack }
+        }
+        func reason(_ node: Int32, consent: Bool) -> String {
+            refusal { try RemovalCheck(node: node, voters: [1, 2, 3]).admit(racks, hasConsent: consent) }
+        }
+        #expect(reason(3, consent: false).contains("racks that hold t-0 falls from 3 to 2"))
+        #expect(reason(3, consent: true) == "accepted")
+        #expect(reason(1, consent: false) == "accepted")
+    }
+
     @Test func aReplicaCountsUntilItsMoveHasEnded() {
         let moving = layout(4, [[1, 2, 4]]) { $0.partitions[0].move = .init(adding: [4], removing: [3]) }
         #expect(RemovalCheck(node: 3, voters: []).status(moving) == .init(left: 1))

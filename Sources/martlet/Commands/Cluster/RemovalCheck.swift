@@ -16,10 +16,30 @@ struct RemovalCheck {
             of: NodeID(node), remaining: layout.stayingNodes.count { $0 != node }, voters: voters.count,
             topics: topics.map { ($0.key, $0.value) })
         if let reason = removal.refusal(hasConsent: hasConsent) { throw Refusal(reason) }
+        let fewerRacks = rackLoss(layout)
+        if let fewerRacks, !hasConsent {
+            throw Refusal(
+                "\(fewerRacks). Add a node to its rack first, or run `martlet cluster remove-node \(node) --allow-lower-fault-tolerance`")
+        }
         if let obstacle = status(layout).obstacle ?? voterObstacle(layout) {
             throw Refusal("node \(node) cannot be removed now: \(obstacle)", isTransient: true)
         }
-        return removal.toleranceLoss
+        return removal.toleranceLoss ?? fewerRacks
+    }
+
+    /// Set if fewer racks remain than the metadata or one of the node's partitions spans now.
+    private func rackLoss(_ layout: ClusterLayout) -> String? {
+        func racks(_ nodes: [Int32]) -> Int { Set(nodes.map { layout.nodes[$0]?.rack }).count }
+        let remaining = racks(layout.stayingNodes.filter { $0 != node })
+        func loss(_ name: String, _ replicas: [Int32]) -> String? {
+            guard replicas.contains(node), racks(replicas) > remaining else { return nil }
+            return "removing node \(node) lowers fault tolerance: the number of racks that hold \(name) falls from "
+                + "\(racks(replicas)) to \(remaining)"
+        }
+        for partition in layout.partitions {
+            if let text = loss("\(partition.place)", partition.replicas) { return text }
+        }
+        return loss("the metadata", voters)
     }
 
     /// A replica counts until its move has ended, not only until the move has begun.
