@@ -45,7 +45,9 @@ extension NodeCore {
     private var peers: [NodeID] {
         let known = gateway.metadata.nodes.keys
         let first = (node.configuration.firstVoters ?? []).map(\.node)
-        return Set(known).union(first).subtracting([node.configuration.id]).sorted()
+        // An emptied node knows the others only from their connections.
+        let met: [NodeID] = node.acquaintances.map(\.node)
+        return Set(known).union(first).union(met).subtracting([node.configuration.id]).sorted()
     }
 
     /// A question of another node: so far they ask only the controller.
