@@ -139,6 +139,9 @@ struct OperatorPlanTests {
         let known = RecoveryTarget([(emptied, RecoveryProbe(.lostMajority(survivorPort: 9092)))], canWait: true)
         #expect(known?.addresses.map(\.host) == ["n1", "n2"])
         #expect(RecoveryTarget([(emptied, RecoveryProbe(.lostMajority(survivorPort: nil)))], canWait: true) == nil)
+        let unknown = RecoveryTarget([(emptied, RecoveryProbe(.lostMajority(survivorPort: nil)))], canWait: false)
+        #expect(unknown?.advice?.contains("run this against node 1") == true)
+        #expect(known?.advice == nil)
         #expect(RecoveryTarget([(emptied, nil)], canWait: true)?.addresses == [emptied])
     }
 }

@@ -20,6 +20,8 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     case unservedVersion(ApiKey, Int16)
     /// The server decided so, with its reason (a malformed body, a failed produce with acks=0, a failed authentication).
     case server(String)
+    /// The cluster waits for `martlet cluster recover`. The node logs that periodically, not for each client.
+    case awaitingRecovery
     /// The node stops.
     case shutdown
 
@@ -34,6 +36,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         case .unservedApi(let key): "API key \(key) is not supported"
         case .unservedVersion(let key, let version): "\(key) v\(version) is not supported"
         case .server(let text): text
+        case .awaitingRecovery: "this node accepts no clients until the cluster is recovered"
         case .shutdown: "the node is shutting down"
         }
     }
@@ -41,7 +44,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// How loud the log says it: what clients do every day is `debug`, what an operator may want to look at is `info`.
     public var logLevel: LogLevel {
         switch self {
-        case .peer, .transport, .idle, .shutdown: .debug
+        case .peer, .transport, .idle, .awaitingRecovery, .shutdown: .debug
         case .stalledFrame, .frameLength, .malformedHeader, .unservedApi, .unservedVersion, .server: .info
         }
     }
@@ -49,7 +52,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// Whether answers already made are sent before the end.
     var sendsRest: Bool {
         switch self {
-        case .shutdown, .server: true
+        case .shutdown, .server, .awaitingRecovery: true
         case .peer, .transport, .idle, .stalledFrame, .frameLength, .malformedHeader, .unservedApi, .unservedVersion: false
         }
     }

@@ -47,7 +47,7 @@ extension CloseReason {
         case .stalledFrame: .stalled
         case .frameLength, .malformedHeader: .malformed
         case .unservedApi, .unservedVersion: .unserved
-        case .server: .server
+        case .server, .awaitingRecovery: .server
         case .shutdown: .shutdown
         }
     }

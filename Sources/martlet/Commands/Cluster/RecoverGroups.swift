@@ -45,6 +45,7 @@ struct RecoverGroups: AsyncParsableCommand {
     func run() async throws {
         let options = try cluster.client()
         let target = try await RecoveryTarget.find(among: try cluster.addresses(), options)
+        if let advice = target.advice { Console.note(advice) }
         let places: [Place]
         if let lost = target.lost, !execute || !topic.isEmpty {
             let copy = lost.survivor.map { "; node \($0) has the most complete copy" } ?? ""

@@ -6,6 +6,12 @@ struct RecoveryTarget {
     /// Set if the metadata has lost its majority.
     var lost: RecoveryProbe?
 
+    /// Set if the command has no known address of the node that can serve it. A node of an earlier release does not report one.
+    var advice: String? {
+        guard let lost, lost.address == nil, let survivor = lost.survivor else { return nil }
+        return "the address of node \(survivor) is not known: run this against node \(survivor), by giving its address to --bootstrap"
+    }
+
     /// Nodes that have just started need a few seconds to find out that the majority is lost, and accept no connections until then.
     private static let patience: Duration = .seconds(10)
 

@@ -29,7 +29,7 @@ public final class RecoveryGate: Sendable {
             return true
         }
         if lost?.survivor == core.shared.node, Self.recoveryAPIs.contains(request.apiKey) { return false }
-        request.connection.close(.server("this node accepts no clients until the cluster is recovered"))
+        request.connection.close(.awaitingRecovery)
         return true
     }
 
