@@ -12,6 +12,8 @@ extension RaftGroup {
         guard violation == nil, role != .leader, !isInstalling, term < .limit else { return }
         becomeFollower(max(term, self.term).next, leader: nil)
         isQuiescent = false
+        // A newcomer that has not caught up may not campaign, and no leader is left from which it could.
+        arrival = .missing
         var payload = ByteBuffer()
         Configuration(voters: [id]).encode(into: &payload)
         appendToLog(LogEntry(index: log.last.index.next, term: self.term, kind: .configuration, payload: payload))
