@@ -43,6 +43,16 @@ struct NodeRemovalTests {
         #expect(image.brokerConfigs.isEmpty)
     }
 
+    @Test mutating func drainingDoesNotUndoARemoval() {
+        form(nodes: 4, voters: 3)
+        let refusals = [set(.leaving, of: 4), set(.drained, of: 4)]
+        #expect(refusals[0] == nil && refusals[1]?.contains("is being decommissioned") == true)
+        image.replay(.unregisterNode(NodeID(4)))
+        let removed = set(.drained, of: 4)
+        #expect(removed?.contains("is not part of the cluster") == true)
+        #expect(image.wasRemoved(NodeID(4)))
+    }
+
     @Test mutating func theLastNodeCannotLeave() {
         form(nodes: 1, voters: 1)
         let refusal = set(.leaving, of: 1, consent: true)
