@@ -105,6 +105,18 @@ struct OperatorPlanTests {
         #expect(reason([[3]], down: 3).contains("t-0 has no leader"))
     }
 
+    @Test func removingTheLastNodeOfARackNeedsConsent() {
+        let racks = layout(4, [[1, 2, 3]]) { layout in
+            for (node, rack) in [1: "a", 2: "b", 3: "c", 4: "a"] as [Int32: String] { layout.nodes[node]?.rack = rack }
+        }
+        func reason(_ node: Int32, consent: Bool) -> String {
+            refusal { try RemovalCheck(node: node, voters: [1, 2, 3]).admit(racks, hasConsent: consent) }
+        }
+        #expect(reason(3, consent: false).contains("racks that hold t-0 falls from 3 to 2"))
+        #expect(reason(3, consent: true) == "accepted")
+        #expect(reason(1, consent: false) == "accepted")
+    }
+
     @Test func aReplicaCountsUntilItsMoveHasEnded() {
         let moving = layout(4, [[1, 2, 4]]) { $0.partitions[0].move = .init(adding: [4], removing: [3]) }
         #expect(RemovalCheck(node: 3, voters: []).status(moving) == .init(left: 1))
@@ -115,6 +127,7 @@ struct OperatorPlanTests {
         #expect(refusal { try DrainNode.check(1, drained) }.contains("cannot be drained"))
         #expect(refusal { try TransferLeaders.check(2, drained) }.contains("node 2 is drained"))
         #expect(refusal { try DrainNode.check(2, drained) } == "accepted")
+        #expect(refusal { try DrainNode.check(3, drained) }.contains("node 3 is not part of the cluster"))
     }
 
     @Test(arguments: ["limits.groups.shards", "cores"]) func aStaticSettingNeedsARestart(key: String) {
@@ -126,6 +139,9 @@ struct OperatorPlanTests {
         let known = RecoveryTarget([(emptied, RecoveryProbe(.lostMajority(survivorPort: 9092)))], canWait: true)
         #expect(known?.addresses.map(\.host) == ["n1", "n2"])
         #expect(RecoveryTarget([(emptied, RecoveryProbe(.lostMajority(survivorPort: nil)))], canWait: true) == nil)
+        let unknown = RecoveryTarget([(emptied, RecoveryProbe(.lostMajority(survivorPort: nil)))], canWait: false)
+        #expect(unknown?.advice?.contains("run this against node 1") == true)
+        #expect(known?.advice == nil)
         #expect(RecoveryTarget([(emptied, nil)], canWait: true)?.addresses == [emptied])
     }
 }
