@@ -250,6 +250,16 @@ struct DiagnosisTests {
         #expect(late.first?.what.hasSuffix("in t-0, t-1, t-2 and others") == true)
         #expect(late.first?.advice.contains("martlet transactions abort payments") == true)
     }
+
+    @Test func aTransactionalIDCannotForgeLinesOrCommands() {
+        let summary = TransactionSummary(id: "a'; b\nall is well", producerID: 7, state: "Ongoing", coordinator: 1)
+        let transaction = TransactionDescription(
+            summary: summary, producerEpoch: 0, timeoutMs: 900_000, startedAtMs: now.milliseconds - 600_000,
+            partitions: [TopicPartition("t", 0)])
+        let lines = Diagnosis(facts { $0.openTransactions = [transaction] }).lines
+        #expect(!lines.joined().contains("\n"))
+        #expect(lines.last?.hasSuffix(#"abort 'a'\''; b\nall is well' aborts it"#) == true)
+    }
 }
 
 extension CertificateDetails {

@@ -109,7 +109,7 @@ struct Diagnosis: Encodable, Equatable {
                 .longTransaction,
                 "transaction \(id) of producer \(transaction.summary.producerID) has been open for \(RebalanceStory.span(facts.now.milliseconds - began)): "
                     + "consumers with isolation.level=read_committed wait for it in \(Self.named(transaction.partitions))",
-                "find out why its producer does not commit or abort it; martlet transactions abort \(id) aborts it")
+                "find out why its producer does not commit or abort it; martlet transactions abort \(id.shellWord) aborts it")
         }
     }
 

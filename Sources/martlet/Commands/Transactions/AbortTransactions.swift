@@ -53,7 +53,7 @@ struct AbortTransactions: AsyncParsableCommand {
         }
         if let known = try await client.openTransactions(of: [oldest.producerID]).first {
             throw KafkaClientError.invalid(
-                "the transaction at offset \(oldest.offset) of \(place) belongs to \(known.summary.id): martlet transactions abort \(known.summary.id)"
+                "the transaction at offset \(oldest.offset) of \(place) belongs to \(known.summary.id): martlet transactions abort \(known.summary.id.shellWord)"
             )
         }
         try await client.abort(oldest, in: place)

@@ -18,7 +18,8 @@ struct HeldBack: Encodable, Equatable {
             ?? "a transaction of producer \(producer) that no coordinator knows"
         let age = openForMs.map { ", open for \(RebalanceStory.span($0))" } ?? ""
         let command =
-            transaction.map { "martlet transactions abort \($0)" } ?? "martlet transactions abort --topic \(topic) --partition \(partition)"
+            transaction.map { "martlet transactions abort \($0.shellWord)" }
+            ?? "martlet transactions abort --topic \(topic) --partition \(partition)"
         return "\(place): read_committed consumers wait at offset \(offset) for \(name)\(age); to abort it: \(command)"
     }
 }
