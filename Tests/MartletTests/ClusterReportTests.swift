@@ -102,6 +102,17 @@ struct ClusterReportTests {
         #expect(report.lines.contains { $0.hasPrefix("the nodes' own problems and states were not checked") })
     }
 
+    @Test func nodesThatDoNotReportOnThemselvesMakeTheReportIncomplete() {
+        var survey = view([])
+        survey.responses = [1: .account(NodeAccount()), 2: .account(NodeAccount())]
+        let report = ClusterReport(survey)
+        #expect(report.isWell && report.hasOnlyWarnings && !report.isComplete)
+        #expect(report.nodes.map(\.state) == ["unknown", "unknown"])
+        #expect(report.lines.last == "all is well as far as could be checked")
+        survey.responses = [1: response(of: 1), 2: response(of: 2)]
+        #expect(ClusterReport(survey).isComplete)
+    }
+
     @Test func theBootstrapNodeShowsThatNodesWithUselessAddressesAreRunning() {
         var survey = view([])
         survey.responses = [1: .failed("refused"), 2: .failed("refused")]

@@ -80,6 +80,14 @@ struct DiagnosisTests {
         #expect(diagnosis.nodes.map(\.answersInMs) == [1, 1, 1])
     }
 
+    @Test func nodesThatDoNotReportOnThemselvesAreNoted() {
+        var withheld = facts()
+        for id in Int32(1)...3 { withheld.nodes[id] = answer(id) { $0.node = nil } }
+        let diagnosis = Diagnosis(withheld)
+        #expect(diagnosis.isWell && diagnosis.note != nil)
+        #expect(diagnosis.lines.last == "all is well as far as could be checked")
+    }
+
     @Test func whatKeepsAClientFromTheFirstAddressIsSaidWithWhatToDo() {
         func only(_ visit: Visit, _ host: String = "h.example.com") -> Finding? {
             let findings = Diagnosis(

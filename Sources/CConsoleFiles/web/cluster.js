@@ -19,7 +19,8 @@ function nodeCard(node, { disks, report }) {
   return h("section.card", { key: `${node.id}`, "aria-label": `Node ${node.id}` },
     h("div.row", {}, h("h2", {}, h("a", { href: address("node", { name: node.id }) }, `Node ${node.id}`)),
       node.problem ? badge("bad", "Not responding") : badge("good", "Up"), node.isController && badge("plain", "Controller"),
-      node.state !== "active" && badge("warn", node.state === "drained" ? "Drained" : "Leaving")),
+      node.state === "drained" && badge("warn", "Drained"), node.state === "leaving" && badge("warn", "Leaving"),
+      node.state === "unknown" && badge("plain", "State unknown")),
     h("p.muted", {}, node.address, node.release && ` · release ${node.release}`, node.rack && ` · rack ${node.rack}`, certificates[0] && ` · certificate valid until ${certificates[0].endsOn}`),
     gauge("Partitions led", node.leads, report.partitions, count, false),
     gauge("Replicas in sync", node.inSync, node.replicas, count, false),
@@ -32,7 +33,8 @@ function nodeCard(node, { disks, report }) {
 }
 
 /** @param {ClusterPage} page */
-function verdict({ isWell, findings, report }) {
+function verdict({ isWell, isComplete, findings, report }) {
+  if (isWell && !isComplete) return notice("good", h("strong", {}, "All is well as far as could be checked."));
   if (isWell) return notice("good", h("strong", {}, "All is well."), " Every node responds, every partition is fully replicated, and nothing is stuck.");
   // The findings include the report's problems, unless the cluster recovered between the two.
   const shown = findings.length ? findings : report.problems.map(({ text, remedy }) => ({ what: text, advice: remedy }));
@@ -45,7 +47,7 @@ export function view(page) {
   const { report, disks, lacking, paging } = page;
   return [
     heading("Cluster", [report.clusterID, report.featureLevel !== undefined && ` · feature level ${report.featureLevel}`]),
-    h("div.stack", { role: "status" }, verdict(page)),
+    h("div.stack", { role: "status" }, verdict(page), report.note !== undefined && notice("warn", sentence(report.note))),
     figures({
       "Nodes up": `${report.nodes.filter((node) => !node.problem).length} of ${report.nodes.length}`,
       Topics: count(report.topics),

@@ -30,8 +30,8 @@ interface ClusterNode {
 interface HealthProblem { severity: string; text: string; remedy: string }
 interface Disk { node: number; totalBytes: number; freeBytes: number; recordBytes: number }
 interface ClusterPage {
-  report: { clusterID?: string; nodes: ClusterNode[]; topics: number; partitions: number; featureLevel?: number; problems: HealthProblem[] };
-  isWell: boolean; findings: { what: string; advice: string }[]; disks: Disk[];
+  report: { clusterID?: string; nodes: ClusterNode[]; topics: number; partitions: number; featureLevel?: number; problems: HealthProblem[]; note?: string };
+  isWell: boolean; isComplete: boolean; findings: { what: string; advice: string }[]; disks: Disk[];
   lacking: { what: string; place: Place & Replicas }[]; paging: Paging;
 }
 interface NodePage { leads: { topic: string; partitions: number[] }[]; paging: Paging; settings?: Setting[] }

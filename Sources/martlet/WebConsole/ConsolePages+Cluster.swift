@@ -25,6 +25,7 @@ extension ConsolePages {
         /// Without its lists of partitions, of which `lacking` has a page.
         var report: ClusterReport
         var isWell: Bool
+        var isComplete: Bool
         var findings: [Finding]
         var disks: [Disk]
         var lacking: [Lack]
@@ -48,8 +49,8 @@ extension ConsolePages {
         (report.withoutLeader, report.withoutMajority, report.underReplicated) = ([], [], [])
         let paging = try Paging(query, total: lacking.count)
         return ClusterPage(
-            report: report, isWell: isWell, findings: findings, disks: disks, lacking: paging.rows(of: lacking), paging: paging,
-            notes: notes)
+            report: report, isWell: isWell, isComplete: report.isComplete, findings: findings, disks: disks,
+            lacking: paging.rows(of: lacking), paging: paging, notes: notes)
     }
 
     /// None for who may not describe the cluster.

@@ -11,8 +11,8 @@ struct ClusterReport: Encodable, Equatable {
         var isController: Bool
         /// The version of its program; nil if it does not respond, or does not say.
         var release: String?
-        /// The setting `node.state`.
-        var state = HealthFacts.Node.State.active.rawValue
+        /// The setting `node.state`, or "unknown".
+        var state = "unknown"
         /// Partitions that it leads now.
         var leads: Int
         /// Partitions of which it is the first replica: what it leads when all is well.
@@ -71,11 +71,17 @@ struct ClusterReport: Encodable, Equatable {
     var isWell: Bool
     /// Whether the problems are only warnings. The exit status follows this.
     var hasOnlyWarnings: Bool
+    /// False if the nodes did not report their own problems, so that there may be more than are listed.
+    var isComplete: Bool
+    /// What was not checked; nil if the report is complete.
+    var note: String?
 
     init(_ survey: ClusterSurvey) {
         let (view, facts) = (survey.view, survey.facts)
         let verdict = HealthVerdict(facts)
         (problems, isWell, hasOnlyWarnings) = (verdict.problems, verdict.isWell, verdict.hasOnlyWarnings)
+        isComplete = survey.note == nil
+        note = survey.note
         (clusterID, controller) = (view.clusterID, view.controller)
         (topics, partitions) = (view.topics.count, facts.partitions.count)
         (withoutLeader, withoutMajority, underReplicated) = ([], [], [])
@@ -112,7 +118,7 @@ extension ClusterReport.Node {
             id: broker.id, address: "\(broker.address)", rack: broker.rack, isController: broker.id == survey.view.controller, leads: 0,
             preferred: 0, replicas: 0, inSync: 0)
         guard let known = facts.nodes.first(where: { $0.id.rawValue == broker.id }) else { return }
-        state = known.state.rawValue
+        if let reported = survey.states[broker.id] { state = reported }
         let account = survey.account(of: broker.id)
         switch known.contact {
         case .notTried: break
@@ -149,10 +155,7 @@ extension ClusterReport {
         lines += Self.named(withoutLeader, "without a leader")
         lines += Self.named(withoutMajority, "without a majority of their replicas")
         lines += Self.named(underReplicated, "under-replicated")
-        if nodes.contains(where: { $0.answersInMs != nil && $0.release == nil }) {
-            lines.append("the nodes' own problems and states were not checked: that needs Martlet nodes, and Describe on the cluster")
-        }
-        return lines + Console.problemLines(problems.map { ($0.text, $0.remedy) })
+        return lines + Console.problemLines(problems.map { ($0.text, $0.remedy) }, note: note)
     }
 
     /// Who keeps the cluster from a level that others know.

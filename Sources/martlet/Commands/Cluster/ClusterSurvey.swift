@@ -38,10 +38,22 @@ struct ClusterSurvey {
         return view.brokers.map(\.id).filter { contact(with: $0) == .responds && account(of: $0)?.node != nil }
     }
 
+    /// What the verdict leaves out because a node responded without reporting on itself; nil if none did.
+    var note: String? {
+        if accounts.allSatisfy({ $0.node != nil }) { return nil }
+        return "the nodes' own problems and states were not checked: that needs Martlet nodes, and Describe on the cluster"
+    }
+
+    /// `node.state` of the nodes for which it is known.
+    var states: [Int32: String] {
+        let newest = accounts.first { !$0.nodeStates.isEmpty }
+        return newest?.nodeStates ?? legacyStates
+    }
+
     var facts: HealthFacts {
         let accounts = accounts
         let newest = accounts.first { !$0.nodeStates.isEmpty }
-        let states = newest?.nodeStates ?? legacyStates
+        let states = self.states
         var facts = HealthFacts(now: now)
         // A node without the listener through which this client came is registered, but is not among the brokers.
         facts.nodes = Set(view.brokers.map(\.id)).union(states.keys).sorted().map { id in

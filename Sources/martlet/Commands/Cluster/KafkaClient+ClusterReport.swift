@@ -29,7 +29,9 @@ extension KafkaClient {
     func states(of nodes: [Int32]) async -> [Int32: String] {
         var states: [Int32: String] = [:]
         for node in nodes {
-            do throws(KafkaClientError) { states[node] = try await nodeFacts(node)[NodeState.setting] } catch { continue }
+            let settings: [String: String]
+            do throws(KafkaClientError) { settings = try await nodeFacts(node) } catch { continue }
+            states[node] = settings[NodeState.setting] ?? NodeState.active.rawValue
         }
         return states
     }

@@ -8,6 +8,6 @@ extension Diagnosis {
                 ["  NODE", "ADDRESS", "RESPONDS", "CERTIFICATE UNTIL"],
                 nodes.map { ["  \($0.id)", $0.address, $0.answersInMs.map { "in \($0) ms" } ?? "no", $0.certificateEndsOn ?? "-"] })
         }
-        return lines + Console.problemLines(findings.map { ($0.what, $0.advice) })
+        return lines + Console.problemLines(findings.map { ($0.what, $0.advice) }, note: note)
     }
 }

@@ -18,6 +18,8 @@ struct Diagnosis: Encodable, Equatable {
     var nodes: [Node] = []
     /// What is to be done first stands first.
     private(set) var findings: [Finding] = []
+    /// What was not checked, because the nodes did not report their own problems.
+    private(set) var note: String?
 
     var isWell: Bool { findings.isEmpty }
 
@@ -36,7 +38,9 @@ struct Diagnosis: Encodable, Equatable {
             for broker in view.brokers { judge(broker, view, facts) }
             // At a wrong address another node may have told of itself.
             let accounts = facts.nodes.compactMapValues(\.answer).filter { Self.isIt($0.key, $0.value, view) }.mapValues(\.account)
-            add(HealthVerdict(facts.survey(of: view).facts), view, facts)
+            let survey = facts.survey(of: view)
+            note = survey.note
+            add(HealthVerdict(survey.facts), view, facts)
             judgeClocks(accounts)
             judgeCoordinator(facts)
             judgeTransactions(facts)

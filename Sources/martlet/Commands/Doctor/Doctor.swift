@@ -25,6 +25,8 @@ struct Doctor: AsyncParsableCommand {
 
     private struct Page: Encodable {
         var isWell: Bool
+        var isComplete: Bool
+        var note: String?
         var clusterID: String?
         var nodes: [Diagnosis.Node]
         var findings: [Finding]
@@ -43,7 +45,9 @@ struct Doctor: AsyncParsableCommand {
         switch output {
         case .json:
             try Console.json(
-                Page(isWell: diagnosis.isWell, clusterID: diagnosis.clusterID, nodes: diagnosis.nodes, findings: diagnosis.findings))
+                Page(
+                    isWell: diagnosis.isWell, isComplete: !diagnosis.nodes.isEmpty && diagnosis.note == nil, note: diagnosis.note,
+                    clusterID: diagnosis.clusterID, nodes: diagnosis.nodes, findings: diagnosis.findings))
         case .table: for line in diagnosis.lines { Console.line(line) }
         }
         if !diagnosis.isWell { throw ExitCode(1) }
