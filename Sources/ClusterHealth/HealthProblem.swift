@@ -30,6 +30,11 @@ public struct HealthProblem: Sendable, Equatable {
         public static let notCompacted = Kind("not_compacted")
         public static let notArchived = Kind("not_archived")
 
+        /// Whether the node's disk is full, slow or damaged. The cluster cannot rely on such a node while another is stopped.
+        public var isDiskProblem: Bool {
+            self == Kind.diskFull || name == NodeProblem.Kind.slowDisk.rawValue || name == NodeProblem.Kind.damagedData.rawValue
+        }
+
         /// Every kind that this release can report.
         public static let all: [Kind] =
             [

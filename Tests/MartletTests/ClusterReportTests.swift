@@ -113,6 +113,14 @@ struct ClusterReportTests {
         #expect(ClusterReport(survey).isComplete)
     }
 
+    @Test func aFullDiskIsAReasonNotToStopTheOtherNodes() {
+        var survey = view([])
+        let problem = NodeAccount.Problem(kind: "disk_full", text: "full", remedy: "enlarge it")
+        survey.responses[2] = response(of: 2) { $0.problems = [problem] }
+        #expect(ClusterReport(survey).reasonsNotToStop(1) == ["node 2: full"])
+        #expect(ClusterReport(survey).reasonsNotToStop(2).isEmpty)
+    }
+
     @Test func theBootstrapNodeShowsThatNodesWithUselessAddressesAreRunning() {
         var survey = view([])
         survey.responses = [1: .failed("refused"), 2: .failed("refused")]

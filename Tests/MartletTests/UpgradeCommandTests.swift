@@ -58,6 +58,14 @@ struct UpgradeCommandTests {
         return UpgradeSight(clusterID: response.clusterId, answers)
     }
 
+    @Test(arguments: ["disk_full", "slow_disk", "damaged_data", "limit_reached"])
+    func onlyDiskProblemsHoldItUp(kind: String) {
+        let problem = NodeAccount.Problem(kind: kind, text: "the text", remedy: "the remedy")
+        let texts: [String] = sight { $0.account.problems = [problem] }.lacks.map(\.text)
+        let expected: [String] = kind == "limit_reached" ? [] : ["node 3: the text"]
+        #expect(texts == expected)
+    }
+
     @Test func theWordOfOneNodeIsEnoughToHoldItUp() {
         let whole = sight { _ in }
         #expect(whole.lacks.isEmpty && whole.outages.isEmpty && whole.change == nil)

@@ -51,8 +51,10 @@ struct DrainNode: AsyncParsableCommand {
             if alone > 0 {
                 Console.note("\(alone) partitions have no other replica: they stay on this node and are unavailable while it is down")
             }
-            try NodeChange(node: node, state: "drained").tell(
-                output, "node \(node) is drained; you can stop it now")
+            let reasons = try await client.report().reasonsNotToStop(node)
+            for reason in reasons { Console.note(reason) }
+            let advice = reasons.isEmpty ? "you can stop it now" : "do not stop it until the other nodes' disk problems are fixed"
+            try NodeChange(node: node, state: "drained").tell(output, "node \(node) is drained; \(advice)")
         }
     }
 }

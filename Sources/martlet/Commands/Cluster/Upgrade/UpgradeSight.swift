@@ -1,3 +1,4 @@
+import ClusterHealth
 import ClusterMetadata
 import KafkaClient
 
@@ -44,6 +45,9 @@ extension UpgradeSight {
             case .success(let answer):
                 told.append((node, answer))
                 if answer.state == .active { active.insert(node) }
+                for problem in answer.account.problems where HealthProblem.Kind(problem.kind).isDiskProblem {
+                    lack(node, "node \(node): \(problem.text.plain())")
+                }
             case .failure(let error):
                 silent[node] = "\(error)"
                 lack(node, "node \(node) does not respond")
