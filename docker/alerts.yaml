@@ -128,6 +128,15 @@ groups:
           summary: "The cluster has a problem of the kind {{ $labels.kind }}."
           description: martlet cluster status shows the details and what to do.
 
+      # A node that is still starting has no verdict yet, so none of the rules above can fire for it.
+      - alert: MartletNotReady
+        expr: martlet_ready == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is running, but does not serve clients."
+          description: The node's /ready page and its log show what it is waiting for.
+
       # A node that is down reports nothing, and in a cluster of one no other node reports it. Change the job's name if yours differs.
       - alert: MartletNotScraped
         expr: up{job="martlet"} == 0

@@ -11,6 +11,7 @@ import Testing
         #expect(await node.ask("/ready").status == 503)
         #expect(await node.ask("/status").status == 503)
         #expect(try MetricsPage(await node.ask("/metrics").text).samples["martlet_ready"]?.first?.value == 0)
+        #expect(try MetricsPage(await node.ask("/metrics").text).samples["martlet_healthy"]?.first?.value == 0)
         try await node.open()
         // It elects itself, and is registered, in a moment.
         while await !node.ask("/ready").text.contains("about to accept clients") { try await Task.sleep(for: .milliseconds(5)) }

@@ -58,6 +58,10 @@ def test_every_problem_fires_one_alert_as_documented(tmp_path: pathlib.Path) -> 
     cases = []
     for name, kinds, minutes, severity in alerts:
         alert = f'alertname="{name}", alertstate="firing", job="martlet", severity="{severity}"'
+        if name == "MartletNotReady":
+            series = {'martlet_ready{job="martlet", instance="a"}': "0", 'martlet_ready{job="martlet", instance="b"}': "1"}
+            cases.append(case(series, minutes, f'ALERTS{{{alert}, instance="a"}}'))
+            continue
         if name == "MartletNotScraped":
             series = {'up{job="martlet", instance="a"}': "0", 'up{job="martlet", instance="b"}': "1", 'up{job="other", instance="c"}': "0"}
             cases.append(case(series, minutes, f'ALERTS{{{alert}, instance="a"}}'))

@@ -15,6 +15,8 @@ extension MetricsText {
         self.init()
         begin(.ready)
         add(0)
+        begin(.healthy)
+        add(0)
         if let process { write(process) }
     }
 
