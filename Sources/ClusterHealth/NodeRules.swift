@@ -84,9 +84,10 @@ struct NodeRules {
     }
 
     private func reported(_ problem: NodeReport.Problem, by node: NodeID) -> HealthProblem {
-        HealthProblem(
-            problem.kind, problem.kind == .limitReached ? .warning : .degraded, node: node, "node \(node): \(problem.text)",
-            remedy: problem.remedy)
+        var severity = HealthProblem.Severity.degraded
+        if problem.kind == .limitReached { severity = .warning }
+        if problem.kind == .diskFull { severity = .unavailable }
+        return HealthProblem(problem.kind, severity, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
     }
 
     /// Background work that fails, and certificates that expire.

@@ -117,7 +117,7 @@ struct HealthVerdictTests {
         let kinds = ["slow_disk", "from_the_future", "disk_full", "limit_reached"]
         let found = verdict { $0.nodes[1].report?.problems = kinds.map { .init(.init($0), "text of \($0)", remedy: "remedy of \($0)") } }
         #expect(
-            summary(found) == ["slow_disk degraded 2", "from_the_future degraded 2", "disk_full degraded 2", "limit_reached warning 2"])
+            summary(found) == ["slow_disk degraded 2", "from_the_future degraded 2", "disk_full unavailable 2", "limit_reached warning 2"])
         #expect(found.problems.map(\.text) == kinds.map { "node 2: text of \($0)" })
         #expect(found.problems.map(\.remedy) == kinds.map { "remedy of \($0)" })
     }

@@ -23,7 +23,9 @@ extension GatewayShared {
             let reserve = roundedSize(limits.journal.freeBytesReserve)
             problems.append(
                 .init(
-                    .diskFull, "its disk is full except for the reserve of \(reserve), so it rejects records and offset commits",
+                    .diskFull,
+                    "its disk is full except for the reserve of \(reserve), so it rejects records and offset commits: "
+                        + "writes to the partitions that it leads fail",
                     remedy: "enlarge the disk, delete topics or shorten their retention; the node resumes by itself"))
         }
         var stalled = PartitionList()
