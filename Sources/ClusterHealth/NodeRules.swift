@@ -112,7 +112,7 @@ struct NodeRules {
             let name = certificate.file.map { "the certificate in \($0) on node \(node)" } ?? "the certificate that node \(node) presents"
             problems.append(
                 HealthProblem(
-                    .certificateEnds, .warning, node: node,
+                    .certificateEnds, days < 0 ? .degraded : .warning, node: node,
                     "\(name) \(days < 0 ? "expired" : "expires in \(days) days,") on \(certificate.end.day)",
                     remedy: "replace the certificate file: the node reloads it at once"))
         }

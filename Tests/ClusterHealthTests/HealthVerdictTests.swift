@@ -122,7 +122,7 @@ struct HealthVerdictTests {
         #expect(found.problems.map(\.remedy) == kinds.map { "remedy of \($0)" })
     }
 
-    @Test func failingBackgroundWorkAndExpiringCertificatesAreWarnings() {
+    @Test func failingBackgroundWorkAndCertificatesAreWarningsUntilOneHasExpired() {
         func archive(waiting: Int64, failure: String? = nil) -> [String] {
             summary(verdict { $0.nodes[0].report?.archive = .init(waitingBytes: waiting, diskRoomBytes: 100, failure: failure) })
         }
@@ -135,6 +135,7 @@ struct HealthVerdictTests {
         #expect(archive(waiting: 0, failure: "403") == ["not_archived warning 1"])
         #expect(certificate(days: 30) == [])
         #expect(certificate(days: 29) == ["certificate_ends warning 1"])
+        #expect(certificate(days: -1) == ["certificate_ends degraded 1"])
         #expect(summary(verdict { $0.nodes[0].report?.compactionFailures = [("t-0", "no space")] }) == ["not_compacted warning 1"])
     }
 
