@@ -43,9 +43,10 @@ struct NodeRules {
         }
         return HealthProblem(
             .advertisedWrongly, .unavailable, node: id,
-            "node \(id) is running, but its advertised address does not reach it from here: \(reason)",
-            remedy: "unless node \(id) is still starting, set its `advertised` to an address that clients here can reach, "
-                + "or give them their own listener (docs/deploy.md, Addresses)")
+            "node \(id) is running, but connecting to its advertised address fails from here: \(reason)",
+            remedy: "if the connection was closed or reset, check whether node \(id) has reached `max.connections`; after a TLS or "
+                + "SASL error, check its certificate and the login. Otherwise, unless it is still starting, set its `advertised` to "
+                + "an address that clients here can reach, or give them their own listener (docs/deploy.md, Addresses)")
     }
 
     private func links(of node: HealthFacts.Node) -> HealthProblem? {
@@ -83,9 +84,10 @@ struct NodeRules {
     }
 
     private func reported(_ problem: NodeReport.Problem, by node: NodeID) -> HealthProblem {
-        HealthProblem(
-            problem.kind, problem.kind == .limitReached ? .warning : .degraded, node: node, "node \(node): \(problem.text)",
-            remedy: problem.remedy)
+        var severity = HealthProblem.Severity.degraded
+        if problem.kind == .limitReached { severity = .warning }
+        if problem.kind == .diskFull { severity = .unavailable }
+        return HealthProblem(problem.kind, severity, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
     }
 
     /// Background work that fails, and certificates that expire.
@@ -110,7 +112,7 @@ struct NodeRules {
             let name = certificate.file.map { "the certificate in \($0) on node \(node)" } ?? "the certificate that node \(node) presents"
             problems.append(
                 HealthProblem(
-                    .certificateEnds, .warning, node: node,
+                    .certificateEnds, days < 0 ? .degraded : .warning, node: node,
                     "\(name) \(days < 0 ? "expired" : "expires in \(days) days,") on \(certificate.end.day)",
                     remedy: "replace the certificate file: the node reloads it at once"))
         }

@@ -117,12 +117,12 @@ struct HealthVerdictTests {
         let kinds = ["slow_disk", "from_the_future", "disk_full", "limit_reached"]
         let found = verdict { $0.nodes[1].report?.problems = kinds.map { .init(.init($0), "text of \($0)", remedy: "remedy of \($0)") } }
         #expect(
-            summary(found) == ["slow_disk degraded 2", "from_the_future degraded 2", "disk_full degraded 2", "limit_reached warning 2"])
+            summary(found) == ["slow_disk degraded 2", "from_the_future degraded 2", "disk_full unavailable 2", "limit_reached warning 2"])
         #expect(found.problems.map(\.text) == kinds.map { "node 2: text of \($0)" })
         #expect(found.problems.map(\.remedy) == kinds.map { "remedy of \($0)" })
     }
 
-    @Test func failingBackgroundWorkAndExpiringCertificatesAreWarnings() {
+    @Test func failingBackgroundWorkAndCertificatesAreWarningsUntilOneHasExpired() {
         func archive(waiting: Int64, failure: String? = nil) -> [String] {
             summary(verdict { $0.nodes[0].report?.archive = .init(waitingBytes: waiting, diskRoomBytes: 100, failure: failure) })
         }
@@ -135,6 +135,7 @@ struct HealthVerdictTests {
         #expect(archive(waiting: 0, failure: "403") == ["not_archived warning 1"])
         #expect(certificate(days: 30) == [])
         #expect(certificate(days: 29) == ["certificate_ends warning 1"])
+        #expect(certificate(days: -1) == ["certificate_ends degraded 1"])
         #expect(summary(verdict { $0.nodes[0].report?.compactionFailures = [("t-0", "no space")] }) == ["not_compacted warning 1"])
     }
 

@@ -102,6 +102,25 @@ struct ClusterReportTests {
         #expect(report.lines.contains { $0.hasPrefix("the nodes' own problems and states were not checked") })
     }
 
+    @Test func nodesThatDoNotReportOnThemselvesMakeTheReportIncomplete() {
+        var survey = view([])
+        survey.responses = [1: .account(NodeAccount()), 2: .account(NodeAccount())]
+        let report = ClusterReport(survey)
+        #expect(report.isWell && report.hasOnlyWarnings && !report.isComplete)
+        #expect(report.nodes.map(\.state) == ["unknown", "unknown"])
+        #expect(report.lines.last == "all is well as far as could be checked")
+        survey.responses = [1: response(of: 1), 2: response(of: 2)]
+        #expect(ClusterReport(survey).isComplete)
+    }
+
+    @Test func aFullDiskIsAReasonNotToStopTheOtherNodes() {
+        var survey = view([])
+        let problem = NodeAccount.Problem(kind: "disk_full", text: "full", remedy: "enlarge it")
+        survey.responses[2] = response(of: 2) { $0.problems = [problem] }
+        #expect(ClusterReport(survey).reasonsNotToStop(1) == ["node 2: full"])
+        #expect(ClusterReport(survey).reasonsNotToStop(2).isEmpty)
+    }
+
     @Test func theBootstrapNodeShowsThatNodesWithUselessAddressesAreRunning() {
         var survey = view([])
         survey.responses = [1: .failed("refused"), 2: .failed("refused")]

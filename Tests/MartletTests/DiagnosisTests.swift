@@ -80,6 +80,14 @@ struct DiagnosisTests {
         #expect(diagnosis.nodes.map(\.answersInMs) == [1, 1, 1])
     }
 
+    @Test func nodesThatDoNotReportOnThemselvesAreNoted() {
+        var withheld = facts()
+        for id in Int32(1)...3 { withheld.nodes[id] = answer(id) { $0.node = nil } }
+        let diagnosis = Diagnosis(withheld)
+        #expect(diagnosis.isWell && diagnosis.note != nil)
+        #expect(diagnosis.lines.last == "all is well as far as could be checked")
+    }
+
     @Test func whatKeepsAClientFromTheFirstAddressIsSaidWithWhatToDo() {
         func only(_ visit: Visit, _ host: String = "h.example.com") -> Finding? {
             let findings = Diagnosis(
@@ -249,6 +257,16 @@ struct DiagnosisTests {
         #expect(late.first?.what.contains("transaction payments of producer 7 has been open for 15 min") == true)
         #expect(late.first?.what.hasSuffix("in t-0, t-1, t-2 and others") == true)
         #expect(late.first?.advice.contains("martlet transactions abort payments") == true)
+    }
+
+    @Test func aTransactionalIDCannotForgeLinesOrCommands() {
+        let summary = TransactionSummary(id: "a'; b\nall is well", producerID: 7, state: "Ongoing", coordinator: 1)
+        let transaction = TransactionDescription(
+            summary: summary, producerEpoch: 0, timeoutMs: 900_000, startedAtMs: now.milliseconds - 600_000,
+            partitions: [TopicPartition("t", 0)])
+        let lines = Diagnosis(facts { $0.openTransactions = [transaction] }).lines
+        #expect(!lines.joined().contains("\n"))
+        #expect(lines.last?.hasSuffix(#"abort 'a'\''; b\nall is well' aborts it"#) == true)
     }
 }
 
