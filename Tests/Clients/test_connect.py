@@ -198,13 +198,16 @@ def test_a_source_worker_writes_each_record_once(new_cluster, tmp_path):
     cluster = new_cluster()
     worker, database = Worker(cluster.address, tmp_path), Database()
     numbers = Numbers(cluster, tmp_path, database)
-    # Until it has that support, records come again if a task is not given the time to keep its offsets.
-    worker.settings["task.shutdown.graceful.timeout.ms"] = "90000"
     try:
         for support in ("disabled", "preparing", "enabled"):
             worker.end(signal.SIGTERM)
             worker.settings["exactly.once.source.support"] = support
+            # Until it has that support, records come again if a task is not given the time to commit its offsets.
+            worker.settings["task.shutdown.graceful.timeout.ms"] = "10000" if support == "enabled" else "90000"
             worker.start()
+            if support == "enabled":
+                # A task that is starting waits for the worker's herder, which deadlocks if it is stopping that task to reconfigure it.
+                worker.wait_running(["polls", "intervals", "shop"])
             if support != "preparing":
                 numbers.connect(worker, "required" if support == "enabled" else "requested")
             numbers.check(f"with support {support}", worker)

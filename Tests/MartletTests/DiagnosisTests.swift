@@ -62,15 +62,15 @@ struct DiagnosisTests {
         #expect(findings[0].what.contains("nodes 2, 3") && findings[0].advice.contains("martlet cluster recover"))
     }
 
-    @Test func aLeaderlessPartitionNamesTheRecoveryOnlyIfAllItsNodesRun() {
+    @Test func theAdviceForALeaderlessPartitionSaysWhenStartingANodeCannotHelp() {
         let partition = ClusterView.Partition(
             index: 0, error: .leaderNotAvailable, leader: -1, leaderEpoch: 0, replicas: [2], inSync: [2], offline: [])
         let topic = ClusterView.Topic(name: "t", id: .zero, error: .none, isInternal: false, partitions: [partition])
         let running = facts { $0.view?.topics = [topic] }
-        #expect(Diagnosis(running).lines.joined().contains("martlet cluster recover"))
+        #expect(Diagnosis(running).lines.joined().contains("are running; if their logs report lost disks, run `martlet cluster recover"))
         var down = without(2, .failed(.refused))
         down.view?.topics = [topic]
-        #expect(!Diagnosis(down).lines.joined().contains("martlet cluster recover"))
+        #expect(!Diagnosis(down).lines.joined().contains("are running; if their logs report lost disks"))
     }
 
     @Test func aClusterWhoseNodesAnswerIsWell() {

@@ -25,7 +25,7 @@ final class Transacting {
                 case "send": producer.send(record(with, words[1])); break;
                 case "write": producer.send(record(with, words[1])).get(); break;
                 case "commit": producer.commitTransaction(); break;
-                case "abort": producer.abortTransaction(); break;
+                case "abort": SenderRace.avoid(); producer.abortTransaction(); break;
                 case "close": PRODUCERS.remove(id).close(Duration.ZERO); break;
                 default: throw new IllegalArgumentException(step);
             }

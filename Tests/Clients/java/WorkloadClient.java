@@ -66,7 +66,7 @@ final class WorkloadClient {
                 producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata());
                 break;
             case "commit": producer.commitTransaction(); break;
-            case "abort": producer.abortTransaction(); break;
+            case "abort": SenderRace.avoid(); producer.abortTransaction(); break;
             case "close":
                 if (producer != null) producer.close(Duration.ZERO);
                 if (consumer != null) consumer.close();
