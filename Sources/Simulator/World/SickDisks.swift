@@ -60,9 +60,10 @@ struct SickDisks {
         }
         for core in victim.alive?.cores ?? [] {
             for group in core.replication.groups where core.replication.replica(group)?.configuration.voters.count ?? 0 >= 3 {
-                let others = world.nodes.filter { $0 !== victim }.flatMap { $0.alive?.cores ?? [] }
-                guard others.contains(where: { $0.replication.isLed(group) }) else {
-                    throw SimulationFailure(.liveness, "no healthy node leads group \(group) while the disk of node \(victim.index) hangs")
+                // A slow network delays the transfer and the election too.
+                let isNetworkSlow = world.profile.delayMax > .milliseconds(30)
+                try wait(isNetworkSlow ? 2 : 0, "no healthy node leads group \(group) while the disk of node \(victim.index) hangs") {
+                    world.nodes.filter { $0 !== victim }.flatMap { $0.alive?.cores ?? [] }.contains { $0.replication.isLed(group) }
                 }
             }
         }

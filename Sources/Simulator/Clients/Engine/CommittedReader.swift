@@ -47,6 +47,7 @@ final class CommittedReader: SimulatedClient {
             switch error {
             case .notLeader, .unknownLeaderEpoch, .fencedLeaderEpoch, .outcomeUnknown, .noMajority, .endUnknown: link.forgetLeader()
             case .overloaded: break
+            case .corrupt where world.bitRot != nil: link.forgetLeader()
             default: world.fail(SimulationFailure(.safety, "group \(group): reader \(index) is told \(error)"))
             }
         default: violated("a reader asks for nothing else")

@@ -90,7 +90,7 @@ final class Consumer: SimulatedClient {
             case .read(let result): try read(result, asked, world)
             case .offset(let result): try offset(result, asked, world)
             case .deleteRecords(.success(let start)): world.model(group).trimAcknowledged(start)
-            case .deleteRecords(.failure(let error)): try failed(error)
+            case .deleteRecords(.failure(let error)): try failed(error, world)
             case .append, .endTransaction, .transaction: violated("a consumer does not write")
             }
         }
@@ -107,7 +107,7 @@ final class Consumer: SimulatedClient {
                 throw SimulationFailure(.safety, "group \(group): consumer \(index) saw the end \(highWatermark), now \(end)")
             }
             position = max(start, min(position, end))
-        case .failure(let error): try failed(error)
+        case .failure(let error): try failed(error, world)
         case .success(let outcome):
             if outcome.highWatermark < highWatermark, !mayBeBehind {
                 throw SimulationFailure(
@@ -125,7 +125,7 @@ final class Consumer: SimulatedClient {
     ) throws(SimulationFailure) {
         guard case .offset(let query) = asked.operation else { violated("an answer is to what was asked") }
         switch (result, query.kind) {
-        case (.failure(let error), _): try failed(error)
+        case (.failure(let error), _): try failed(error, world)
         case (.success(let outcome), .latest):
             if outcome.offset < asked.acknowledgedEnd {
                 throw SimulationFailure(
@@ -142,13 +142,15 @@ final class Consumer: SimulatedClient {
         }
     }
 
-    private func failed(_ error: StorageError) throws(SimulationFailure) {
+    private func failed(_ error: StorageError, _ world: SimulatedWorld) throws(SimulationFailure) {
         switch error {
         case .notLeader, .unknownLeaderEpoch, .fencedLeaderEpoch, .outcomeUnknown, .noMajority: leader.node = nil
         // Others may know by now.
         case .endUnknown: leader.node = nil
         // Neither reading nor deleting needs space.
         case .overloaded, .earlierBatchAwaited, .offsetOutOfRange, .archiveUnavailable: break
+        // Retriable. Healthy copies exist, so `recordsLost` stays a failure.
+        case .corrupt where world.bitRot != nil: leader.node = nil
         default: throw SimulationFailure(.safety, "group \(group): consumer \(index) is told \(error)")
         }
     }

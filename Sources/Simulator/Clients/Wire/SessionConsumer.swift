@@ -170,6 +170,9 @@ final class SessionConsumer: SimulatedClient {
             return cluster.forgetLeader(of: place.topic, place.partition)
         // The archive is away.
         case .kafkaStorageError where world.profile.traffic.isArchived: return
+        case .kafkaStorageError where world.bitRot != nil:
+            positions[asked.number].vainAnswers = 0
+            return cluster.forgetLeader(of: place.topic, place.partition)
         default: throw failure("reading group \(place.group) from \(asked.offset) is answered \(answer.errorCode)")
         }
         let lacksMajority = world.caretaking.mayAnswer(place.group, askedAt: asked.askedAt)
