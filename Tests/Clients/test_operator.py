@@ -1,10 +1,10 @@
 """Operator commands against real nodes: a command refuses before it changes anything, and reports success only when it has finished."""
 
+import functools
 import json
 import pathlib
 import re
 import subprocess
-import time
 from collections.abc import Callable
 
 import pytest
@@ -14,6 +14,7 @@ from adapters.confluent import Confluent
 from harness.cluster import Cluster, is_well
 from harness.load import ConfluentLoad
 from harness.node import Node, binary
+from harness.waiting import until
 from harness.wire import Wire
 from test_cluster import finish
 from test_kill import wait_for_progress
@@ -34,11 +35,7 @@ def query(node: Node, *words: str) -> list | dict:
     return json.loads(run(node, *words, "--output", "json").stdout)
 
 
-def wait_until(what: str, condition: Callable[[], object]) -> None:
-    end = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < end, f"not within 60 s: {what}"
-        time.sleep(0.1)
+wait_until = functools.partial(until, timeout=60, pause=0.1)
 
 
 def replicas(node: Node, topic: str) -> list[list[int]]:

@@ -1,8 +1,8 @@
 """While one node's disk hangs, writes, offset commits and topic creation go on, and the node reports its disk."""
 
+import functools
 import pathlib
 import subprocess
-import time
 from collections.abc import Callable
 
 import pytest
@@ -16,6 +16,7 @@ from harness.cluster import Cluster
 from harness.load import ConfluentLoad, JavaLoad, Load
 from harness.node import ROOT, binary
 from harness.records import fresh
+from harness.waiting import until
 from test_cluster import finish, start_loads
 
 pytestmark = pytest.mark.sleeps(seconds=20)
@@ -36,11 +37,7 @@ def dynamic_program() -> str:
     return binary() if is_dynamic else str(ROOT / ".build/release/martlet")
 
 
-def wait_until(what: str, condition: Callable[[], bool], timeout: float = 60) -> None:
-    end = time.monotonic() + timeout
-    while not condition():
-        assert time.monotonic() < end, f"not within {timeout} s: {what}"
-        time.sleep(0.1)
+wait_until = functools.partial(until, timeout=60, pause=0.1)
 
 
 def leaders(cluster: Cluster, loads: list[Load]) -> set[int]:

@@ -1,7 +1,6 @@
 """Transactions at their edges: back-to-back commit and abort, exhausted epochs, overlapping offsets, and coordinator changes."""
 
 import struct
-import time
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -12,20 +11,13 @@ from adapters.base import ClientError
 from harness.cluster import Cluster
 from harness.node import Node
 from harness.records import fresh
-from harness.waiting import DEADLINE
+from harness.waiting import until
 from harness.wire import Wire, string
 
 pytestmark = pytest.mark.computes
 
 INIT_PRODUCER_ID, ADD_PARTITIONS_TO_TXN, END_TXN = 22, 24, 26
 COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR = 14, 16
-
-
-def wait_until(goal: str, is_reached: Callable[[], object], timeout: float = DEADLINE) -> None:
-    end = time.monotonic() + timeout
-    while not is_reached():
-        assert time.monotonic() < end, f"not within {timeout} s: {goal}"
-        time.sleep(0.05)
 
 
 class JavaProducer:
@@ -46,7 +38,7 @@ class JavaProducer:
 
     def committed(self) -> list[bytes]:
         """What a read_committed consumer gets once the last markers are written."""
-        wait_until("the transaction completes", lambda: self.state().startswith("Complete"))
+        until("the transaction completes", lambda: self.state().startswith("Complete"))
         self.java.settings = {"isolation.level": "read_committed"}
         return [record.value for record in self.java.replay(self.topic, 0)]
 
@@ -91,7 +83,7 @@ def test_commits_follow_a_timeout_at_the_last_epoch(new_node: Callable[..., Node
     with Wire(node.host, node.port, 60) as wire:
         assert init_producer_id(wire, producer.name, 32766)[1] == 32765
     producer.do("init", "begin", "write late")
-    wait_until("the transaction times out", lambda: producer.state() == "CompleteAbort")
+    until("the transaction times out", lambda: producer.state() == "CompleteAbort")
     with pytest.raises(ClientError, match="InvalidProducerEpoch"):
         producer.do("write later")
     producer.do("abort", "begin", "send first", "commit", "begin", "send second", "commit")
@@ -112,7 +104,7 @@ def test_the_offset_written_last_wins(martlet: Node) -> None:
         producers[name].send_offsets_to_transaction([TopicPartition(topic, 0, offset)], consumer.consumer_group_metadata(), 30)
     for name in reversed(producers):
         producers[name].commit_transaction(30)
-        wait_until("the markers are written", lambda name=name: admin.call("transaction", transaction=name)["state"] == "CompleteCommit")
+        until("the markers are written", lambda name=name: admin.call("transaction", transaction=name)["state"] == "CompleteCommit")
     assert consumer.committed([TopicPartition(topic, 0)], 30)[0].offset == 10
     consumer.close()
 
@@ -153,9 +145,9 @@ def test_a_deposed_coordinator_does_not_acknowledge_a_commit(new_cluster: Callab
 
         assert add_partition(wire)
         assert wire.call(END_TXN, 0, producer + b"\1").data[-2:] == b"\0\0"
-        wait_until("the first commit completes", lambda: admin.call("transaction", transaction=name)["state"] == "CompleteCommit")
+        until("the first commit completes", lambda: admin.call("transaction", transaction=name)["state"] == "CompleteCommit")
         cluster.pause(old)
-        wait_until("another coordinator begins the second transaction", begin_elsewhere)
+        until("another coordinator begins the second transaction", begin_elsewhere)
         wire.send(END_TXN, 0, producer + b"\1")
         cluster.resume(old)
         _, error = struct.unpack(">ih", wire.receive()[1].take(6))
