@@ -32,6 +32,8 @@ public struct RepairSource {
                 partition.cleanings.wantedUpTo = max(partition.cleanings.wantedUpTo, cleanedUpTo)
                 partition.log.closeLastSegment(ifStartingBelow: cleanedUpTo)
             }
+            // The read may take long, and a reassignment must not remove this copy meanwhile.
+            if !partition.log.isDamaged { partition.replica.noteDamaged(on: node, for: Self.damagedFor) }
             partition.readVerified(offsets, by: partition.log.search(from: offsets.lowerBound), bytesMax: bytesMax) { response in
                 finish(isCompactedEnough || response == .noHealthyCopy ? response : .unavailable)
             }

@@ -105,6 +105,20 @@ private final class DamagedPartition: PartitionScript {
         #expect(try script.committed(on: 3) == DamagedPartition.all)
     }
 
+    @Test func theLastHealthyReplicaIsRemovedOnlyAfterTheRepair() throws {
+        let script = try DamagedPartition(on: [1, 2])
+        let source = try #require(script.cluster.members[2]).environment.reads
+        source.hold()
+        try script.flipRecord(1, on: 1)
+        _ = try script.read(1, on: 1)
+        try script.beginMove(to: [1])
+        try script.cluster.advance(by: .seconds(3))
+        #expect(script.partition(on: 1)?.isDamaged == true && script.partition(on: 1)?.replica.configuration.voters.count == 2)
+        source.release()
+        try script.cluster.run(until: "node 2 removes its replica") { script.partition(on: 2) == nil }
+        #expect(try script.committed(on: 1) == DamagedPartition.all)
+    }
+
     @Test(arguments: [true, false])
     func withoutAHealthyCopyOnlyTheDamagedOffsetsFail(isRestored: Bool) throws {
         let script = try DamagedPartition(on: [1])

@@ -46,12 +46,16 @@ class PartitionScript {
         try cluster.run(until: "node 1 leads") { partition(on: 1)?.leadership != nil }
     }
 
-    func move(to replicas: [Int32]) throws {
+    func beginMove(to replicas: [Int32]) throws {
         let request = AlterPartitionReassignmentsRequest.with {
             $0.topics = [.with { ($0.name, $0.partitions) = ("kv", [.with { $0.replicas = replicas }]) }]
         }
         let response: AlterPartitionReassignmentsResponse = try cluster.send(request, version: 0)
         try #require(response.responses.flatMap(\.partitions).map(\.errorCode) == [.none])
+    }
+
+    func move(to replicas: [Int32]) throws {
+        try beginMove(to: replicas)
         try cluster.run(until: "the reassignment completes") {
             partition(on: 1)?.replica.configuration.voters.map(\.node.rawValue) == replicas
                 && cluster.members[1]?.cores[0].gateway.metadata.moves.isEmpty == true
