@@ -26,6 +26,8 @@ final class ClusterFixture {
     var isolated: Set<Int32> = []
     /// The disks of the nodes that were stopped.
     private(set) var disks: [Int32: SimulatedDisk] = [:]
+    /// How many empty frames were sent to each node, whether it got them or not.
+    private(set) var heartbeatsSent: [Int32: Int] = [:]
     private let voters: [VoterID]
     private let configure: (inout NodeConfiguration) -> Void
     private let network = Network()
@@ -92,6 +94,7 @@ final class ClusterFixture {
     @discardableResult
     func deliver() -> Bool {
         let frames = network.take()
+        for (frame, _, receiver) in frames where frame.notes.isEmpty && frame.messages.isEmpty { heartbeatsSent[receiver, default: 0] += 1 }
         for (frame, sender, receiver) in frames where !isolated.contains(sender) && !isolated.contains(receiver) && members[sender] != nil {
             members[receiver]?.node.receive(frame, from: NodeID(sender))
         }
