@@ -17,7 +17,7 @@ public enum FeatureLevel {
     /// - 8: partitions have a part in the archive.
     /// - 9: that part can be compacted.
     /// - 10: pending transactional offsets keep the order in which they were written; partitions evict producers by offset; the
-    ///   carrying over of level 7 ends.
+    ///   carrying over of level 7 ends. Partitions keep older aborted transactions in indexes next to their segments.
     public static let known: ClosedRange<Int16> = 1...10
     /// The one that transactions come with.
     public static let transactions: Int16 = 3

@@ -84,6 +84,10 @@ public enum Mutant: String, CaseIterable, Sendable {
     case undecidedRead
     /// Who reads committed records is not told which transactions were aborted.
     case abortedNotTold
+    /// A read ignores the segments' indexes of aborted transactions.
+    case abortIndexIgnored
+    /// An aborted transaction that continues past the end of an archived object is not listed again after it was left to the indexes.
+    case archivedAbortsForgotten
     /// A partition writes the outcome of a transaction each time it is told.
     case markerWrittenTwice
     /// A batch that comes after its transaction has ended begins another.

@@ -236,6 +236,10 @@ extension Simulation {
             profile.producePause = .milliseconds(50)
             profile.traffic.isArchived = true
             profile.traffic.keyedProducers = 6
+        case .abortIndexIgnored, .archivedAbortsForgotten:
+            quiet(&profile, nodes: 1)
+            (profile.traffic.transactors, profile.limits.recordLog.abortedPerSegment) = (3, 1)
+            profile.traffic.isArchived = mutant == .archivedAbortsForgotten
         case .newestRecordCleaned, .cleanedOffsetsMove: profile.traffic.keyedProducers = 3
         case .undecidedRead, .abortedNotTold, .markerWrittenTwice, .lateTransactionalBatchTaken, .fencedProducerHeard, .outcomeForgotten,
             .offsetsCountEarly:

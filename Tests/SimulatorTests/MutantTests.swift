@@ -13,7 +13,7 @@ import Testing
         .sessionChangeForgotten, .sessionRecordsKeptBack, .fullDiskAcknowledged, .skipGenerationFence, .zombieCommitAccepted,
         .memberDedupedByClientID, .expiryForgotten, .deletedGroupResurrects, .staticNotFenced, .expiryWhileMembers, .undecidedRead,
         .abortedNotTold, .markerWrittenTwice, .lateTransactionalBatchTaken, .offsetsCountEarly, .publishedTooEarly,
-        .healthIgnoresNodeState,
+        .healthIgnoresNodeState, .abortIndexIgnored, .archivedAbortsForgotten,
     ])
     func isCaughtWithinSixSeeds(mutant: Mutant) { expectCaught(mutant, seeds: 6) }
 

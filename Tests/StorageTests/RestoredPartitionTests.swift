@@ -58,6 +58,24 @@ import Testing
         }
     }
 
+    @Test func aRestoreLeavesAbortedTransactionsWithinOneObjectToThatObject() throws {
+        let store = MemoryStore()
+        // Producer 1 aborts within each object. Producer 2 aborts at the start of the next one.
+        for base in stride(from: 0, to: 40, by: 4) as StrideTo<Int64> {
+            let abort = ControlMarker.abort(coordinatorEpoch: 0)
+            try archive(
+                [
+                    marker(abort, base, by: 2, epoch: 1), batch(base + 1, by: 1, epoch: 1), marker(abort, base + 2, by: 1, epoch: 1),
+                    batch(base + 3, by: 2, epoch: 1),
+                ], epoch: 1, in: store)
+        }
+        let made = try RestoredPartition(place, in: store, epoch: 2, at: 0, abortedMax: 1)
+        let transactions = try #require(RestoredPartition(decoding: made.encoded)).snapshot.image.transactions
+        #expect(transactions.indexedBelow == 36)
+        #expect(transactions.aborted.filter { $0.producerID == 1 }.map(\.firstOffset) == [37])
+        #expect(transactions.aborted.filter { $0.producerID == 2 }.map(\.firstOffset) == Array(stride(from: 3, to: 40, by: 4)))
+    }
+
     /// The store's response for offsets 5 to 11 was lost, so the leader never logged that object. Records below 10 were deleted before its next upload.
     @Test(arguments: [nil, Mutant.leftoversRestored])
     func anObjectThatWasNeverLoggedCostsNoRecords(mutant: Mutant?) throws {

@@ -9,9 +9,9 @@ public struct RecordLogLimits: Sendable {
     /// Idempotent producers whose last batches a partition remembers in order to detect duplicates. At the limit it forgets the eighth of
     /// them that wrote least recently.
     public var producersMax = 10_000
-    /// Aborted transactions with records in one partition: what consumers must be told of them is kept in memory, 32 bytes each. Beyond it no other begins there
-    /// until retention or compaction has removed some.
-    public var abortedTransactionsMax = 500_000
+    /// Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older ones in an index
+    /// next to each segment.
+    public var abortedPerSegment = 10_000
 
     /// Time between two looks for segments that retention takes (Kafka: `log.retention.check.interval.ms`). On a disk below its reserve they are looked
     /// for every ten seconds.

@@ -17,7 +17,6 @@ extension ErrorCode {
             case .staleProducerEpoch: .invalidProducerEpoch
             case .transactionUnknown, .invalidTransactionState: .invalidTxnState
             case .outcomeAwaited: .concurrentTransactions
-            case .tooManyAborted: .policyViolation
             // Retriable for every producer; THROTTLING_QUOTA_EXCEEDED would say more, but old ones give up on it. A consumer gives up at both, and
             // looks for the leader again instead.
             case .overloaded, .noMajority, .earlierBatchAwaited: api == .produce ? .notEnoughReplicas : .notLeaderOrFollower

@@ -85,6 +85,7 @@ public final class ArchiveCleaning: Sendable {
     }
 
     private func learn(_ batches: [RecordBatch], _ state: inout State) throws(RecordsError) {
+        state.cleaner.alsoAborted = AbortedRanges(try AbortScanner.spans(in: batches))
         state.toLearn.removeFirst()
         for batch in batches {
             guard let end = try state.cleaner.learn(batch) else { continue }
@@ -100,6 +101,7 @@ public final class ArchiveCleaning: Sendable {
     }
 
     private func clean(_ batches: [RecordBatch], _ state: inout State) throws(RecordsError) {
+        state.cleaner.alsoAborted = AbortedRanges(try AbortScanner.spans(in: batches))
         let segment = state.toClean.removeFirst()
         var draft = state.draft.take() ?? Draft(offsets: segment.baseOffset..<segment.endOffset)
         draft.differs = draft.offsets.lowerBound < segment.baseOffset

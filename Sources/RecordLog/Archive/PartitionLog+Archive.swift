@@ -22,6 +22,11 @@ extension PartitionLog {
         for search in copy.searches { adopt(search) }
     }
 
+    /// Whether a segment of the copy has been replaced by its next generation since.
+    public func hasRewritten(_ copy: LogCopy) -> Bool {
+        copy.searches.lazy.flatMap(\.segments).contains { $0.endOffset > startOffset && segment($0.id) == nil }
+    }
+
     /// About how many bytes stand from an offset on.
     public func byteCount(from offset: Int64) -> Int64 {
         var sum: Int64 = 0

@@ -40,7 +40,7 @@ public struct CheckpointJob: Sendable {
             if isFirst, let parent = directory.lastIndex(of: "/").map({ directory[..<$0] }) { try disk.syncDirectory(String(parent)) }
             result.isDurable = true
             for segment in obsolete {
-                for name in [SegmentFiles.log(segment), SegmentFiles.index(segment)] { try disk.removeIfThere("\(directory)/\(name)") }
+                for name in SegmentFiles.all(segment) { try disk.removeIfThere("\(directory)/\(name)") }
                 result.removed.append(segment)
             }
         } catch {

@@ -7,6 +7,11 @@ public struct AbortedRanges: Sendable {
 
     public init() {}
 
+    /// - Parameter spans: in the order of their markers.
+    public init(_ spans: some Sequence<AbortedSpan>) {
+        for span in spans { add(producer: span.producerID, span.firstOffset...span.markerOffset) }
+    }
+
     /// Those of one producer come in ascending order.
     public mutating func add(producer: Int64, _ offsets: ClosedRange<Int64>) { ranges[producer, default: []].append(offsets) }
 

@@ -11,15 +11,19 @@ struct BatchCleaner {
     private var keys: KeyOffsets
     /// Producers with records of a transaction whose marker has not come yet.
     private var writing: Set<Int64> = []
+    /// Aborted transactions that the rules may not list: those within the archived object whose batches come next.
+    var alsoAborted = AbortedRanges()
 
     init(_ rules: CleaningRules, cleanedUpTo: Int64, mutant: Mutant?) {
         (self.rules, self.cleanedUpTo, self.mutant) = (rules, cleanedUpTo, mutant)
         keys = KeyOffsets(bytesMax: rules.keyBytesMax)
     }
 
+    private func isAborted(_ batch: RecordBatchHeader) -> Bool { rules.aborted.contains(batch) || alsoAborted.contains(batch) }
+
     /// - Returns: the offset of the first record for whose key there was no memory: this cleaning ends there. Nil if all were learned.
     mutating func learn(_ batch: RecordBatch) throws(RecordsError) -> Int64? {
-        guard batch.header.nextOffset > cleanedUpTo, !batch.header.isControl, !rules.aborted.contains(batch.header) else { return nil }
+        guard batch.header.nextOffset > cleanedUpTo, !batch.header.isControl, !isAborted(batch.header) else { return nil }
         var end: Int64?
         try batch.forEachRecord(limit: rules.batchBytesMax) { record in
             guard record.offset >= cleanedUpTo, let key = record.key, !keys.note(key, at: record.offset) else { return true }
@@ -34,7 +38,7 @@ struct BatchCleaner {
         // A marker's time begins when its transaction has no records here any more.
         let endsRecords = batch.header.isControl && writing.remove(batch.header.producerID) != nil
         if batch.header.isTransactional, !batch.header.isControl { writing.insert(batch.header.producerID) }
-        if rules.aborted.contains(batch.header) { return nil }
+        if isAborted(batch.header) { return nil }
         let (horizon, overflow) = rules.now.addingReportingOverflow(rules.tombstoneMilliseconds)
         let tombstonesGo = batch.header.hasDeleteHorizon && rules.now > batch.header.baseTimestamp
         return try batch.cleaned(limit: rules.batchBytesMax, horizon: endsRecords ? nil : overflow ? .max : horizon) { record in

@@ -42,7 +42,7 @@ public struct InstallJob: Sendable {
                 let target = SegmentID(baseOffset: base.baseOffset, generation: generation)
                 try disk.rename("\(stage)/\(SegmentFiles.log(base))", to: path(SegmentFiles.log(target)))
                 // What an index from elsewhere says is not known to be about this file.
-                try disk.removeIfThere(path(SegmentFiles.index(target)))
+                for name in SegmentFiles.indexes(target) { try disk.removeIfThere(path(name)) }
             }
             if mutant != .installNotSynced {
                 if !moves.isEmpty { try disk.syncDirectory(directory) }
@@ -63,7 +63,7 @@ public struct InstallJob: Sendable {
 
     private func cleanUp(_ result: inout InstallResult) throws(DiskError) {
         for base in obsolete {
-            for name in [SegmentFiles.log(base), SegmentFiles.index(base)] { try disk.removeIfThere(path(name)) }
+            for name in SegmentFiles.all(base) { try disk.removeIfThere(path(name)) }
             result.removed.append(base)
         }
         try disk.removeAll(of: stage)

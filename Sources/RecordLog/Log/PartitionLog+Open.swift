@@ -128,10 +128,7 @@ extension PartitionLog {
     /// Deletes files of ours that the manifest does not name.
     private func removeLeftovers(_ names: [String]) throws(RecordLogError) {
         var kept: Set<String> = [SegmentFiles.manifest]
-        for segment in segments {
-            kept.insert(SegmentFiles.log(segment.id))
-            kept.insert(SegmentFiles.index(segment.id))
-        }
+        for segment in segments { kept.formUnion(SegmentFiles.all(segment.id)) }
         for name in names where SegmentFiles.isOurs(name) && !kept.contains(name) {
             try onDisk { () throws(DiskError) in try disk.remove(path(name)) }
         }

@@ -50,15 +50,21 @@ extension SimulatedWorld {
         return topic
     }
 
-    static func transactionalTopic(after last: TopicRecord, on nodes: [NodeID], using chance: inout SeededRandom) -> TopicRecord {
+    static func transactionalTopic(
+        _ profile: Profile, after last: TopicRecord, on nodes: [NodeID], using chance: inout SeededRandom
+    ) -> TopicRecord {
         let first = last.partitions[0].group.rawValue + 1
-        return TopicRecord(
+        var topic = TopicRecord(
             name: "transactional", id: KafkaUUID.random(using: &chance),
             partitions: (0..<2).map { PartitionRecord(group: GroupID(first + $0), replicas: nodes) },
             configs: [
                 "segment.bytes": "\([500, 3000, 1 << 20].randomElement(using: &chance) ?? 500)",
                 "message.timestamp.after.max.ms": "\(Int64.max)",
             ])
+        if profile.traffic.isArchived, LateReader.isNeeded(profile) {
+            (topic.configs["remote.storage.enable"], topic.configs["local.retention.bytes"]) = ("true", "2000")
+        }
+        return topic
     }
 
     /// Of all topics, in order of their groups.
@@ -141,6 +147,7 @@ extension SimulatedWorld {
                 }
             }
             for group in groups { add { CommittedReader(index: $0, group: group, random: $1) } }
+            for group in groups where LateReader.isNeeded(profile) { add { LateReader(index: $0, group: group, random: $1) } }
         }
         for _ in 0..<profile.traffic.idempotentProducers {
             add { IdempotentProducer(index: $0, places: places, nodes: nodes, batchesMax: Self.wireBatchesMax, random: $1) }

@@ -78,6 +78,7 @@ final class SimulatedWorld {
         if seed % 5 == 2 { profile.traffic.isArchived = true }
         profile.hasBitRot = seed % 6 == 3 && lost == nil
         SickDisks.adjust(&profile, isOn: seed % 9 == 5 && mutant == nil && lost == nil)
+        if mutant == nil, seed % 4 != 0 { LateReader.adjust(&profile, seed: seed) }
         adjust(&profile)
         if profile.hasBitRot, profile.nodes > 2 {
             // With a second bad disk, the last healthy copy of a record could go.
@@ -114,7 +115,8 @@ final class SimulatedWorld {
         compacted =
             lost.map { $0.restored($0.compacted, using: &identity) }
             ?? Self.compactedTopic(profile, after: topics, on: everybody, using: &chance)
-        transactional = profile.traffic.transactors > 0 ? Self.transactionalTopic(after: compacted, on: everybody, using: &chance) : nil
+        transactional =
+            profile.traffic.transactors > 0 ? Self.transactionalTopic(profile, after: compacted, on: everybody, using: &chance) : nil
         let voters = everybody.map { VoterID(node: $0, directory: identity.next()) }
         self.random = random
         for index in 0..<profile.nodes {

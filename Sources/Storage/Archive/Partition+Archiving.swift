@@ -155,11 +155,7 @@ extension Partition {
                 if archiving.backoff.trouble != nil { archiving.mustTidy = true }
                 archiving.backoff.succeeded()
                 archiving.waitsSince = nil
-                archiving.isBusy = true
-                proposeQuietly(.noteArchived(segment)) { [self] in
-                    archiving.isBusy = false
-                    done()
-                }
+                noteArchived(segment, from: copy, epoch, done)
             case .failure(let error):
                 noteArchiving(error)
                 done()
@@ -167,12 +163,35 @@ extension Partition {
         }
     }
 
+    /// Logs an uploaded object.
+    private func noteArchived(_ segment: ArchivedSegment, from copy: LogCopy, _ epoch: Int32, _ done: @escaping () -> Void) {
+        archiving.isBusy = true
+        let finish = { [self] in
+            archiving.isBusy = false
+            done()
+        }
+        abortIndexes.collect(crossingEndOf: segment) { [self] aborted in
+            guard leadership?.epoch == epoch, !isRemoved else { return done() }
+            switch aborted {
+            case .success where image.transactions.indexedBelow > segment.baseOffset && log.hasRewritten(copy):
+                // After a compaction, the indexes no longer list aborted records that the object still has. It is uploaded again.
+                archiving.mustTidy = true
+                finish()
+            case .success(let aborted): proposeQuietly(.noteArchived(segment, aborted: aborted), done: finish)
+            case .failure(let error):
+                noteArchiving(StorageError(error))
+                finish()
+            }
+        }
+    }
+
     /// Has the partition begin with what the archive has of it.
     private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
         let (place, now, mutant, level) = (settings.place, environment.clock.wallTime.milliseconds, mutant, replica.featureLevel)
+        let abortedMax = level >= PartitionImage.abortIndexLevel ? limits.recordLog.abortedPerSegment : .max
         replica.offCore(on: environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
             do throws(StorageError) {
-                let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, mutant: mutant)
+                let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, abortedMax: abortedMax, mutant: mutant)
                 let needed = restored.snapshot.image.featureLevel
                 guard needed <= level else {
                     throw .archiveUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)")

@@ -13,7 +13,10 @@ struct RestoredPartition {
     /// - Parameters:
     ///   - epoch: of the leader that restores it.
     ///   - now: milliseconds since the epoch.
-    init(_ place: ArchivePlace, in store: any ObjectStore, epoch: Int32, at now: Int64, mutant: Mutant? = nil) throws(StorageError) {
+    ///   - abortedMax: with this many aborted transactions in the image, those within one object are left to that object.
+    init(
+        _ place: ArchivePlace, in store: any ObjectStore, epoch: Int32, at now: Int64, abortedMax: Int = .max, mutant: Mutant? = nil
+    ) throws(StorageError) {
         var image = PartitionImage()
         var epochs = EpochTable()
         let names = try Self.names(place, in: store)
@@ -26,6 +29,7 @@ struct RestoredPartition {
             // What compaction has taken before the first batch may be of any earlier epoch.
             epochs.begin(name.generation == 0 ? label.firstEpoch : 0, at: name.baseOffset)
             if label.hasTransactions { try Self.noteTransactions(of: ColdSegments.object(label.segment, of: place, in: store), in: &image) }
+            if image.transactions.isDueForIndexing(perSegment: abortedMax) { image.indexAborted(nextAt: name.endOffset) }
             // Where within the segment it began is of no interest: later than it was is not too early for anybody.
             epochs.begin(label.lastEpoch, at: name.endOffset)
         }

@@ -18,8 +18,6 @@ public enum StorageError: Error, Equatable, Sendable {
     case outcomeAwaited
     /// The batch's transaction has ended, or it has none and its producer is in the middle of one.
     case invalidTransactionState
-    /// The partition has records of as many aborted transactions as may be. It takes others when retention or compaction has removed some.
-    case tooManyAborted
     /// Too much is proposed and not yet committed, or the disk is below its reserve: retriable.
     case overloaded
     /// The majority of the partition's replicas is gone: nobody can write. Retriable, may take long.

@@ -98,23 +98,41 @@ extension Partition {
         return cleanings.wantedUpTo > log.cleanedUpTo ? 2 : compaction.urgency(dirt, at: now)
     }
 
-    func cleaningRules(_ compaction: CompactionSettings, at now: WallTime, _ means: CleaningMeans) -> CleaningRules {
+    func cleaningRules(
+        _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime, _ means: CleaningMeans
+    ) -> CleaningRules {
         var rules = CleaningRules(
             now: now.milliseconds, tombstoneMilliseconds: compaction.tombstones,
             tombstonesGoBelow: mutant == .tombstonesGoAlone ? .max : image.cleanedUpTo, segmentBytes: settings.segmentBytes,
             keyBytesMax: means.keyBytesMax, freeBytesMin: means.freeBytesMin)
-        for transaction in image.transactions.aborted {
-            rules.aborted.add(producer: transaction.producerID, transaction.firstOffset...transaction.lastOffset)
-        }
+        rules.aborted = AbortedRanges(aborted.lazy.map(\.span))
         return rules
     }
 
     /// Cleans on a lane of its own.
     /// - Parameter done: called on this core when that has ended, however it did. The log has files to remove then.
     public func clean(at now: WallTime, _ means: CleaningMeans, done: @escaping () -> Void) {
-        guard let compaction = settings.compaction, let dirt = dirt(at: now),
-            let job = log.beginCleaning(upTo: dirt.end, cleaningRules(compaction, at: now, means))
-        else { return done() }
+        guard let dirt = dirt(at: now) else { return done() }
+        // The aborted transactions get as much memory as the keys. With more of them, the next compaction continues where this one ends.
+        let countMax = max(1, means.keyBytesMax / 128)
+        abortIndexes.collect(in: min(log.cleanedUpTo, dirt.end)..<dirt.end, countMax: countMax) { [self] found in
+            guard !isRemoved, !replica.isFetchingSnapshot, let compaction = settings.compaction else { return done() }
+            switch found {
+            case .success((let aborted, let end)):
+                guard let job = log.beginCleaning(upTo: end, cleaningRules(compaction, aborted: aborted, at: now, means)) else {
+                    return done()
+                }
+                run(job, at: now, done: done)
+            case .failure(let error):
+                // A segment that retention deleted meanwhile is no fault.
+                if case .disk(let disk) = error, disk.kind == .notFound { return done() }
+                note(error)
+                done()
+            }
+        }
+    }
+
+    private func run(_ job: CleaningJob, at now: WallTime, done: @escaping () -> Void) {
         replica.offCore(on: environment.cleaningLane) {
             job.run()
         } done: { [self] result in

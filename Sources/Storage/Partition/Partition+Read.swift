@@ -16,7 +16,7 @@ extension Partition {
             var outcome = try admit(request)
             guard wantsRecords(request, outcome) else { return done(.success(outcome)) }
             if let found = try recordsInMemory(request) {
-                outcome.take(found, request, image.transactions, mutant)
+                outcome.take(found, request, image.transactions, [], mutant)
                 return done(.success(outcome))
             }
             readFromDisk(request, mayRepeat: true, done)
@@ -57,9 +57,13 @@ extension Partition {
             && request.offset < end(request.committedOnly) && (request.bytesMax > 0 || request.atLeastOneBatch)
     }
 
+    private func needsAbortIndex(_ request: ReadRequest) -> Bool {
+        request.committedOnly && request.offset < image.transactions.indexedBelow && mutant != .abortIndexIgnored
+    }
+
     /// - Returns: nil if they are to come from a file.
     private func recordsInMemory(_ request: ReadRequest) throws(StorageError) -> FoundRecords? {
-        if request.sparesMemory || request.offset < log.startOffset { return nil }
+        if request.sparesMemory || request.offset < log.startOffset || needsAbortIndex(request) { return nil }
         do throws(RecordLogError) {
             let read = try log.readInMemory(
                 from: request.offset, upTo: end(request.committedOnly), maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch)
@@ -75,7 +79,7 @@ extension Partition {
     ) {
         guard let segment = coldSegment(holding: request.offset) else {
             let search = log.search(from: request.offset, recentFrom: recentAppends.first(at: environment.clock.now))
-            return read(request, by: search, mayRepeat: mayRepeat, done)
+            return read(request, by: search, in: nil, mayRepeat: mayRepeat, done)
         }
         if !request.waitsForArchive, cold.sendFor(segment, of: self) {
             var outcome = emptyOutcome
@@ -88,7 +92,7 @@ extension Partition {
             switch copy {
             case .failure(let error): done(.failure(error))
             case .success(let copy):
-                read(request, by: search(in: copy), mayRepeat: false, done)
+                read(request, by: search(in: copy), in: copy, mayRepeat: false, done)
                 // Who is in the midst of it will want the next one.
                 if request.offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4, segment.endOffset < log.startOffset,
                     let next = image.archive.segment(after: segment)
@@ -107,20 +111,30 @@ extension Partition {
     /// Whether the record at an offset is on its way from the archive.
     func awaitsArchive(at offset: Int64) -> Bool { coldSegment(holding: offset).map { cold.isAwaited($0, of: self) } ?? false }
 
+    /// - Parameter copy: the downloaded object that `search` reads; nil for a local segment.
     private func read(
-        _ request: ReadRequest, by search: LogSearch, mayRepeat: Bool, _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void
+        _ request: ReadRequest, by search: LogSearch, in copy: ColdSegment?, mayRepeat: Bool,
+        _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void
     ) {
         let end = end(request.committedOnly)
         // As they are now: what is read may be of segments that are compacted meanwhile, and then the aborted ones are forgotten.
         let transactions = image.transactions
-        run(search) { search throws(RecordLogError) in
-            try FoundRecords(
-                search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch))
-        } done: { [self] found in
+        func readRecords(_ index: Result<[AbortedSpan], RecordLogError>) {
+            let indexed: [AbortedSpan]
+            do throws(RecordLogError) { indexed = try index.get() } catch { return finish(.failure(error), []) }
+            run(search) { search throws(RecordLogError) in
+                try FoundRecords(
+                    search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch))
+            } done: {
+                finish($0, indexed)
+            }
+        }
+        func finish(_ found: Result<FoundRecords, RecordLogError>, _ indexed: [AbortedSpan]) {
             do throws(StorageError) {
                 var outcome = try admit(request)
                 switch found {
-                case .success(let found): if wantsRecords(request, outcome) { outcome.take(found, request, transactions, mutant) }
+                case .success(let found):
+                    if wantsRecords(request, outcome) { outcome.take(found, request, transactions, indexed, mutant) }
                 case .failure where mayRepeat: return readFromDisk(request, mayRepeat: false, done)
                 case .failure(let error):
                     let lost = log.damage.first { $0.hasNoHealthyCopy && $0.offsets.contains(request.offset) }
@@ -131,6 +145,10 @@ extension Partition {
                 done(.failure(error))
             }
         }
+        guard needsAbortIndex(request) else { return readRecords(.success([])) }
+        if let copy { return abortIndexes.find(in: copy) { readRecords($0.map(\.spans)) } }
+        guard let file = log.abortIndexFile(at: request.offset) else { return readRecords(.success([])) }
+        abortIndexes.find(file) { readRecords($0.map(\.spans)) }
     }
 
     /// Tells a fetcher whose last record is of an epoch that ended earlier here (KIP-320 with KIP-595).
@@ -157,11 +175,11 @@ private struct FoundRecords: Sendable {
 
 extension ReadOutcome {
     fileprivate mutating func take(
-        _ found: FoundRecords, _ request: ReadRequest, _ transactions: PartitionTransactions, _ mutant: Mutant?
+        _ found: FoundRecords, _ request: ReadRequest, _ transactions: PartitionTransactions, _ indexed: [AbortedSpan], _ mutant: Mutant?
     ) {
         records = found.records
         guard request.committedOnly, found.nextOffset > request.offset, mutant != .abortedNotTold else { return }
-        aborted = transactions.aborted(in: request.offset..<found.nextOffset)
+        aborted = transactions.aborted(in: request.offset..<found.nextOffset, with: indexed)
     }
 }
 

@@ -32,7 +32,7 @@ extension Partition: StateMachine {
             case .batch(let bytes): batches.append(bytes, entry)
             case .endTransaction(let serial, let marker): batches.append(marker, entry, outcome: serial)
             case .advanceLogStart, .expireProducers, .noteArrival, .noteCleaned, .noteArchived, .advanceLocalStart, .notePublished,
-                .replaceArchived, .noteArchiveCleaned, .leaveArchive, .evictProducers, .rollSegment:
+                .replaceArchived, .noteArchiveCleaned, .leaveArchive, .evictProducers, .rollSegment, .indexAborted:
                 guard flush(&batches, upTo: position, &noted) else { return noted }
                 replay(content, entry)
                 noted = position + 1
@@ -46,6 +46,7 @@ extension Partition: StateMachine {
         if leadership?.rolls.isDue(for: log) == true, replica.featureLevel >= SharedRolls.featureLevel, !replica.members.isEmpty {
             proposeQuietly(.rollSegment)
         }
+        if leadership != nil { abortIndexes.proposeIfDue() }
         return noted
     }
 
@@ -161,12 +162,14 @@ extension Partition: StateMachine {
             image.expire(before: before)
         case .evictProducers(let offset): image.evictProducers(below: offset)
         case .rollSegment: log.closeLastSegment(ifStartingBelow: .max)
+        case .indexAborted: abortIndexes.replay()
         case .noteCleaned(let offset):
             image.cleanedUpTo = max(image.cleanedUpTo, offset)
             if image.transactions.aborted.first.map({ $0.lastOffset < image.cleanedUpTo }) ?? false { snapshotOnlyThrough = entry.index }
             image.transactions.forgetAborted(below: image.cleanedUpTo)
             image.featureLevel = max(image.featureLevel, PartitionImage.compactionLevel)
-        case .noteArchived(let segment):
+        case .noteArchived(let segment, let aborted):
+            image.transactions.keep(aborted)
             image.archive.append(segment, logStart: logStart)
             image.featureLevel = max(image.featureLevel, segment.featureLevel)
         case .replaceArchived(let segment):

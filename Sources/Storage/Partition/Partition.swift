@@ -30,6 +30,7 @@ public final class Partition {
     let finishedSearch = FinishedSearch()
     var refusedBeginnings = RefusedBeginnings()
     var archiving = Archiving()
+    private(set) lazy var abortIndexes = AbortIndexes(of: self)
     /// Shared by all partitions of the core.
     var cold = ColdSegments()
     /// Set once, right after the replica was added to its core; unowned because the replica owns this.

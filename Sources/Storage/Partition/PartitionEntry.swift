@@ -19,7 +19,8 @@ public enum PartitionEntry: Equatable, Sendable {
     /// A transaction has ended: its marker, which goes into the log, and the outcome's serial number. Since ``PartitionImage/transactionLevel``.
     case endTransaction(serial: UInt64, ByteBuffer)
     /// A piece of the log stands in the archive. Since ``PartitionImage/archiveLevel``.
-    case noteArchived(ArchivedSegment)
+    /// `aborted` are the transactions that continue past its end. They are logged from ``PartitionImage/abortIndexLevel`` on.
+    case noteArchived(ArchivedSegment, aborted: [AbortedSpan] = [])
     /// Records below the offset stand in the archive alone. Since ``PartitionImage/archiveLevel``.
     case advanceLocalStart(Int64)
     /// The partition begins with what an earlier cluster has archived of it: a `RestoredPartition`. Since ``PartitionImage/archiveLevel``.
@@ -36,6 +37,9 @@ public enum PartitionEntry: Equatable, Sendable {
     case evictProducers(below: Int64)
     /// The next batch starts a new segment: see `SharedRolls`. Since feature level 10.
     case rollSegment
+    /// The next batch starts a new segment, and the transactions that were aborted before the previous such entry leave the image: see `AbortIndexes`.
+    /// Since ``PartitionImage/abortIndexLevel``.
+    case indexAborted
 
     private static let version: UInt8 = 1
     /// A time of arrival stands in the log as an expiry of producers so long ago that it concerns none: nodes of the first release read no other kind.
@@ -54,6 +58,7 @@ public enum PartitionEntry: Equatable, Sendable {
         case leaveArchive = 11
         case evictProducers = 12
         case rollSegment = 13
+        case indexAborted = 14
 
         /// More follows than a number.
         var isLong: Bool { self == .endTransaction || self == .noteArchived || self == .restore || self == .replaceArchived }
@@ -75,12 +80,13 @@ public enum PartitionEntry: Equatable, Sendable {
         case .noteCleaned(let offset): Self.encode(.noteCleaned, offset)
         case .noteArrival(let time): Self.encode(.expireProducers, Self.arrivalEpoch + time)
         case .endTransaction(let serial, let marker): Self.encode(.endTransaction, Int64(bitPattern: serial), marker)
-        case .noteArchived(let segment): Self.encode(.noteArchived, Int64(segment.generation), segment.encoded)
+        case .noteArchived(let segment, let aborted): Self.encode(.noteArchived, Int64(segment.generation), Self.encode(segment, aborted))
         case .replaceArchived(let segment): Self.encode(.replaceArchived, Int64(segment.generation), segment.encoded)
         case .noteArchiveCleaned(let offset): Self.encode(.noteArchiveCleaned, offset)
         case .leaveArchive: Self.encode(.leaveArchive, 0)
         case .evictProducers(let offset): Self.encode(.evictProducers, offset)
         case .rollSegment: Self.encode(.rollSegment, 0)
+        case .indexAborted: Self.encode(.indexAborted, 0)
         case .restore(let partition): Self.encode(.restore, 0, partition)
         case .advanceLocalStart(let offset): Self.encode(.advanceLocalStart, offset)
         case .notePublished(let offset): Self.encode(.notePublished, offset)
@@ -102,15 +108,21 @@ public enum PartitionEntry: Equatable, Sendable {
         switch kind {
         case .endTransaction: self = .endTransaction(serial: UInt64(bitPattern: value), rest)
         case .noteArchived, .replaceArchived:
-            guard var segment = ArchivedSegment(reading: &rest, compacted: false), rest.readableBytes == 0,
-                let generation = UInt32(exactly: value)
-            else { return nil }
+            guard var segment = ArchivedSegment(reading: &rest, compacted: false), let generation = UInt32(exactly: value) else {
+                return nil
+            }
             segment.generation = generation
-            self = kind == .noteArchived ? .noteArchived(segment) : .replaceArchived(segment)
+            var aborted: [AbortedSpan] = []
+            while kind == .noteArchived, let (producer, first, marker) = rest.readMultipleIntegers(as: (Int64, Int64, Int64).self) {
+                aborted.append(AbortedSpan(producerID: producer, firstOffset: first, markerOffset: marker))
+            }
+            guard rest.readableBytes == 0 else { return nil }
+            self = kind == .noteArchived ? .noteArchived(segment, aborted: aborted) : .replaceArchived(segment)
         case .noteArchiveCleaned: self = .noteArchiveCleaned(upTo: value)
         case .leaveArchive: self = .leaveArchive
         case .evictProducers: self = .evictProducers(below: value)
         case .rollSegment: self = .rollSegment
+        case .indexAborted: self = .indexAborted
         case .restore: self = .restore(rest)
         case .advanceLocalStart: self = .advanceLocalStart(value)
         case .notePublished: self = .notePublished(to: value)
@@ -123,6 +135,12 @@ public enum PartitionEntry: Equatable, Sendable {
 
     /// Kind, version and a number.
     private static let commandBytes = 10
+
+    private static func encode(_ segment: ArchivedSegment, _ aborted: [AbortedSpan]) -> ByteBuffer {
+        var buffer = segment.encoded
+        for span in aborted { buffer.writeMultipleIntegers(span.producerID, span.firstOffset, span.markerOffset) }
+        return buffer
+    }
 
     private static func encode(_ kind: Kind, _ value: Int64, _ rest: ByteBuffer = ByteBuffer()) -> ByteBuffer {
         var buffer = ByteBuffer()

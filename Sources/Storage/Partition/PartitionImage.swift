@@ -43,6 +43,12 @@ public struct PartitionImage: Hashable, Sendable {
         featureLevel = max(featureLevel, Self.transactionLevel)
     }
 
+    /// See ``PartitionEntry/indexAborted``.
+    mutating func indexAborted(nextAt offset: Int64) {
+        transactions.index(nextAt: offset, archive: archive)
+        featureLevel = max(featureLevel, Self.abortIndexLevel)
+    }
+
     /// Forgets the producers whose newest record is older than `timestamp`, but for those with an open transaction: replay of a logged decision.
     mutating func expire(before timestamp: Int64) {
         producers = producers.filter { $0.value.lastTimestamp >= timestamp || $0.value.transactionStart != nil }
@@ -67,7 +73,10 @@ extension PartitionImage {
     public static let compactedArchiveLevel: Int16 = 9
     /// The feature level from which producers are evicted by offset. It adds nothing to the image.
     static let evictionLevel: Int16 = 10
-    private static let versions = FormatVersions(since: 1, compactionLevel, transactionLevel, archiveLevel, compactedArchiveLevel)
+    /// The feature level from which older aborted transactions are kept in the segments' indexes.
+    static let abortIndexLevel: Int16 = 10
+    private static let versions = FormatVersions(
+        since: 1, compactionLevel, transactionLevel, archiveLevel, compactedArchiveLevel, abortIndexLevel)
     /// Under this id stand ``arrivals``, each as a batch: nodes of the first release keep it as a producer that never comes back. Clients' ids begin at 0.
     private static let arrivalsID: Int64 = -2
 
@@ -95,7 +104,7 @@ extension PartitionImage {
             }
             if version >= 3 { buffer.writeMultipleIntegers(state.transactionStart ?? -1, state.outcomes, state.markerOffset) }
         }
-        if version >= 3 { transactions.encode(into: &buffer) }
+        if version >= 3 { transactions.encode(into: &buffer, indexed: version >= 6) }
         if version >= 4 {
             archive.encode(into: &buffer, compacted: version >= 5)
             buffer.writeInteger(publishedTo)
@@ -117,9 +126,8 @@ extension PartitionImage {
             producers[id] = state
         }
         if version >= 3 {
-            guard let transactions = PartitionTransactions(reading: &bytes, open: producers.values.compactMap(\.transactionStart)) else {
-                return nil
-            }
+            let open = producers.values.compactMap(\.transactionStart)
+            guard let transactions = PartitionTransactions(reading: &bytes, indexed: version >= 6, open: open) else { return nil }
             self.transactions = transactions
         }
         if version >= 4 {

@@ -208,6 +208,10 @@ extension LimitKeys {
         Bytes of the newest batches that a node keeps in memory for all its partitions. With many partitions, each is limited to \
         its share of this.
         """,
+        "limits.record-log.aborted-per-segment": """
+        Aborted transactions after which a partition starts a new segment. The partition keeps up to twice as many in memory, and the older \
+        ones in an index next to each segment.
+        """,
         "limits.record-log.producers-max": """
         Idempotent producers whose last batches a partition remembers in order to detect duplicates. At the limit it forgets the \
         eighth of them that wrote least recently.

@@ -34,6 +34,7 @@ enum LimitKeys {
         "limits.record-log.tail-bytes-max": .bytes(\.recordLog.tailBytesMax),
         "limits.record-log.node-tail-bytes-max": .bytes(\.recordLog.nodeTailBytesMax),
         "limits.record-log.search-bytes-max": .bytes(\.recordLog.searchBytesMax),
+        "limits.record-log.aborted-per-segment": .count(\.recordLog.abortedPerSegment),
         "limits.record-log.producers-max": .count(\.recordLog.producersMax),
         "limits.scrub.bytes-per-second": .bytes(\.scrub.bytesPerSecond),
         "limits.scrub.interval-ms": .duration(\.scrub.interval),

@@ -47,6 +47,7 @@ final class CommittedReader: SimulatedClient {
             switch error {
             case .notLeader, .unknownLeaderEpoch, .fencedLeaderEpoch, .outcomeUnknown, .noMajority, .endUnknown: link.forgetLeader()
             case .overloaded: break
+            case .archiveUnavailable where world.profile.traffic.isArchived: break
             case .corrupt where world.bitRot != nil: link.forgetLeader()
             default: world.fail(SimulationFailure(.safety, "group \(group): reader \(index) is told \(error)"))
             }
@@ -74,7 +75,7 @@ final class CommittedReader: SimulatedClient {
         isAtEnd = finishing && position == outcome.highWatermark && outcome.lastStableOffset == outcome.highWatermark
     }
 
-    private static func batches(_ bytes: ByteBuffer, _ group: GroupID) throws(SimulationFailure) -> [RecordBatch] {
+    static func batches(_ bytes: ByteBuffer, _ group: GroupID) throws(SimulationFailure) -> [RecordBatch] {
         do throws(RecordsError) {
             return try RecordBatch.all(in: bytes)
         } catch {
@@ -83,7 +84,7 @@ final class CommittedReader: SimulatedClient {
     }
 
     /// What an application gets of some batches.
-    private static func committed(
+    static func committed(
         _ batches: [RecordBatch], _ aborted: [(producer: Int64, from: Int64)], from position: inout Int64
     ) throws(SimulationFailure) -> [String] {
         var waiting = aborted.sorted { $0.from > $1.from }

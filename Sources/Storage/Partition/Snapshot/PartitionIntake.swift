@@ -14,6 +14,8 @@ final class PartitionIntake: SnapshotIntake {
     private(set) var stage: PartitionLog
     private var isSaving = false
     private var hasRecords = false
+    /// Abort markers in the stage's last segment.
+    private var abortMarkers = 0
     /// The other replicas compacted past this one while it was not a member. Its records may include values whose tombstones are gone, and aborted
     /// transactions that the snapshot no longer lists, so all records are fetched again.
     private let replacesRecords: Bool
@@ -90,6 +92,11 @@ final class PartitionIntake: SnapshotIntake {
             if mayHaveHoles { stage.beginWithHoles(at: min(needs.lowerBound, batches.first?.baseOffset ?? needs.lowerBound)) }
             if batches.isEmpty { stage.noteHole(upTo: needs.upperBound) } else { try stage.append(batches) }
             hasRecords = true
+            // As on the other replicas, this bounds the size of a segment's index of aborted transactions.
+            if abortMarkers >= partition.limits.recordLog.abortedPerSegment {
+                abortMarkers = 0
+                stage.closeLastSegment(ifStartingBelow: .max)
+            }
         } catch {
             if error.isDiskFull { throw .diskFull }
             partition.environment.crash("Raft group \(partition.group): \(error)")
@@ -108,6 +115,7 @@ final class PartitionIntake: SnapshotIntake {
             let batch: RecordBatch
             do throws(RecordsError) {
                 batch = try RecordBatch(parsing: rest)
+                if batch.header.isControl, batch.hasValidChecksum, case .abort = try batch.controlMarker() { abortMarkers += 1 }
             } catch {
                 throw .unusable("a batch cannot be decoded: \(error)")
             }

@@ -45,7 +45,6 @@ extension Partition {
         // It came late, and its transaction has ended since.
         guard transaction > known?.outcomes ?? 0 || mutant == .lateTransactionalBatchTaken else { throw .invalidTransactionState }
         guard known?.transactionStart == nil || mutant == .outcomeOvertaken else { throw .outcomeAwaited }
-        guard image.transactions.aborted.count < limits.recordLog.abortedTransactionsMax else { throw .tooManyAborted }
     }
 
     /// See ``StorageEngine/endTransaction(_:in:done:)``.

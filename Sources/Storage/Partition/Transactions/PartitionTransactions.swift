@@ -1,4 +1,5 @@
 import NIOCore
+import RecordLog
 
 /// A transaction without records for whoever reads committed ones.
 public struct AbortedTransaction: Hashable, Sendable {
@@ -10,14 +11,31 @@ public struct AbortedTransaction: Hashable, Sendable {
     var stableOffset: Int64
 }
 
-/// The transactions with records in a partition: those that are open, and those that were aborted and whose records are still there.
+extension AbortedTransaction {
+    /// An index does not know the last stable offset. Zero is a bound that always holds.
+    init(_ span: AbortedSpan) {
+        self.init(producerID: span.producerID, firstOffset: span.firstOffset, lastOffset: span.markerOffset, stableOffset: 0)
+    }
+
+    var span: AbortedSpan { AbortedSpan(producerID: producerID, firstOffset: firstOffset, markerOffset: lastOffset) }
+}
+
+/// The transactions with records in a partition: those that are open, and those that were aborted recently. `AbortIndexes` has the older ones.
 public struct PartitionTransactions: Hashable, Sendable {
     /// The first offset of each open one, ascending.
     private var open: [Int64] = []
     /// In the order in which they ended.
     public private(set) var aborted: [AbortedTransaction] = []
+    /// Transactions with markers below this offset are in the segments' indexes. ``aborted`` keeps only those that continue past the end of an
+    /// archived object, because a read of that object cannot find their markers.
+    private(set) var indexedBelow: Int64 = 0
+    /// The next value of ``indexedBelow``. The replicas started a segment at this offset. It is used one round later, when the transactions that were
+    /// open there have usually ended.
+    private(set) var nextIndexedBelow: Int64 = 0
 
     public init() {}
+
+    var usesIndexes: Bool { nextIndexedBelow > 0 }
 
     /// Nothing at this offset or beyond is decided; nil: all is.
     public var firstOpen: Int64? { open.first }
@@ -48,6 +66,41 @@ public struct PartitionTransactions: Hashable, Sendable {
         return found
     }
 
+    /// The same, together with those that indexes list.
+    func aborted(in offsets: Range<Int64>, with indexed: [AbortedSpan]) -> [AbortedTransaction] {
+        let wanted = indexed.filter { $0.firstOffset < offsets.upperBound && $0.markerOffset >= offsets.lowerBound }
+        return Self.merge(aborted(in: offsets), wanted)
+    }
+
+    /// A transaction that is listed twice keeps the lower first offset.
+    private static func merge(_ listed: [AbortedTransaction], _ spans: [AbortedSpan]) -> [AbortedTransaction] {
+        guard !spans.isEmpty else { return listed }
+        var merged: [AbortedTransaction] = []
+        let all = (listed + spans.map(AbortedTransaction.init)).sorted { ($0.lastOffset, $0.firstOffset) < ($1.lastOffset, $1.firstOffset) }
+        for transaction in all where merged.last?.lastOffset != transaction.lastOffset { merged.append(transaction) }
+        return merged
+    }
+
+    /// Whether enough transactions have been aborted to start another segment. The second condition works off a long list after an upgrade.
+    func isDueForIndexing(perSegment count: Int) -> Bool {
+        guard aborted.count >= count else { return false }
+        return aborted.count - firstAborted(endingAtOrAfter: nextIndexedBelow) >= count
+            || firstAborted(endingAtOrAfter: nextIndexedBelow) - firstAborted(endingAtOrAfter: indexedBelow) > 4 * count
+    }
+
+    /// Leaves the transactions below ``nextIndexedBelow`` to the indexes.
+    mutating func index(nextAt offset: Int64, archive: PartitionArchive) {
+        let limit = nextIndexedBelow
+        aborted.removeAll { transaction in
+            let objectEnd = archive.segment(holding: transaction.firstOffset)?.endOffset ?? .max
+            return transaction.lastOffset < limit && transaction.lastOffset < objectEnd
+        }
+        (indexedBelow, nextIndexedBelow) = (limit, offset)
+    }
+
+    /// Lists again transactions that continue past the end of a new archived object.
+    mutating func keep(_ spans: [AbortedSpan]) { aborted = Self.merge(aborted, spans) }
+
     /// Their records are gone.
     mutating func forgetAborted(below offset: Int64) { aborted.removeFirst(firstAborted(endingAtOrAfter: offset)) }
 
@@ -65,7 +118,8 @@ public struct PartitionTransactions: Hashable, Sendable {
 
 extension PartitionTransactions {
     /// Only the aborted ones: what is open stands with its producer.
-    func encode(into buffer: inout ByteBuffer) {
+    func encode(into buffer: inout ByteBuffer, indexed: Bool) {
+        if indexed { buffer.writeMultipleIntegers(indexedBelow, nextIndexedBelow) }
         buffer.writeInteger(UInt32(aborted.count))
         for transaction in aborted {
             buffer.writeMultipleIntegers(
@@ -74,7 +128,9 @@ extension PartitionTransactions {
     }
 
     /// nil if the bytes are none.
-    init?(reading bytes: inout ByteBuffer, open: some Sequence<Int64>) {
+    init?(reading bytes: inout ByteBuffer, indexed: Bool, open: some Sequence<Int64>) {
+        guard let limits = indexed ? bytes.readMultipleIntegers(as: (Int64, Int64).self) : (0, 0), limits.0 <= limits.1 else { return nil }
+        (indexedBelow, nextIndexedBelow) = limits
         guard let count = bytes.readInteger(as: UInt32.self), Int(count) * 32 <= bytes.readableBytes else { return nil }
         self.open = open.sorted()
         for _ in 0..<count {

@@ -1,0 +1,70 @@
+/// The offsets of one aborted transaction.
+public struct AbortedSpan: Hashable, Sendable {
+    public var producerID: Int64
+    /// Its first record, or its first record in the segment where the span was found.
+    public var firstOffset: Int64
+    /// Its abort marker.
+    public var markerOffset: Int64
+
+    public init(producerID: Int64, firstOffset: Int64, markerOffset: Int64) {
+        (self.producerID, self.firstOffset, self.markerOffset) = (producerID, firstOffset, markerOffset)
+    }
+}
+
+/// The aborted transactions that have records in one segment. It holds nothing that the log does not, so it can always be rebuilt.
+///
+/// The file, big-endian:
+///
+///     magic "MTXN" 4 | version 2 | baseOffset 8 | endOffset 8 | completeBelow 8
+///     count 4, each producerID 8, firstOffset 8, markerOffset 8 | CRC-32C of all before 4
+public struct AbortIndex: Hashable, Sendable {
+    /// The segment's offsets when the index was made. The active segment may have grown since.
+    let offsets: Range<Int64>
+    /// Transactions whose markers are at or after this offset may be missing, because they were still open. `Int64.max` if none was.
+    let completeBelow: Int64
+    /// In the order of their markers.
+    public let spans: [AbortedSpan]
+
+    private static let magic: UInt32 = 0x4D54_584E
+    private static let version: UInt16 = 1
+    private static let spanBytes = 24
+    static let fileBytesMax = 1 << 30
+
+    public init(offsets: Range<Int64>, completeBelow: Int64, spans: [AbortedSpan]) {
+        (self.offsets, self.completeBelow, self.spans) = (offsets, completeBelow, spans)
+    }
+
+    /// Whether it lists every aborted transaction that has records in `segment` and its marker below `limit`.
+    func covers(_ segment: Range<Int64>, markersBelow limit: Int64) -> Bool {
+        offsets.lowerBound == segment.lowerBound && offsets.upperBound >= min(segment.upperBound, limit) && completeBelow >= limit
+    }
+
+    var encoded: [UInt8] {
+        var writer = ByteWriter(capacity: 64 + spans.count * Self.spanBytes)
+        writer.write(Self.magic)
+        writer.write(Self.version)
+        for number in [offsets.lowerBound, offsets.upperBound, completeBelow] { writer.write(number) }
+        writer.write(UInt32(spans.count))
+        for span in spans {
+            writer.write(span.producerID)
+            writer.write(span.firstOffset)
+            writer.write(span.markerOffset)
+        }
+        return writer.finishedWithChecksum()
+    }
+
+    /// Nil if the bytes are damaged or have another version.
+    init?(decoding bytes: [UInt8]) {
+        guard var reader = ByteReader(checksummed: bytes), reader.read(UInt32.self) == Self.magic, reader.read(UInt16.self) == Self.version,
+            let base = reader.read(Int64.self), let end = reader.read(Int64.self), let complete = reader.read(Int64.self), base <= end,
+            let count = reader.read(UInt32.self), Int(count) * Self.spanBytes == reader.left
+        else { return nil }
+        var spans: [AbortedSpan] = []
+        spans.reserveCapacity(Int(count))
+        while let producer = reader.read(Int64.self), let first = reader.read(Int64.self), let marker = reader.read(Int64.self) {
+            guard first < marker else { return nil }
+            spans.append(AbortedSpan(producerID: producer, firstOffset: first, markerOffset: marker))
+        }
+        self.init(offsets: base..<end, completeBelow: complete, spans: spans)
+    }
+}

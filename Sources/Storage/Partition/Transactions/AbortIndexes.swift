@@ -1,0 +1,187 @@
+import Environment
+import RecordLog
+import Replication
+
+/// Keeps a partition's older aborted transactions in index files next to its segments, and looks them up there.
+///
+/// The image lists every aborted transaction whose marker is at or after ``PartitionTransactions/indexedBelow``. A complete answer is that list together
+/// with the indexes.
+final class AbortIndexes {
+    typealias Lookup = Result<AbortIndex, RecordLogError>
+
+    private unowned let partition: Partition
+    /// The lookups that wait for a rebuild, by the file's path.
+    private var waiting: [String: [(Lookup) -> Void]] = [:]
+    /// The last rebuilt index that could not be written. Without it, a full disk would make every fetch read a whole segment.
+    private var unsaved: (path: String, index: AbortIndex)?
+    /// Proposed entries and lookups that the next ``PartitionEntry/indexAborted`` must wait for.
+    private var holds = 0
+
+    init(of partition: Partition) { self.partition = partition }
+
+    // MARK: - Moving transactions from the image to the indexes
+
+    /// Called on the leader after it has applied entries.
+    func proposeIfDue() {
+        guard partition.image.transactions.isDueForIndexing(perSegment: partition.limits.recordLog.abortedPerSegment), holds == 0,
+            partition.replica.featureLevel >= PartitionImage.abortIndexLevel
+        else { return }
+        holds += 1
+        partition.proposeQuietly(.indexAborted) { [self] in holds -= 1 }
+    }
+
+    /// Replays ``PartitionEntry/indexAborted``.
+    func replay() {
+        let (before, log) = (partition.image.transactions, partition.log)
+        partition.image.indexAborted(nextAt: log.endOffset)
+        log.closeLastSegment(ifStartingBelow: .max)
+        let files = log.abortIndexFiles(startingIn: before.indexedBelow..<partition.image.transactions.indexedBelow)
+        guard !files.isEmpty else { return }
+        let (environment, end) = (partition.environment, log.endOffset)
+        environment.backgroundLane.run {
+            for file in files {
+                let isFinal = before.firstOpen ?? .max >= file.offsets.upperBound
+                let spans = before.aborted(in: file.offsets).map(\.span)
+                let index = AbortIndex(offsets: file.offsets, completeBelow: isFinal ? .max : end, spans: spans)
+                guard Self.save(index, to: file, environment) else { return }
+            }
+        }
+    }
+
+    /// Blocks.
+    /// - Returns: false if it failed. The index is then rebuilt when it is needed.
+    private static func save(_ index: AbortIndex, to file: AbortIndexFile, _ environment: any NodeEnvironment) -> Bool {
+        do throws(RecordLogError) {
+            try file.save(index)
+            return true
+        } catch {
+            environment.log(.warning, "cannot write the index of aborted transactions \(file.path): \(error)")
+            return false
+        }
+    }
+
+    // MARK: - Lookups
+
+    /// The index of one local segment, complete for the markers that the image has dropped by now.
+    func find(_ file: AbortIndexFile, done: @escaping (Lookup) -> Void) {
+        let limit = partition.image.transactions.indexedBelow
+        if let unsaved, unsaved.path == file.path, file.isServed(by: unsaved.index, markersBelow: limit) {
+            return done(.success(unsaved.index))
+        }
+        offCore(for: file.path) { () throws(RecordLogError) in
+            try file.load(markersBelow: limit)
+        } done: { [self] loaded in
+            switch loaded {
+            case .success(let index?): done(.success(index))
+            case .success(nil): rebuild(file, markersBelow: limit, done)
+            case .failure(let error): done(.failure(error))
+            }
+        }
+    }
+
+    /// The index of a downloaded object.
+    func find(in copy: ColdSegment, done: @escaping (Lookup) -> Void) {
+        offCore(for: partition.directory, { () throws(RecordLogError) in try copy.abortIndex() }, done: done)
+    }
+
+    /// The aborted transactions with local records in a range, as far as they are known now.
+    /// - Parameters:
+    ///   - countMax: the search stops after the segment in which it has found this many.
+    ///   - done: gets the transactions, and the end of the range that was searched.
+    func collect(
+        in offsets: Range<Int64>, countMax: Int = .max, done: @escaping (Result<([AbortedTransaction], end: Int64), RecordLogError>) -> Void
+    ) {
+        let (partition, listed) = (partition, partition.image.transactions)
+        var spans: [AbortedSpan] = []
+        func search(from offset: Int64) {
+            guard offset < min(offsets.upperBound, listed.indexedBelow), let file = partition.log.abortIndexFile(at: offset) else {
+                return done(.success((listed.aborted(in: offsets, with: spans), offsets.upperBound)))
+            }
+            guard spans.count < countMax else { return done(.success((listed.aborted(in: offsets, with: spans), offset))) }
+            find(file) { index in
+                switch index {
+                case .failure(let error): done(.failure(error))
+                case .success(let index):
+                    spans += index.spans
+                    search(from: file.offsets.upperBound)
+                }
+            }
+        }
+        search(from: offsets.lowerBound)
+    }
+
+    /// Finds the aborted transactions that have records in an uploaded object and their markers after it. The object alone does not reveal them.
+    /// - Parameter done: must propose them at once. Until then, nothing more leaves the image.
+    func collect(crossingEndOf object: ArchivedSegment, done: @escaping (Result<[AbortedSpan], RecordLogError>) -> Void) {
+        guard partition.image.transactions.usesIndexes, partition.mutant != .archivedAbortsForgotten else { return done(.success([])) }
+        holds += 1
+        collect(in: object.baseOffset..<object.endOffset) { [self] found in
+            done(found.map { aborted, _ in aborted.filter { $0.lastOffset >= object.endOffset }.map(\.span) })
+            holds -= 1
+        }
+    }
+
+    // MARK: - Rebuilding
+
+    private func rebuild(_ file: AbortIndexFile, markersBelow limit: Int64, _ done: @escaping (Lookup) -> Void) {
+        if waiting[file.path] != nil {
+            // The running rebuild may have started with a lower limit.
+            waiting[file.path]?.append { [self] index in
+                guard case .success(let found) = index, !file.isServed(by: found, markersBelow: limit) else { return done(index) }
+                rebuild(file, markersBelow: limit, done)
+            }
+            return
+        }
+        guard let build = AbortIndexBuild(file, of: partition.log, markersBelow: limit) else { return done(.failure(Self.gone(file.path))) }
+        partition.environment.log(.debug, "Raft group \(partition.group): rebuilding \(file.path)")
+        waiting[file.path] = [done]
+        run(build, for: file)
+    }
+
+    private func run(_ build: AbortIndexBuild, for file: AbortIndexFile) {
+        offCore(for: file.path) { () throws(RecordLogError) -> (AbortIndexBuild, AbortIndex?) in
+            var build = build
+            let index = try build.step()
+            return (build, index)
+        } done: { [self] step in
+            switch step {
+            case .success((let build, nil)): run(build, for: file)
+            case .success((_, let index?)): save(rebuilt: index, to: file)
+            case .failure(let error):
+                partition.log.noteDamage(error)
+                finish(file, .failure(error))
+            }
+        }
+    }
+
+    private func save(rebuilt index: AbortIndex, to file: AbortIndexFile) {
+        let environment = partition.environment
+        offCore(on: environment.backgroundLane, for: file.path) {
+            Self.save(index, to: file, environment)
+        } done: { [self] isSaved in
+            if case .success(false) = isSaved { unsaved = (file.path, index) }
+            finish(file, isSaved.map { _ in index })
+        }
+    }
+
+    private func finish(_ file: AbortIndexFile, _ index: Lookup) {
+        for done in waiting.removeValue(forKey: file.path) ?? [] { done(index) }
+    }
+
+    /// Runs blocking work on a worker thread. It fails if the partition is removed before or meanwhile.
+    private func offCore<Value: Sendable>(
+        on lane: (any Lane)? = nil, for path: String, _ work: @escaping @Sendable () throws(RecordLogError) -> Value,
+        done: @escaping (Result<Value, RecordLogError>) -> Void
+    ) {
+        guard !partition.isRemoved else { return done(.failure(Self.gone(path))) }
+        partition.replica.offCore(on: lane) {
+            Result(catching: work)
+        } done: { [partition] result in
+            withExtendedLifetime(partition) { done(partition.isRemoved ? .failure(Self.gone(path)) : result) }
+        }
+    }
+
+    private static func gone(_ path: String) -> RecordLogError {
+        .disk(DiskError(.notFound, operation: "look up aborted transactions in", path: path))
+    }
+}
