@@ -2,12 +2,14 @@
 
 import random
 import shutil
+import subprocess
 
 import pytest
 from confluent_kafka import Producer
 
 from adapters import Confluent, Java
 from harness.cluster import Cluster
+from harness.node import binary
 from harness.store import VARIABLES
 from harness.waiting import DEADLINE, until
 from test_archive import QUICK, archiving_cluster, wait_until_archived
@@ -64,6 +66,8 @@ def test_a_new_leader_rebuilds_lost_indexes(new_cluster):
     for node in cluster.nodes:
         until("each replica has indexes", lambda: len(list(node.directory.glob("data/partitions/*/*.txnindex"))) >= 5)
     check_consumers(cluster, committed)
+    dump = subprocess.run([binary(), "dump", "segment", next(node.directory.glob("data/partitions/*/*.txnindex"))], capture_output=True, text=True)
+    assert dump.returncode != 0 and "is an index, not a segment" in dump.stderr
     for node in cluster.nodes:
         for index in node.directory.glob("data/partitions/*/*.txnindex"):
             index.unlink()

@@ -11,11 +11,11 @@ public struct AbortedSpan: Hashable, Sendable {
     }
 }
 
-/// The aborted transactions that have records in one segment. It holds nothing that the log does not, so it can always be rebuilt.
+/// The aborted transactions that have records in one segment, and perhaps others that span it. It holds nothing that the log does not, so it can always be rebuilt.
 ///
 /// The file, big-endian:
 ///
-///     magic "MTXN" 4 | version 2 | baseOffset 8 | endOffset 8 | completeBelow 8
+///     magic "MTXN" 4 | version 2 | the file's path: count 2, bytes | baseOffset 8 | endOffset 8 | completeBelow 8
 ///     count 4, each producerID 8, firstOffset 8, markerOffset 8 | CRC-32C of all before 4
 public struct AbortIndex: Hashable, Sendable {
     /// The segment's offsets when the index was made. The active segment may have grown since.
@@ -39,10 +39,13 @@ public struct AbortIndex: Hashable, Sendable {
         offsets.lowerBound == segment.lowerBound && offsets.upperBound >= min(segment.upperBound, limit) && completeBelow >= limit
     }
 
-    var encoded: [UInt8] {
+    /// - Parameter path: below the data directory. It keeps a file that was copied from another partition or segment from being used.
+    func encoded(for path: String) -> [UInt8] {
         var writer = ByteWriter(capacity: 64 + spans.count * Self.spanBytes)
         writer.write(Self.magic)
         writer.write(Self.version)
+        writer.write(UInt16(path.utf8.count))
+        writer.write(path.utf8)
         for number in [offsets.lowerBound, offsets.upperBound, completeBelow] { writer.write(number) }
         writer.write(UInt32(spans.count))
         for span in spans {
@@ -53,9 +56,10 @@ public struct AbortIndex: Hashable, Sendable {
         return writer.finishedWithChecksum()
     }
 
-    /// Nil if the bytes are damaged or have another version.
-    init?(decoding bytes: [UInt8]) {
+    /// Nil if the bytes are damaged, have another version, or were written for another path.
+    init?(decoding bytes: [UInt8], for path: String) {
         guard var reader = ByteReader(checksummed: bytes), reader.read(UInt32.self) == Self.magic, reader.read(UInt16.self) == Self.version,
+            let length = reader.read(UInt16.self), reader.readBytes(Int(length))?.elementsEqual(path.utf8) == true,
             let base = reader.read(Int64.self), let end = reader.read(Int64.self), let complete = reader.read(Int64.self), base <= end,
             let count = reader.read(UInt32.self), Int(count) * Self.spanBytes == reader.left
         else { return nil }

@@ -21,7 +21,7 @@ public struct AbortIndexFile: Sendable {
     /// - Returns: nil if the file is missing, damaged or outdated.
     public func load(markersBelow limit: Int64) throws(RecordLogError) -> AbortIndex? {
         do throws(DiskError) {
-            let index = try disk.contents(path, max: AbortIndex.fileBytesMax).flatMap(AbortIndex.init(decoding:))
+            let index = try disk.contents(path, max: AbortIndex.fileBytesMax).flatMap { AbortIndex(decoding: $0, for: path) }
             return index.flatMap { isServed(by: $0, markersBelow: limit) ? $0 : nil }
         } catch {
             if error.kind == .notFound || error.isReadFailure { return nil }
@@ -34,7 +34,7 @@ public struct AbortIndexFile: Sendable {
     public func save(_ index: AbortIndex) throws(RecordLogError) {
         try onDisk { () throws(DiskError) in
             guard try disk.exists("\(directory)/\(SegmentFiles.log(segment))") else { return }
-            try disk.writeWhole(index.encoded, to: path, syncs: false)
+            try disk.writeWhole(index.encoded(for: path), to: path, syncs: false)
         }
     }
 }

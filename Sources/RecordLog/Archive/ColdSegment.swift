@@ -38,7 +38,7 @@ public struct ColdSegment: Sendable {
         guard object.label.hasTransactions else { return nil }
         do throws(RecordsError) {
             let spans = try AbortScanner.spans(in: RecordBatch.all(in: object.batches))
-            return spans.isEmpty ? nil : abortIndex(of: object.segment, spans).encoded
+            return spans.isEmpty ? nil : abortIndex(of: object.segment, spans).encoded(for: "")
         } catch {
             throw .corrupt(file: path, position: -1, offset: object.segment.baseOffset, reason: "\(error)")
         }
@@ -51,7 +51,7 @@ public struct ColdSegment: Sendable {
     /// The aborted transactions whose markers are in this object. Blocks.
     public func abortIndex() throws(RecordLogError) -> AbortIndex {
         guard let region = abortIndexRegion else { return Self.abortIndex(of: segment, []) }
-        guard let index = AbortIndex(decoding: Array(try region.readBytes().readableBytesView)) else {
+        guard let index = AbortIndex(decoding: Array(try region.readBytes().readableBytesView), for: "") else {
             throw .corrupt(
                 file: region.file.path, position: region.position, offset: segment.baseOffset,
                 reason: "the index of aborted transactions is damaged")

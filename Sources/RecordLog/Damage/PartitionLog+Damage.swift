@@ -20,6 +20,16 @@ extension PartitionLog {
         return true
     }
 
+    /// The offsets without a healthy copy in the segment that an error names, if any.
+    public func lostRecords(causing error: RecordLogError) -> Range<Int64>? {
+        segments.first { path(SegmentFiles.log($0.id)) == error.damagedFile }?.damage.first(where: \.hasNoHealthyCopy)?.offsets
+    }
+
+    /// Whether an error names a current segment that is known to be damaged.
+    public func isStillDamaged(by error: RecordLogError) -> Bool {
+        segments.contains { !$0.damage.isEmpty && path(SegmentFiles.log($0.id)) == error.damagedFile }
+    }
+
     func noteDamage(_ error: RecordLogError, in segment: Segment) {
         var offsets = segment.baseOffset..<segment.endOffset
         if case .corrupt(_, let position, let offset, _) = error, offsets.contains(offset) {

@@ -121,7 +121,11 @@ extension Partition {
         let transactions = image.transactions
         func readRecords(_ index: Result<[AbortedSpan], RecordLogError>) {
             let indexed: [AbortedSpan]
-            do throws(RecordLogError) { indexed = try index.get() } catch { return finish(.failure(error), []) }
+            do throws(RecordLogError) { indexed = try index.get() } catch {
+                // Without its index, the intact records of the segment cannot be served either.
+                if let lost = log.lostRecords(causing: error) { return done(.failure(.recordsLost(lost))) }
+                return finish(.failure(error), [])
+            }
             run(search) { search throws(RecordLogError) in
                 try FoundRecords(
                     search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch))

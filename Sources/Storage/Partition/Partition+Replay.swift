@@ -164,12 +164,14 @@ extension Partition: StateMachine {
         case .rollSegment: log.closeLastSegment(ifStartingBelow: .max)
         case .indexAborted: abortIndexes.replay()
         case .noteCleaned(let offset):
+            if image.cleanedUpTo < min(offset, image.transactions.indexedBelow) { snapshotOnlyThrough = entry.index }
             image.cleanedUpTo = max(image.cleanedUpTo, offset)
             if image.transactions.aborted.first.map({ $0.lastOffset < image.cleanedUpTo }) ?? false { snapshotOnlyThrough = entry.index }
             image.transactions.forgetAborted(below: image.cleanedUpTo)
             image.featureLevel = max(image.featureLevel, PartitionImage.compactionLevel)
         case .noteArchived(let segment, let aborted):
-            image.transactions.keep(aborted)
+            // Compaction may have removed the marker too. A consumer would then skip the producer's later records.
+            image.transactions.keep(aborted.filter { $0.markerOffset >= image.cleanedUpTo })
             image.archive.append(segment, logStart: logStart)
             image.featureLevel = max(image.featureLevel, segment.featureLevel)
         case .replaceArchived(let segment):

@@ -83,6 +83,7 @@ import Testing
             try send(by: 0)
             try end(0, commits: false)
         }
+        partition(on: 1)?.proposeQuietly(.rollSegment)
         try cluster.advance(by: .milliseconds(100))
     }
 
@@ -152,7 +153,7 @@ import Testing
             if number.isMultiple(of: 2) { try disk(of: 1).remove(path) } else { try disk(of: 1).damage(path, at: 40, xor: 1) }
         }
         #expect(try consume(on: 1) == expected)
-        for path in indexes { #expect(try disk(of: 1).contents(path, max: 1 << 20).flatMap(AbortIndex.init(decoding:)) != nil) }
+        for path in indexes { #expect(try disk(of: 1).contents(path, max: 1 << 20).flatMap { AbortIndex(decoding: $0, for: path) } != nil) }
     }
 
     @Test func aFullDiskStillServesCommittedRecords() throws {
@@ -172,6 +173,8 @@ import Testing
         try disk(of: 1).damage(segment, at: try disk(of: 1).open(segment, .read).size() - 2, xor: 1)
         #expect(throws: StorageError.self) { try self.fetch(0, bytesMax: 1, on: 1).get() }
         #expect(partition(on: 1)?.isDamaged == true)
+        try cluster.advance(by: .seconds(1))
+        guard case .failure(.recordsLost) = try fetch(0, bytesMax: 1, on: 1) else { return #expect(Bool(false), "the error must be final") }
     }
 
     @Test func aNewReplicaBuildsItsOwnIndexes() throws {
@@ -195,7 +198,22 @@ import Testing
         for node in 1...3 as ClosedRange<Int32> {
             #expect(try consume(on: node) == expected)
             #expect(try committed(on: node).count == expected.count, "no aborted record is left in the files")
+            #expect(try files(".1.txnindex", on: node).isEmpty, "a compacted segment needs no index")
         }
+    }
+
+    /// The index of an unchanged segment still lists a transaction that spanned it, although compaction may have removed the marker.
+    @Test func anUploadDoesNotListACompactedTransactionAgain() throws {
+        try create(on: [1])
+        try writeTransactions(steps: 20)
+        let partition = try #require(self.partition(on: 1))
+        let end = partition.highWatermark
+        try compact { partition.image.cleanedUpTo >= end }
+        #expect(partition.snapshotOnlyThrough > .zero)
+        let object = ArchivedSegment(baseOffset: 0, endOffset: 5, size: 100, maxTimestamp: -1, epoch: 0, generation: 0)
+        partition.proposeQuietly(.noteArchived(object, aborted: [AbortedSpan(producerID: 8, firstOffset: 0, markerOffset: 9)]))
+        try cluster.run(until: "the object is logged") { partition.image.archive.endOffset == 5 }
+        #expect(partition.image.transactions.aborted.isEmpty)
     }
 
     @Test func anIndexIsDeletedWithItsSegment() throws {

@@ -11,13 +11,17 @@ import Testing
         ])
 
     @Test func anyChangedOrMissingByteIsNoticed() {
-        let bytes = index.encoded
-        #expect(AbortIndex(decoding: bytes) == index)
+        let bytes = index.encoded(for: "a")
+        #expect(AbortIndex(decoding: bytes, for: "a") == index)
         for position in bytes.indices {
             var changed = bytes
             changed[position] ^= 0x10
-            #expect(AbortIndex(decoding: changed) == nil && AbortIndex(decoding: Array(bytes[..<position])) == nil)
+            #expect(AbortIndex(decoding: changed, for: "a") == nil && AbortIndex(decoding: Array(bytes[..<position]), for: "a") == nil)
         }
+    }
+
+    @Test func aFileFromAnotherPartitionIsNotUsed() {
+        #expect(AbortIndex(decoding: index.encoded(for: "partitions/4096/0.txnindex"), for: "partitions/4097/0.txnindex") == nil)
     }
 
     @Test func anIndexIsOutdatedWhenLaterMarkersOrRecordsMatter() {

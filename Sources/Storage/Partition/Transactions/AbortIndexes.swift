@@ -12,8 +12,10 @@ final class AbortIndexes {
     private unowned let partition: Partition
     /// The lookups that wait for a rebuild, by the file's path.
     private var waiting: [String: [(Lookup) -> Void]] = [:]
-    /// The last rebuilt index that could not be written. Without it, a full disk would make every fetch read a whole segment.
-    private var unsaved: (path: String, index: AbortIndex)?
+    /// The index that was used last. It also keeps a full disk from making every fetch rebuild it.
+    private var latest: (path: String, index: AbortIndex)?
+    /// Why the last rebuild failed. It is not repeated while that damage lasts.
+    private var failure: (path: String, error: RecordLogError)?
     /// Proposed entries and lookups that the next ``PartitionEntry/indexAborted`` must wait for.
     private var holds = 0
 
@@ -65,14 +67,20 @@ final class AbortIndexes {
     /// The index of one local segment, complete for the markers that the image has dropped by now.
     func find(_ file: AbortIndexFile, done: @escaping (Lookup) -> Void) {
         let limit = partition.image.transactions.indexedBelow
-        if let unsaved, unsaved.path == file.path, file.isServed(by: unsaved.index, markersBelow: limit) {
-            return done(.success(unsaved.index))
+        // Compaction has removed the aborted records.
+        if file.offsets.upperBound <= partition.log.cleanedUpTo {
+            return done(.success(AbortIndex(offsets: file.offsets, completeBelow: .max, spans: [])))
+        }
+        if let latest, latest.path == file.path, file.isServed(by: latest.index, markersBelow: limit) {
+            return done(.success(latest.index))
         }
         offCore(for: file.path) { () throws(RecordLogError) in
             try file.load(markersBelow: limit)
         } done: { [self] loaded in
             switch loaded {
-            case .success(let index?): done(.success(index))
+            case .success(let index?):
+                latest = (file.path, index)
+                done(.success(index))
             case .success(nil): rebuild(file, markersBelow: limit, done)
             case .failure(let error): done(.failure(error))
             }
@@ -124,6 +132,7 @@ final class AbortIndexes {
     // MARK: - Rebuilding
 
     private func rebuild(_ file: AbortIndexFile, markersBelow limit: Int64, _ done: @escaping (Lookup) -> Void) {
+        if let failure, failure.path == file.path, partition.log.isStillDamaged(by: failure.error) { return done(.failure(failure.error)) }
         if waiting[file.path] != nil {
             // The running rebuild may have started with a lower limit.
             waiting[file.path]?.append { [self] index in
@@ -149,6 +158,7 @@ final class AbortIndexes {
             case .success((_, let index?)): save(rebuilt: index, to: file)
             case .failure(let error):
                 partition.log.noteDamage(error)
+                failure = (file.path, error)
                 finish(file, .failure(error))
             }
         }
@@ -157,10 +167,10 @@ final class AbortIndexes {
     private func save(rebuilt index: AbortIndex, to file: AbortIndexFile) {
         let environment = partition.environment
         offCore(on: environment.backgroundLane, for: file.path) {
-            Self.save(index, to: file, environment)
-        } done: { [self] isSaved in
-            if case .success(false) = isSaved { unsaved = (file.path, index) }
-            finish(file, isSaved.map { _ in index })
+            _ = Self.save(index, to: file, environment)
+        } done: { [self] ended in
+            latest = (file.path, index)
+            finish(file, ended.map { index })
         }
     }
 

@@ -41,6 +41,9 @@ struct DumpSegment: AsyncParsableCommand {
 
     func run() async throws {
         let (directory, name) = Dump.split(path)
+        if name.hasSuffix(".index") || name.hasSuffix(".txnindex") {
+            throw ValidationError("\(name) is an index, not a segment. Give the .log file of the same name.")
+        }
         let file = try ReadOnlyDisk(directory: directory).open(name, .read)
         var dump = try SegmentDump(file, baseOffset: Int64(name.prefix { $0.isNumber }) ?? 0)
         var isSound = true
