@@ -115,7 +115,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     func decide(_ operation: (Logic, inout Decision<Record>) -> Void) {
         let clock = environment.clock
         let before = deadline
-        var decision = Decision<Record>(now: clock.now, wallTime: clock.wallTime, featureLevel: replica.featureLevel)
+        var decision = Decision<Record>(now: clock.now, wallTime: clock.wallTime, featureLevel: featureLevel)
         operation(logic, &decision)
         carryOut(decision)
         deadline = logic.nextDeadline
@@ -143,6 +143,9 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
             hold(answers, until: seen)
         }
     }
+
+    /// The feature level of a decision made now.
+    @inlinable var featureLevel: Int16 { mutant == .openTransactionHidden ? min(9, replica.featureLevel) : replica.featureLevel }
 
     /// The newest entry that a decision made now has seen.
     @inlinable var seen: LogIndex { leadership?.lastProposed ?? .zero }
@@ -211,7 +214,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     func decideWhatIsDue(at now: Instant) -> Instant? {
         guard let due = nextDeadline, due <= now else { return nextDeadline }
         guard refusal(of: 0, onFullDisk: true) == nil else { return now + Self.refusedRetry }
-        var decision = Decision<Record>(now: now, wallTime: environment.clock.wallTime, featureLevel: replica.featureLevel)
+        var decision = Decision<Record>(now: now, wallTime: environment.clock.wallTime, featureLevel: featureLevel)
         logic.timePassed(&decision)
         carryOut(decision)
         deadline = logic.nextDeadline

@@ -126,6 +126,30 @@ public enum Mutant: String, CaseIterable, Sendable {
     case deletedFilesKept
     /// The health verdict treats drained and leaving nodes as active.
     case healthIgnoresNodeState
+    /// A replica that returns after a reassignment keeps records that the other replicas have compacted away.
+    case returningReplicaKeepsRecords
+    /// A node keeps a replica that was reassigned while the node was down.
+    case movedReplicaKept
+    /// An abort gets `INVALID_TXN_STATE` while the markers of the previous commit are being written.
+    case abortAfterCommitRejected
+    /// A deposed transaction coordinator acknowledges a commit from its stale state.
+    case staleCommitAcknowledged
+    /// Fencing a producer at its last epoch does not rotate the producer id (KAFKA-20090).
+    case lastEpochNotRotated
+    /// Transactional offsets take effect in the order of their markers, not in the order in which they were written.
+    case offsetsAppliedInMarkerOrder
+    /// Participants are carried over at every feature level, so a new coordinator does not see that a transaction is open.
+    case openTransactionHidden
+    /// A new transaction coordinator restarts the timeout of each open transaction.
+    case transactionTimeoutRestarted
+    /// A non-transactional batch with the next producer epoch is accepted inside an open transaction.
+    case plainBatchInsideTransaction
+    /// A partition with too many producers evicts them by record timestamp.
+    case producersEvictedByTimestamp
+    /// Compaction fails on a tombstone whose timestamp is too far from the delete horizon.
+    case tombstoneStopsCompaction
+    /// A Raft group stays without a leader for too long after a node's disk has begun to hang.
+    case slowDiskDelaysElection
 
     // Bugs that the simulator once found. Each has a scripted regression test that runs with and without it.
 

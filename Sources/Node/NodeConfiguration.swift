@@ -28,6 +28,8 @@ public struct NodeConfiguration: Sendable {
     public var newDirectoryID: UInt64?
     /// Takes the records of topics that are published to another system, too; nil: this node knows of none.
     public var publisher: (any RecordPublisher)?
+    /// The first epoch of a transactional producer. Only simulations raise it, to reach the last epoch quickly.
+    public var firstProducerEpoch: Int16 = 0
     /// A known fault, for tests.
     public var mutant: Mutant?
 

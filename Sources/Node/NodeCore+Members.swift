@@ -121,6 +121,7 @@ extension NodeCore {
         for group in replication.groups where group != .metadata && !kept.contains(group) {
             let (isDispensable, isIgnored) = (replication.isDispensable(group), replication.isIgnoredByLeader(group))
             guard isDispensable || isIgnored, let replica = replication.memberReport(of: group) else { continue }
+            if node.configuration.mutant == .movedReplicaKept, !isDispensable { continue }
             // Only for a partition does the metadata prove that the reassignment has ended. A shard that is moving may still need this vote.
             let wasRemovedWhileDown = group.isPartition && image.moves[group] == nil && node.hasCaughtUp && isIgnored
             let knowsOfRemoval = replication.replica(group)?.configuration.isMember(replica.member) == false

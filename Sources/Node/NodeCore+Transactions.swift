@@ -42,6 +42,7 @@ extension NodeCore {
         let configuration = node.configuration
         func value(_ name: String) -> String? { image.brokerValue(name, node: configuration.id, staticConfigs: configuration.settings) }
         var settings = TransactionSettings()
+        settings.firstEpoch = configuration.firstProducerEpoch
         settings.timeoutMillisecondsMax = value("transaction.max.timeout.ms").flatMap { Int32($0) } ?? settings.timeoutMillisecondsMax
         settings.expirationMilliseconds = value("transactional.id.expiration.ms").flatMap { Int64($0) } ?? settings.expirationMilliseconds
         return settings

@@ -9,7 +9,7 @@ extension Simulation {
         // A scripted test shows this.
         case .repairRevivesRecords: false
         // `SlowDiskTests` and `ErasureTests` show these.
-        case .slowDiskKeepsLeadership, .erasedJournalFileRecycled: false
+        case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
         // Scripted regression tests show these.
         case .learnerNeverAsksForLeader, .fetchedHeadEvicted, .staleHeadRequestedAgain, .snapshotsFetchedByGroupID,
             .lostSnapshotRecordsAwaited, .checkpointNameNotSynced, .epochEntryNotCounted, .emptyPartitionAcceptsAnySequence,
@@ -280,13 +280,22 @@ extension Simulation {
         case .deletedFilesKept:
             profile.misfortunes = [.pause, .checkpoint]
             profile.traffic.admins = 2
+        case .returningReplicaKeepsRecords, .movedReplicaKept:
+            quiet(&profile, nodes: 3, with: [.transactions, .returningReplica])
+        case .abortAfterCommitRejected, .staleCommitAcknowledged, .lastEpochNotRotated, .openTransactionHidden,
+            .transactionTimeoutRestarted:
+            quiet(&profile, nodes: 3, with: [.transactions])
+        case .offsetsAppliedInMarkerOrder: quiet(&profile, nodes: 1, with: [.offsetRaces])
+        case .plainBatchInsideTransaction, .producersEvictedByTimestamp, .tombstoneStopsCompaction:
+            quiet(&profile, nodes: 1, with: [.oddInputs])
         default: break
         }
     }
 
     /// A fast cluster without node faults and with few clients. Its seeds are cheap, and the caller adds what its mutant needs.
-    private static func quiet(_ profile: inout Profile, nodes: Int) {
+    private static func quiet(_ profile: inout Profile, nodes: Int, with edgeCases: [EdgeCase] = []) {
         profile.resize(to: nodes)
+        profile.edgeCases = edgeCases
         profile.faultPause = nil
         profile.syncMax = .milliseconds(2)
         profile.delayMax = .milliseconds(2)

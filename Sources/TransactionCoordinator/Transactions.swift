@@ -10,6 +10,8 @@ public struct TransactionSettings: Equatable, Sendable {
     public var expirationMilliseconds: Int64 = 7 * 24 * 3600 * 1000
     /// `transaction.remove.expired.transaction.cleanup.interval.ms`.
     public var expiryInterval: Duration = .seconds(3600)
+    /// The first epoch of a new producer id. Only simulations raise it, to reach the last epoch quickly.
+    public var firstEpoch: Int16 = 0
 
     public init() {}
 }

@@ -25,6 +25,25 @@ def test_a_failure_ends_with_what_repeats_it():
     assert again.returncode == 1 and again.stdout.splitlines()[-2:] == lines[-2:]
 
 
+def test_keep_going_lists_every_failure_at_the_end():
+    status, lines = simulate("--seeds", "1..3", "--mutant", "plainBatchInsideTransaction", "--keep-going")
+    assert status == 1 and lines[-7] == "3 seeds failed:"
+    assert [line.split(": safety: ")[0] for line in lines[-6::2]] == ["seed 1", "seed 2", "seed 3"]
+    assert lines[-1] == "martlet simulate --seeds 3 --mutant plainBatchInsideTransaction --trace"
+
+
+def test_keep_going_without_a_failure_says_all_is_well():
+    status, lines = simulate("--seeds", "1", "--nodes", "1", "--keep-going")
+    assert status == 0 and lines[-1].endswith("all is well")
+
+
+@pytest.mark.parametrize("flags", [(), ("--keep-going",)])
+def test_a_mutant_that_no_seed_catches_is_a_failure(flags):
+    # One node has no replica that could move.
+    status, lines = simulate("--seeds", "1", "--nodes", "1", "--mutant", "movedReplicaKept", *flags)
+    assert status == 4 and lines[-1] == "No seed caught the mutant movedReplicaKept. Try more seeds."
+
+
 def test_a_seed_is_the_same_story_in_every_process():
     runs = [simulate("--seeds", "1..12", "--hashes") for _ in range(2)]
     assert [status for status, _ in runs] == [0, 0]

@@ -17,6 +17,17 @@ import Testing
     ])
     func isCaughtWithinSixSeeds(mutant: Mutant) { expectCaught(mutant, seeds: 6) }
 
+    /// Each of these runs the edge case that was written for it. The words show that the intended check fails.
+    @Test(arguments: [
+        (Mutant.returningReplicaKeepsRecords, "node"), (.movedReplicaKept, "keeps a replica that has moved away"),
+        (.abortAfterCommitRejected, "a correct producer"), (.staleCommitAcknowledged, "although its commit was acknowledged"),
+        (.lastEpochNotRotated, "gets epoch 32767"), (.offsetsAppliedInMarkerOrder, "was written last"),
+        (.openTransactionHidden, "is open, but its coordinator describes it"), (.transactionTimeoutRestarted, "after its timeout"),
+        (.plainBatchInsideTransaction, "inside an open transaction"), (.producersEvictedByTimestamp, "an active producer was evicted"),
+        (.tombstoneStopsCompaction, "compaction has stopped"),
+    ])
+    func anEdgeCaseCatchesItWithinFifteenSeeds(mutant: Mutant, words: String) { expectCaught(mutant, seeds: 15, by: words) }
+
     /// About one seed in three catches these, or more.
     @Test(arguments: [
         Mutant.answerBeforeSync, .stalledEntriesDropped, .offsetsNotRebuilt, .leaveUnlogged, .answerBeforeQuorum, .newestRecordCleaned,
@@ -32,7 +43,7 @@ import Testing
     ])
     func isCaughtWithinFiftySeeds(mutant: Mutant) { expectCaught(mutant, seeds: 50) }
 
-    private func expectCaught(_ mutant: Mutant, seeds: UInt64) {
+    private func expectCaught(_ mutant: Mutant, seeds: UInt64, by words: String? = nil) {
         for seed in 1...seeds {
             var simulation = Simulation(seed: seed)
             simulation.mutant = mutant
@@ -40,7 +51,9 @@ import Testing
                 _ = try simulation.run()
             } catch {
                 // A cluster that only hangs is no proof.
-                if error.failure.kind != .liveness { return print("\(mutant) is caught by seed \(seed) of \(seeds)") }
+                guard error.failure.kind != .liveness else { continue }
+                if let words { #expect(error.failure.description.contains(words)) }
+                return print("\(mutant) is caught by seed \(seed) of \(seeds)")
             }
         }
         Issue.record("\(mutant) survived \(seeds) seeds: martlet simulate --mutant \(mutant) --seeds 1..\(seeds)")

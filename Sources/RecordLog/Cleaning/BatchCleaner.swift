@@ -37,7 +37,10 @@ struct BatchCleaner {
         if rules.aborted.contains(batch.header) { return nil }
         let (horizon, overflow) = rules.now.addingReportingOverflow(rules.tombstoneMilliseconds)
         let tombstonesGo = batch.header.hasDeleteHorizon && rules.now > batch.header.baseTimestamp
-        return try batch.cleaned(limit: rules.batchBytesMax, horizon: endsRecords ? nil : overflow ? .max : horizon) { record in
+        return try batch.cleaned(
+            limit: rules.batchBytesMax, horizon: endsRecords ? nil : overflow ? .max : horizon,
+            checksHorizon: mutant != .tombstoneStopsCompaction
+        ) { record in
             let mayGo = tombstonesGo && record.offset < rules.tombstonesGoBelow
             // The end of a transaction: there are no records of it on any replica that could be taken for others' then.
             // Its time may have begun on a disk while its records stood in the archive alone: with them it stays, or a restore would abort them.

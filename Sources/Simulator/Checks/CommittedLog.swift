@@ -104,6 +104,9 @@ final class CommittedLog {
         image.replay(command)
     }
 
+    /// Of the metadata: the newest committed image.
+    var metadata: MetadataImage { image }
+
     /// Of the metadata: the cluster's feature level, and the one that it shall come to.
     var featureLevels: (now: Int16, next: Int16) { (image.featureLevel, image.nextFeatureLevel ?? image.featureLevel) }
 

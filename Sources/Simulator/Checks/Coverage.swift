@@ -49,6 +49,22 @@ public enum Coverage: String, CaseIterable, Sendable {
     case abortedRecordsSkipped
     /// A batch came after the end of its transaction, under the same epoch.
     case lateBatchRefused
+    /// A producer aborted an empty transaction right after a commit.
+    case abortAfterCommit
+    /// An EndTxn waited at a paused coordinator that another had replaced.
+    case deposedCoordinatorAsked
+    /// A producer got a new id because its epochs were exhausted.
+    case producerIDRotated
+    /// Two coordinators described the same open transaction.
+    case transactionOutlivedCoordinator
+    /// Overlapping transactions committed offsets for the same group and partition.
+    case offsetsRaced
+    /// A compacted partition was reassigned back to a node that still had its old replica.
+    case replicaReturned
+    /// A non-transactional batch was sent inside an open transaction.
+    case plainBatchRejected
+    /// An active producer's retry was deduplicated in a partition that had evicted other producers.
+    case producerOutlivedEviction
     case batchTooLarge
     case recordsRefusedByFullDisk
     case journalStoppedByFullDisk

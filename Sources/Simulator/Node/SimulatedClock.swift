@@ -44,6 +44,9 @@ final class SimulatedClock: Clock {
     /// The monotonic clock jumps ahead (a machine that slept); both clocks show it.
     func jump(by nanoseconds: Int64) { skew.withLock { $0.monotonicJump += nanoseconds } }
 
+    /// How far the time of day has been set in all, in nanoseconds.
+    var wallJump: Int64 { skew.withLock { $0.wallJump } }
+
     /// The time of day is set, either way.
     func setWall(by nanoseconds: Int64) { skew.withLock { $0.wallJump += nanoseconds } }
 

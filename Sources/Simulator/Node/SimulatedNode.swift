@@ -18,6 +18,8 @@ final class SimulatedNode {
     var pausedUntil: Int64 = 0
     /// What came meanwhile, in order.
     var held: [Event] = []
+    /// It does not restart while this is set and the faults go on.
+    var staysDown = false
     private var random: SeededRandom
     /// Of every life, to see that none outlives its end.
     private(set) var lives: [EndedLife] = []

@@ -17,6 +17,8 @@ struct Profile: Sendable {
     var hasBitRot = false
     /// See ``SickDisks``.
     var hasSickDisks = false
+    /// See ``EdgeCaseWorkload``.
+    var edgeCases: [EdgeCase] = []
 
     var producers = 2
     var consumers = 2

@@ -49,6 +49,25 @@ extension SimulatedWorld {
         }
     }
 
+    /// Pauses a node and cuts all its links, so that it resumes without having heard of anything.
+    func freeze(_ index: Int, for time: Int64) {
+        trace.note("\(queue.now) node \(index): is frozen")
+        pause(nodes[index], for: time)
+        for other in nodes.indices where other != index {
+            for (from, to) in [(index, other), (other, index)] {
+                network.cut(from: from, to: to)
+                queue.post(after: time, .mend(from: from, to: to))
+            }
+        }
+    }
+
+    /// Ends a node's pause early. Its links stay cut.
+    func resume(_ index: Int, after delay: Int64) {
+        guard nodes[index].pausedUntil > queue.now + delay else { return }
+        nodes[index].pausedUntil = queue.now + delay
+        queue.post(after: delay, .goesOn(node: index))
+    }
+
     private func loseDisk(of node: SimulatedNode) {
         // Before its clients came the cluster may not have heard of the node it is.
         guard nodes.count > 2, !hasLostDisk, !groups.isEmpty else { return }

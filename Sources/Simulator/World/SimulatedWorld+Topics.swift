@@ -168,6 +168,7 @@ extension SimulatedWorld {
         for _ in 0..<(nodes > 1 ? profile.traffic.rackConsumers : 0) {
             add { RackConsumer(index: $0, rack: Self.rack(ofNode: $0 % nodes), places: places, nodes: nodes, random: $1) }
         }
+        if !profile.edgeCases.isEmpty { add { index, _ in EdgeCaseWorkload(index: index, world: self) } }
     }
 }
 

@@ -78,7 +78,9 @@ final class SimulatedWorld {
         if seed % 5 == 2 { profile.traffic.isArchived = true }
         profile.hasBitRot = seed % 6 == 3 && lost == nil
         SickDisks.adjust(&profile, isOn: seed % 9 == 5 && mutant == nil && lost == nil)
+        if seed % 11 == 2, mutant == nil { profile.edgeCases = EdgeCase.allCases }
         adjust(&profile)
+        if lost == nil { EdgeCaseWorkload.adjust(&profile) }
         if profile.hasBitRot, profile.nodes > 2 {
             // With a second bad disk, the last healthy copy of a record could go.
             profile.misfortunes.removeAll { $0 == .lostDisk }
@@ -103,7 +105,7 @@ final class SimulatedWorld {
         let former: ClosedRange<Int16> = chance.chance(0.5) ? 1...1 : 1...2
         let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
         let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
-        let features = isRecent ? recent : former
+        let features = isRecent || !profile.edgeCases.isEmpty ? recent : former
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
@@ -126,6 +128,7 @@ final class SimulatedWorld {
             configuration.firstVoters = voters
             configuration.newDirectoryID = voters[index].directory
             configuration.mutant = mutant
+            if !profile.edgeCases.isEmpty { configuration.firstProducerEpoch = EdgeCaseWorkload.firstProducerEpoch }
             configuration.features = features
             configuration.rack = Self.rack(ofNode: index)
             configuration.settings = GroupTraffic.settings
@@ -303,46 +306,11 @@ final class SimulatedWorld {
         queue.post(at: due, .deadline(node.key, core: core, time: due))
     }
 
-    private func serve(_ request: ClientRequest, on index: Int) {
-        guard let alive = nodes[index].alive else { return }
-        let queue = queue
-        let network = network
-        let environment = alive.environment
-        let leaders = alive.node.gateway.leaders
-        let node = nodes[index].configuration.id
-        let shared = alive.node.gateway
-        @Sendable func answer(_ outcome: Reply.Outcome) {
-            // Without power nothing leaves.
-            guard environment.crashReason == nil, !environment.simulatedDisk.isDead else { return }
-            let reply = Reply(client: request.client, number: request.number, from: index, outcome: outcome)
-            queue.post(after: network.clientDelay(), .reply(reply))
-        }
-        shared.inboxes[shared.owner(of: request.group)].post { core in
-            switch request.operation {
-            case .append(let batch): core.engine.append(batch, to: request.group) { answer(.append($0)) }
-            case .endTransaction(let end): core.engine.endTransaction(end, in: request.group) { answer(.endTransaction($0)) }
-            case .transaction(let call):
-                guard let shard = core.transactions[request.group] else {
-                    return answer(.transaction(.failure(.notCoordinator(leader: nil))))
-                }
-                call.perform(on: shard) { answer(.transaction($0)) }
-            case .read(let read):
-                core.engine.read(read, from: request.group) { result in
-                    answer(.read(result.flatMap { $0.inMemory }))
-                }
-            case .offset(let query): core.engine.offset(query, in: request.group) { answer(.offset($0)) }
-            case .deleteRecords(let before):
-                core.engine.deleteRecords(before: before, in: request.group) { answer(.deleteRecords($0)) }
-            case .leader: answer(.leader(leaders.leader(of: request.group) ?? leaders.caretaker(of: request.group, on: node)))
-            }
-        }
-    }
-
     // MARK: - Lives
 
     func start(_ index: Int) {
         let node = nodes[index]
-        guard node.alive == nil, failure == nil else { return }
+        guard node.alive == nil, failure == nil, isCalm || !node.staysDown else { return }
         if queue.now >= upgradeAt, transactional == nil || profile.traffic.carrying == .untilUpgrade {
             node.upgrade(to: FeatureLevel.known)
         }
@@ -373,26 +341,5 @@ final class SimulatedWorld {
         release(node)
         let down = isCalm ? 1 : profile.downMax.nanosecondsSaturating
         queue.post(after: Int64.random(in: 1...max(1, down), using: &faultRandom), .start(node: index))
-    }
-}
-
-extension LeaderTable {
-    /// This node, if it serves the readers of a partition that nobody can lead.
-    fileprivate func caretaker(of group: GroupID, on node: NodeID) -> Leader? {
-        caretaken(group).map { Leader(node: node, term: $0) }
-    }
-}
-
-extension ReadOutcome {
-    /// With its file regions read, as a socket would.
-    fileprivate var inMemory: Result<ReadOutcome, StorageError> {
-        var outcome = self
-        var bytes = WireBytes()
-        do throws(StorageError) {
-            outcome.records = .bytes(try bytes.gather(records))
-            return .success(outcome)
-        } catch {
-            return .failure(error)
-        }
     }
 }

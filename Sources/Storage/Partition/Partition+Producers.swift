@@ -30,7 +30,7 @@ extension Partition {
         guard let leadership, image.producers.count > limits.recordLog.producersMax, leadership.commands.isEmpty else { return }
         let idle = image.producers.filter { $0.value.transactionStart == nil }.map { leadership.producers[$0.key] ?? $0.value }
         guard !idle.isEmpty else { return }
-        if replica.featureLevel >= PartitionImage.evictionLevel {
+        if replica.featureLevel >= PartitionImage.evictionLevel, mutant != .producersEvictedByTimestamp {
             proposeQuietly(.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
         } else {
             // Older nodes can only expire by timestamp. All producers with the same timestamp go together.

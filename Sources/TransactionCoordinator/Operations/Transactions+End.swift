@@ -20,7 +20,8 @@ extension Transactions {
         case .success(let found): known = found
         }
         // With the current epoch, an abort is for the next transaction even if that has no participants yet.
-        if isOpen(name, known) || (raisesEpoch && !commits), !isRepeated {
+        let abortsNext = raisesEpoch && !commits && (known.endedAs == nil || mutant != .abortAfterCommitRejected)
+        if isOpen(name, known) || abortsNext, !isRepeated {
             guard known.endedAs == nil else {
                 return afterOutcome(of: name, reply: reply, decision) { transactions, decision in
                     transactions.end(name, producer, commits: commits, raisesEpoch: raisesEpoch, reply: reply, &decision)
@@ -36,6 +37,7 @@ extension Transactions {
             let isSame = commits == (known.phase == .committing)
             decision.answer(reply, .failure(isSame ? .concurrentTransactions : .invalidTxnState))
         case .committed where commits && isRepeated == raisesEpoch, .aborted where !commits && isRepeated == raisesEpoch:
+            if mutant == .staleCommitAcknowledged { return decision.answerUnconfirmed(reply, .success(known.producer)) }
             decision.answer(reply, .success(known.producer))
         case .empty, .committed, .aborted: decision.answer(reply, .failure(.invalidTxnState))
         }

@@ -48,7 +48,7 @@ extension Transactions {
     /// - Returns: false if a new producer id is needed and none is available yet. Nothing has changed then.
     func fence(_ name: String, _ known: TransactionImage, former: ProducerIdentity?, _ decision: inout Decision<TransactionRecord>) -> Bool
     {
-        guard let next = successor(of: known.producer) else { return false }
+        guard let next = mutant == .lastEpochNotRotated ? known.producer.next : successor(of: known.producer) else { return false }
         decide(commits: false, name, endedAs: known.producer.next, next: next, former: former, &decision)
         return true
     }
@@ -56,6 +56,6 @@ extension Transactions {
     /// - Returns: nil if a new id is needed, and none is at hand.
     func successor(of producer: ProducerIdentity?) -> ProducerIdentity? {
         if let producer, !producer.isLast { return producer.next }
-        return takeProducerID?().map { ProducerIdentity(id: $0, epoch: 0) }
+        return takeProducerID?().map { ProducerIdentity(id: $0, epoch: settings.firstEpoch) }
     }
 }

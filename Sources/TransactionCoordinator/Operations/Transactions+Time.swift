@@ -25,7 +25,8 @@ extension Transactions {
             deadlines[name] = nil
             guard let known = image.transactions[name], isOpen(name, known) else { continue }
             if deadline.isInherited, known.phase == .ongoing {
-                watch(name, for: known.timeLeft(at: decision.wallTime), at: decision.now)
+                let time = mutant == .transactionTimeoutRestarted ? known.startedAt ?? known.changedAt : decision.wallTime
+                watch(name, for: known.timeLeft(at: time), at: decision.now)
             } else if deadline.at > decision.now {
                 deadlines[name] = Deadline(at: deadline.at, armedAt: deadline.at)
                 timeouts.add(name, at: deadline.at)

@@ -9,11 +9,12 @@ struct Simulate: ParsableCommand {
         discussion: """
             Runs the same node code as `martlet serve` on simulated clocks, disks and networks, with faults chosen by the seed. Exit \
             codes: 0 all is well, 1 data was lost or a response was wrong, 2 something did not recover, 3 a node stopped \
-            unexpectedly. The last line of a failure is the command that reproduces it.
+            unexpectedly, 4 no seed caught the bug of --mutant. The last line of a failure is the command that reproduces it.
 
             EXAMPLES
               martlet simulate --seeds 1..100
               martlet simulate --seeds 42 --trace
+              martlet simulate --seeds 1..5000 --keep-going
             """)
 
     @Option(help: "Seeds: A..B, or one.")
@@ -27,6 +28,9 @@ struct Simulate: ParsableCommand {
 
     @Option(help: "A known bug to switch on, to check that the simulation catches it.")
     var mutant: String?
+
+    @Flag(help: "Continue after a failing seed, and list all failures at the end. The exit code is that of the first.")
+    var keepGoing = false
 
     @Flag(help: "Print everything that happens.")
     var trace = false
@@ -43,8 +47,15 @@ struct Simulate: ParsableCommand {
     @Flag(help: .hidden)
     var inProcess = false
 
+    /// An earlier seed has failed in another process, so this one prints no verdict.
+    @Flag(help: .hidden)
+    var afterFailure = false
+
+    private static let notCaught = ExitCode(4)
+
     func run() throws {
         if mutants { return try hunt() }
+        if keepGoing, !inProcess { return try runPastFailures() }
         guard inProcess else { return try SimulationProcess.run(Array(CommandLine.arguments.dropFirst())) }
         let range = try parseSeeds()
         let fault = try mutant.map { name in
@@ -80,10 +91,46 @@ struct Simulate: ParsableCommand {
             }
             seed += 1
         }
+        guard !afterFailure else { return }
         print(Coverage.allCases.map { "\($0) \(coverage[$0] ?? 0)" }.joined(separator: ", "))
-        print(
-            "\(seed - range.lowerBound) seeds, \(events) events, \(acknowledged) batches acknowledged, \(ContinuousClock.now - start): all is well"
-        )
+        let totals =
+            "\(seed - range.lowerBound) seeds, \(events) events, \(acknowledged) batches acknowledged, \(ContinuousClock.now - start)"
+        guard let fault, !hunting else { return print("\(totals): all is well") }
+        print(totals)
+        print("No seed caught the mutant \(fault). \(Simulation.catches(fault) ? "Try more seeds." : "Only other tests show this bug.")")
+        throw Self.notCaught
+    }
+
+    /// A violated invariant ends its process, so the seeds after each failure run in a new one.
+    private func runPastFailures() throws {
+        let range = try parseSeeds()
+        let end = minutes.map { ContinuousClock.now + .seconds($0 * 60) }
+        var failures: [(code: ExitCode, lines: [String])] = []
+        var next = range.lowerBound
+        while true {
+            var arguments = ["simulate", "--in-process", "--seeds", end == nil ? "\(next)..\(range.upperBound)" : "\(next)"]
+            arguments += options.split(separator: " ").map(String.init)
+            if let end { arguments += ["--minutes", "\(max(0, (end - .now) / .seconds(60)))"] }
+            arguments += [("--trace", trace), ("--hashes", hashes), ("--after-failure", !failures.isEmpty)].filter(\.1).map(\.0)
+            var lastLines: [String] = []
+            let outcome = try SimulationProcess.start(arguments) { line in
+                print(line)
+                lastLines = lastLines.suffix(1) + [line]
+            }
+            guard let code = outcome.exitCode else { break }
+            guard code != Self.notCaught, let seed = outcome.seed else { throw code }
+            if case .signalled = outcome.status {
+                lastLines = outcome.violation
+                for line in lastLines { print(line) }
+            }
+            failures.append((code, lastLines))
+            guard seed < (end == nil ? range.upperBound : .max) else { break }
+            next = seed + 1
+        }
+        guard let first = failures.first else { return }
+        print("\(failures.count) \(failures.count == 1 ? "seed" : "seeds") failed:")
+        for line in failures.flatMap(\.lines) { print(line) }
+        throw first.code
     }
 
     private func simulation(_ seed: UInt64, _ fault: Mutant?) -> Simulation {

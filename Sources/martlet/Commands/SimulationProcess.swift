@@ -20,19 +20,31 @@ enum SimulationProcess {
         /// What was announced last: the arguments that repeat it.
         var announced = ""
         var lastLine = ""
+
+        /// The seed that ran last; nil if none began.
+        var seed: UInt64? { announced.split(separator: " ").dropFirst().first.flatMap { UInt64($0) } }
+
+        /// nil for success, and 3 after a signal.
+        var exitCode: ExitCode? {
+            switch status {
+            case .exited(0): nil
+            case .exited(let code): ExitCode(code)
+            case .signalled: ExitCode(3)
+            }
+        }
+
+        /// The report that a process could not print because a signal ended it.
+        var violation: [String] {
+            guard case .signalled(let signal) = status else { return [] }
+            return ["an invariant was violated (signal \(signal))", "martlet simulate \(announced) --trace"]
+        }
     }
 
     /// Runs it with these arguments, shows what it prints, and ends as it ends; exit code 3 if it was ended by a signal.
     static func run(_ arguments: [String]) throws {
         let outcome = try start(arguments + ["--in-process"]) { print($0) }
-        switch outcome.status {
-        case .exited(0): break
-        case .exited(let code): throw ExitCode(code)
-        case .signalled(let signal):
-            print("an invariant was violated (signal \(signal))")
-            print("martlet simulate \(outcome.announced) --trace")
-            throw ExitCode(3)
-        }
+        for line in outcome.violation { print(line) }
+        if let code = outcome.exitCode { throw code }
     }
 
     /// Runs it with these arguments to its end.

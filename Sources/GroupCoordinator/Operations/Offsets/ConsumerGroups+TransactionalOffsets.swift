@@ -56,7 +56,7 @@ extension ConsumerGroups {
             if mutant == .offsetsCountEarly { log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision) }
             log(.transactionalOffsets(changes, in: transaction, at: decision.wallTime), of: request.groupId, in: &decision)
             let overlapping = image.transactional.overlapping(changes, in: request.groupId)
-            if !overlapping.isEmpty, decision.featureLevel >= GroupRecord.offsetOrderLevel {
+            if !overlapping.isEmpty, decision.featureLevel >= GroupRecord.offsetOrderLevel, mutant != .offsetsAppliedInMarkerOrder {
                 log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
             }
         }

@@ -28,14 +28,16 @@ struct ClientRequest: Sendable {
 }
 
 enum TransactionCall: Sendable {
-    case initialize(String, timeoutMilliseconds: Int32)
+    case initialize(String, timeoutMilliseconds: Int32, as: ProducerIdentity? = nil)
     case join(String, ProducerIdentity, Set<GroupID>)
     case find(String, ProducerIdentity)
     case end(String, ProducerIdentity, commits: Bool, raisesEpoch: Bool)
+    case describe(String)
 
     enum Answer: Sendable {
         case producer(ProducerIdentity)
         case open(OpenTransaction)
+        case described(TransactionDescription)
         case refused(ErrorCode)
     }
 
@@ -61,13 +63,18 @@ enum TransactionCall: Sendable {
                     })
             }
             switch self {
-            case .initialize(let name, let timeout):
-                transactions.initialize(name, timeoutMilliseconds: timeout, as: nil, reply: answered, &decision)
+            case .initialize(let name, let timeout, let expected):
+                transactions.initialize(name, timeoutMilliseconds: timeout, as: expected, reply: answered, &decision)
             case .join(let name, let producer, let groups):
                 transactions.join(name, producer, groups, reply: found, &decision)
             case .find(let name, let producer): transactions.participants(name, producer, reply: found, &decision)
             case .end(let name, let producer, let commits, let raisesEpoch):
                 transactions.end(name, producer, commits: commits, raisesEpoch: raisesEpoch, reply: answered, &decision)
+            case .describe(let name):
+                let (term, time) = (shard.replica.term, decision.wallTime)
+                transactions.describe(
+                    name, reply: { done($0.map { .described(TransactionDescription(transaction: $0, term: term, time: time)) }) }, &decision
+                )
             }
         }
     }

@@ -62,9 +62,7 @@ final class CommittedReader: SimulatedClient {
                 .safety, "group \(group): the last stable offset was \(stableOffset), now it is \(outcome.lastStableOffset)")
         }
         stableOffset = max(stableOffset, outcome.lastStableOffset)
-        guard let bytes = outcome.records.buffer else { violated("the world reads file regions into memory") }
-        let aborted = outcome.aborted.map { (producer: $0.producerID, from: $0.firstOffset) }
-        for record in try Self.committed(Self.batches(bytes, group), aborted, from: &position) {
+        for record in try Self.committed(in: outcome, of: group, from: &position).map({ $0.value.map { String(buffer: $0) } ?? "" }) {
             guard world.transactionHistory.mayBeCommitted(record) else {
                 throw SimulationFailure(.safety, "group \(group): reader \(index) gets \(record), which was not committed")
             }
@@ -82,13 +80,13 @@ final class CommittedReader: SimulatedClient {
         }
     }
 
-    /// What an application gets of some batches.
-    private static func committed(
-        _ batches: [RecordBatch], _ aborted: [(producer: Int64, from: Int64)], from position: inout Int64
-    ) throws(SimulationFailure) -> [String] {
-        var waiting = aborted.sorted { $0.from > $1.from }
+    /// What an application gets of a read.
+    static func committed(in outcome: ReadOutcome, of group: GroupID, from position: inout Int64) throws(SimulationFailure) -> [Record] {
+        guard let bytes = outcome.records.buffer else { violated("the world reads file regions into memory") }
+        let batches = try batches(bytes, group)
+        var waiting = outcome.aborted.map { (producer: $0.producerID, from: $0.firstOffset) }.sorted { $0.from > $1.from }
         var void: Set<Int64> = []
-        var found: [String] = []
+        var found: [Record] = []
         do throws(RecordsError) {
             for batch in batches where batch.header.lastOffset >= position {
                 while let next = waiting.last, next.from <= batch.header.lastOffset {
@@ -99,9 +97,7 @@ final class CommittedReader: SimulatedClient {
                 if batch.header.isControl {
                     if case .abort = try batch.controlMarker() { void.remove(batch.header.producerID) }
                 } else if !batch.header.isTransactional || !void.contains(batch.header.producerID) {
-                    for record in try batch.records(limit: 1 << 20) where record.offset >= position {
-                        found.append(record.value.map { String(buffer: $0) } ?? "")
-                    }
+                    for record in try batch.records(limit: 1 << 20) where record.offset >= position { found.append(record) }
                 }
             }
         } catch {

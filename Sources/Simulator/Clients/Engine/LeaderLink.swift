@@ -7,23 +7,29 @@ struct LeaderLink {
     let group: GroupID
     private(set) var leader = LeaderGuess()
     private var asked: (number: UInt64, at: Int64)?
-    private var nextNumber: UInt64 = 1
+    private var nextNumber: UInt64
 
     private static let patience: Int64 = 1_500_000_000
 
-    init(client: Int, group: GroupID) { (self.client, self.group) = (client, group) }
+    /// - Parameter firstNumber: of its requests. The links of one client need separate ranges.
+    init(client: Int, group: GroupID, firstNumber: UInt64 = 1) { (self.client, self.group, nextNumber) = (client, group, firstNumber) }
+
+    /// Whether an answer is still to come. Gives up on one that is overdue.
+    mutating func isWaiting(_ world: SimulatedWorld) -> Bool {
+        guard let asked else { return false }
+        let deadline = asked.at + Self.patience
+        guard deadline <= world.queue.now else {
+            world.wake(client, after: deadline - world.queue.now)
+            return true
+        }
+        self.asked = nil
+        leader.node = nil
+        return false
+    }
 
     /// Whom to ask now; nil: an answer is still to come, if only of who leads.
     mutating func target(_ world: SimulatedWorld, using random: inout SeededRandom) -> Int? {
-        if let asked {
-            let deadline = asked.at + Self.patience
-            guard deadline <= world.queue.now else {
-                world.wake(client, after: deadline - world.queue.now)
-                return nil
-            }
-            self.asked = nil
-            leader.node = nil
-        }
+        guard !isWaiting(world) else { return nil }
         if let node = leader.node { return node }
         ask(.leader, of: Int.random(in: 0..<world.profile.nodes, using: &random), world)
         return nil

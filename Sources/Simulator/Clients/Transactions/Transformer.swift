@@ -114,7 +114,9 @@ final class Transformer: SimulatedClient {
     /// Another has taken over, or the transaction took too long.
     private func refused(_ code: ErrorCode, to api: ApiKey, _ world: SimulatedWorld) throws(SimulationFailure) {
         switch code {
-        case .producerFenced, .invalidProducerEpoch, .invalidTxnState, .transactionAbortable:
+        // Where epochs start near their end, its successor may have got a new producer id.
+        case .invalidProducerIdMapping where producer.epoch >= EdgeCaseWorkload.firstProducerEpoch, .producerFenced, .invalidProducerEpoch,
+            .invalidTxnState, .transactionAbortable:
             world.saw(.transformerFenced)
             restsUntil = world.queue.now + Int64.random(in: 0...2_000_000_000, using: &random)
             step = .initialize

@@ -71,7 +71,8 @@ extension Partition {
 
     /// Whether the other replicas compacted past this one while it was not a member, so that the snapshot replaces all its records.
     func isReplaced(by snapshot: PartitionSnapshot) -> Bool {
-        snapshot.image.cleanedUpTo > max(log.cleanedUpTo, image.cleanedUpTo, snapshot.startOffset)
+        mutant != .returningReplicaKeepsRecords
+            && snapshot.image.cleanedUpTo > max(log.cleanedUpTo, image.cleanedUpTo, snapshot.startOffset)
     }
 
     /// With an empty stage.

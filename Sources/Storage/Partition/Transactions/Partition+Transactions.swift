@@ -37,7 +37,7 @@ extension Partition {
         let isOpen = known.map { $0.transactionStart != nil && $0.epoch == batch.producerEpoch } ?? false
         guard batch.isTransactional else {
             // Whatever its epoch: the batch would lie inside the transaction's offsets.
-            if known?.transactionStart != nil { throw .invalidTransactionState }
+            if known?.transactionStart != nil, isOpen || mutant != .plainBatchInsideTransaction { throw .invalidTransactionState }
             return
         }
         guard !isOpen else { return }

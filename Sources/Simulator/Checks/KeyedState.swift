@@ -1,0 +1,70 @@
+import Environment
+import KafkaRecords
+import NIOCore
+import Storage
+
+/// What committed transactions have written to a compacted partition. A `read_committed` consumer must find exactly this on every replica.
+final class KeyedState {
+    let group: GroupID
+    private var values: [String: String] = [:]
+    /// Every value is written only once.
+    private var committed: Set<String> = []
+
+    init(group: GroupID) { self.group = group }
+
+    func commit(_ changes: [KeyedBatch.Change]) {
+        for change in changes { values[change.key] = change.value }
+        committed.formUnion(changes.compactMap(\.value))
+    }
+
+    func verify(_ world: SimulatedWorld) throws(SimulationFailure) {
+        try world.awaitReplicas(of: [group], "has a replica that lags, or a transaction that never ends") { replica in
+            replica.lastStableOffset == world.replicas(of: group).map(\.highWatermark).max()
+        }
+        for node in world.nodes {
+            var found: [String: String] = [:]
+            for record in try records(on: node, world) {
+                let value = record.value.map { String(buffer: $0) }
+                if let value, !committed.contains(value) {
+                    throw SimulationFailure(.safety, "group \(group): node \(node.index) serves \(value), which was aborted")
+                }
+                found[record.key.map { String(buffer: $0) } ?? ""] = value
+            }
+            for key in Set(found.keys).union(values.keys).sorted() where found[key] != values[key] {
+                let (has, wanted) = (found[key] ?? "no value", values[key] ?? "none")
+                throw SimulationFailure(.safety, "group \(group): on node \(node.index) the key \(key) has \(has), not \(wanted)")
+            }
+        }
+    }
+
+    private func records(on node: SimulatedNode, _ world: SimulatedWorld) throws(SimulationFailure) -> [Record] {
+        let end = world.queue.now + 30_000_000_000
+        while world.queue.now < end {
+            if let records = try readOnce(on: node, world) { return records }
+            try world.run(until: world.queue.now + 200_000_000)
+        }
+        throw SimulationFailure(.liveness, "group \(group): node \(node.index) serves no committed records")
+    }
+
+    /// - Returns: nil if a read failed, or if a compaction ran meanwhile. It may have removed a tombstone after its key was read.
+    private func readOnce(on node: SimulatedNode, _ world: SimulatedWorld) throws(SimulationFailure) -> [Record]? {
+        guard let alive = node.alive, let core = alive.cores.firstIndex(where: { $0.engine.partition(group) != nil }),
+            let partition = alive.cores[core].engine.partition(group)
+        else { return nil }
+        let cleanings = partition.cleanings
+        var (position, records) = (partition.logStart, [Record]())
+        while true {
+            var request = ReadRequest(offset: position, bytesMax: 1 << 20, atLeastOneBatch: true)
+            (request.committedOnly, request.mayFollow) = (true, true)
+            var result: Result<ReadOutcome, StorageError>?
+            alive.cores[core].engine.read(request, from: group) { result = $0.flatMap(\.inMemory) }
+            alive.environment.cores.wake(core: core)
+            let end = world.queue.now + 5_000_000_000
+            while result == nil, world.queue.now < end { try world.run(until: world.queue.now + 1_000_000) }
+            guard case .success(let outcome) = result, partition.cleanings == cleanings else { return nil }
+            let before = position
+            records += try CommittedReader.committed(in: outcome, of: group, from: &position)
+            if position == before { return records }
+        }
+    }
+}

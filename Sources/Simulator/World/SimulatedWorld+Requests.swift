@@ -1,0 +1,64 @@
+import Environment
+import KafkaProtocol
+import Replication
+import Storage
+
+// Clients that call the storage engine and the transaction coordinator directly.
+
+extension SimulatedWorld {
+    func serve(_ request: ClientRequest, on index: Int) {
+        guard let alive = nodes[index].alive else { return }
+        let queue = queue
+        let network = network
+        let environment = alive.environment
+        let leaders = alive.node.gateway.leaders
+        let node = nodes[index].configuration.id
+        let shared = alive.node.gateway
+        @Sendable func answer(_ outcome: Reply.Outcome) {
+            // Without power nothing leaves.
+            guard environment.crashReason == nil, !environment.simulatedDisk.isDead else { return }
+            let reply = Reply(client: request.client, number: request.number, from: index, outcome: outcome)
+            queue.post(after: network.clientDelay(), .reply(reply))
+        }
+        shared.inboxes[shared.owner(of: request.group)].post { core in
+            switch request.operation {
+            case .append(let batch): core.engine.append(batch, to: request.group) { answer(.append($0)) }
+            case .endTransaction(let end): core.engine.endTransaction(end, in: request.group) { answer(.endTransaction($0)) }
+            case .transaction(let call):
+                guard let shard = core.transactions[request.group] else {
+                    return answer(.transaction(.failure(.notCoordinator(leader: nil))))
+                }
+                call.perform(on: shard) { answer(.transaction($0)) }
+            case .read(let read):
+                core.engine.read(read, from: request.group) { result in
+                    answer(.read(result.flatMap { $0.inMemory }))
+                }
+            case .offset(let query): core.engine.offset(query, in: request.group) { answer(.offset($0)) }
+            case .deleteRecords(let before):
+                core.engine.deleteRecords(before: before, in: request.group) { answer(.deleteRecords($0)) }
+            case .leader: answer(.leader(leaders.leader(of: request.group) ?? leaders.caretaker(of: request.group, on: node)))
+            }
+        }
+    }
+}
+
+extension LeaderTable {
+    /// This node, if it serves the readers of a partition that nobody can lead.
+    fileprivate func caretaker(of group: GroupID, on node: NodeID) -> Leader? {
+        caretaken(group).map { Leader(node: node, term: $0) }
+    }
+}
+
+extension ReadOutcome {
+    /// With its file regions read, as a socket would.
+    var inMemory: Result<ReadOutcome, StorageError> {
+        var outcome = self
+        var bytes = WireBytes()
+        do throws(StorageError) {
+            outcome.records = .bytes(try bytes.gather(records))
+            return .success(outcome)
+        } catch {
+            return .failure(error)
+        }
+    }
+}
