@@ -53,9 +53,16 @@ public struct SlowDiskAvoidance {
         core.transfer(replica, toBestOf: healthy.filter { configuration.voters.contains($0.id) && core.isClose($0, in: replica) })
     }
 
+    private func hasVotedForHealthyPeer(_ replica: Replica) -> Bool {
+        guard let candidate = replica.raft.hardState.vote?.node else { return false }
+        return candidate != replica.node && core.presence.isHere(candidate) && !core.slowDisks.slow.contains(candidate)
+    }
+
     private func replaceLeader(of replica: Replica) {
         let configuration = replica.raft.configuration
         guard let leader = replica.raft.leader else {
+            // The transfer from the slow node can overtake its report. A campaign now would depose the member that this one has just voted for.
+            if hasVotedForHealthyPeer(replica), core.mutant != .slowDiskDelaysElection { return }
             // The slow node may be a candidate whose vote never reaches its disk.
             if configuration.voters.contains(where: { core.slowDisks.slow.contains($0.node) }) { core.elect(replica) }
             return

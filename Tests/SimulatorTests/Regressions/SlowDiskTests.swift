@@ -1,10 +1,11 @@
 import ClusterMetadata
 import Environment
-import Replication
+import Raft
 import Storage
 import Testing
 
 @testable import Node
+@testable import Replication
 @testable import Simulator
 
 /// Disks that hang or are slow while their nodes run. See ``ScriptedCluster`` for the role of the mutant.
@@ -48,6 +49,39 @@ import Testing
         }
         #expect(cluster.world.queue.now - start < 500_000_000)
         #expect(cluster.ledGroups(on: 1).isEmpty)
+    }
+
+    /// Node 1 hangs and transfers the partition to node 3. Node 2 votes, and hears of the slow disk before it hears from node 3 again.
+    /// - Parameter timesOut: node 2 then campaigns in any case, and only node 1 gets its pre-vote.
+    @Test(arguments: [nil, Mutant.slowDiskDelaysElection], [false, true])
+    func aVoterDoesNotDeposeTheSuccessorOfAHangingDisk(mutant: Mutant?, timesOut: Bool) throws {
+        let cluster = try cluster(mutant: mutant)
+        let network = cluster.world.network
+        let replicas = try everybody.map { try #require(cluster.core($0)?.replication.replica(cluster.partition)) }
+        let term = replicas[0].raft.term.next
+        cluster.slowDown(1, for: .seconds(20))
+        _ = try cluster.beginAppend(.record(), on: 1)
+        try cluster.run(for: .milliseconds(700))
+        // Node 1 misses an acknowledgement from node 2, and therefore chooses node 3.
+        network.cut(from: 1, to: 0)
+        _ = try cluster.beginAppend(.record(), on: 1)
+        try cluster.run(for: .milliseconds(20))
+        network.cut(from: 0, to: 1)
+        try cluster.run(until: "both nodes have the vote request") { replicas.allSatisfy { $0.raft.term == term } }
+        try #require(replicas[1].raft.hardState.vote?.node == NodeID(3) && replicas[1].raft.leader == nil)
+        for other in [0, 1] { network.cut(from: 2, to: other) }
+        network.mend(from: 0, to: 1)
+        network.mend(from: 1, to: 0)
+        try cluster.run(until: "node 2 hears of the slow disk") { cluster.core(2)?.replication.slowDisks.slow.isEmpty == false }
+        #expect((replicas[1].raft.role == .follower) == (mutant == nil))
+        if timesOut {
+            replicas[1].raft.campaign(prompt: true)
+            cluster.core(2)?.replication.markDirty(replicas[1])
+        }
+        try cluster.run(for: .milliseconds(120))
+        cluster.healNetwork()
+        try cluster.run(for: .milliseconds(200))
+        #expect((cluster.leader(among: everybody) == 3 && replicas[2].raft.term == term) == (mutant == nil))
     }
 
     @Test func aNodeLeadsAgainOnlyAfterItsDiskHasBeenHealthyForAWhile() throws {
