@@ -280,8 +280,8 @@ extension Simulation {
         case .deletedFilesKept:
             profile.misfortunes = [.pause, .checkpoint]
             profile.traffic.admins = 2
-        case .returningReplicaKeepsRecords, .movedReplicaKept:
-            quiet(&profile, nodes: 3, with: [.transactions, .returningReplica])
+        case .returningReplicaKeepsRecords: quiet(&profile, nodes: 3, with: [.transactions, .returningReplica])
+        case .movedReplicaKept: quiet(&profile, nodes: 3, with: [.returningReplica])
         case .abortAfterCommitRejected, .staleCommitAcknowledged, .lastEpochNotRotated, .openTransactionHidden,
             .transactionTimeoutRestarted:
             quiet(&profile, nodes: 3, with: [.transactions])

@@ -19,7 +19,7 @@ import Testing
 
     /// Each of these runs the edge case that was written for it. The words show that the intended check fails.
     @Test(arguments: [
-        (Mutant.returningReplicaKeepsRecords, "node"), (.movedReplicaKept, "keeps a replica that has moved away"),
+        (Mutant.returningReplicaKeepsRecords, "a read_committed consumer"), (.movedReplicaKept, "keeps a replica that has moved away"),
         (.abortAfterCommitRejected, "a correct producer"), (.staleCommitAcknowledged, "although its commit was acknowledged"),
         (.lastEpochNotRotated, "gets epoch 32767"), (.offsetsAppliedInMarkerOrder, "was written last"),
         (.openTransactionHidden, "is open, but its coordinator describes it"), (.transactionTimeoutRestarted, "after its timeout"),

@@ -22,17 +22,17 @@ final class KeyedState {
             replica.lastStableOffset == world.replicas(of: group).map(\.highWatermark).max()
         }
         for node in world.nodes {
+            func failure(_ what: String) -> SimulationFailure {
+                SimulationFailure(.safety, "group \(group): a read_committed consumer of node \(node.index) gets \(what)")
+            }
             var found: [String: String] = [:]
             for record in try records(on: node, world) {
                 let value = record.value.map { String(buffer: $0) }
-                if let value, !committed.contains(value) {
-                    throw SimulationFailure(.safety, "group \(group): node \(node.index) serves \(value), which was aborted")
-                }
+                if let value, !committed.contains(value) { throw failure("\(value), which was aborted") }
                 found[record.key.map { String(buffer: $0) } ?? ""] = value
             }
             for key in Set(found.keys).union(values.keys).sorted() where found[key] != values[key] {
-                let (has, wanted) = (found[key] ?? "no value", values[key] ?? "none")
-                throw SimulationFailure(.safety, "group \(group): on node \(node.index) the key \(key) has \(has), not \(wanted)")
+                throw failure("\(found[key] ?? "no value") for the key \(key), not \(values[key] ?? "none")")
             }
         }
     }

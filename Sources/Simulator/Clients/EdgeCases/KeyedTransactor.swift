@@ -49,7 +49,8 @@ final class KeyedTransactor: SimulatedClient {
     private var rareKeys: [String] = []
     private var wallJumps: [Int64] = []
     private var watch: TransactionWatch?
-    private var freezesLeft = 2
+    /// It freezes a coordinator once at each of these steps.
+    private var freezesAt: [Step] = [.begin, .inspect, .abandon]
     /// The coordinator is frozen before the next request.
     private var freezesNext = false
     /// A frozen coordinator that will get the next EndTxn.
@@ -98,7 +99,7 @@ final class KeyedTransactor: SimulatedClient {
     }
 
     private func ask(_ call: TransactionCall, _ world: SimulatedWorld) {
-        guard let node = coordinator?.target(world, using: &random) else { return }
+        guard let node = coordinator?.target(world, avoiding: deposed, using: &random) else { return }
         coordinator?.ask(.transaction(call), of: node, world)
     }
 
@@ -114,7 +115,7 @@ final class KeyedTransactor: SimulatedClient {
     }
 
     private func write(as producer: ProducerIdentity, _ world: SimulatedWorld) {
-        guard let next = unwritten.first, let node = partition.target(world, using: &random) else { return }
+        guard let next = unwritten.first, let node = partition.target(world, avoiding: deposed, using: &random) else { return }
         let batch = KeyedBatch(
             changes: next, timestamp: SimulatedClock.epoch + world.queue.now / 1_000_000, producer: producer, sequence: sequence,
             transaction: watch?.number)
@@ -126,10 +127,10 @@ final class KeyedTransactor: SimulatedClient {
     /// - Returns: false if the moment does not allow it.
     private func freezeCoordinator(_ world: SimulatedWorld) -> Bool {
         freezesNext = false
-        guard freezesLeft > 0, !world.isCalm, world.nodes.count > 2, let node = coordinator?.leader.node,
+        guard freezesAt.contains(step), !world.isCalm, world.nodes.count > 2, let node = coordinator?.leader.node,
             world.nodes.allSatisfy({ $0.alive != nil && $0.pausedUntil <= world.queue.now })
         else { return false }
-        freezesLeft -= 1
+        freezesAt.removeAll { $0 == step }
         world.freeze(node, for: step == .begin ? 3 * Self.failover : Self.failover)
         if step == .begin { deposed = node }
         coordinator?.forgetLeader()
@@ -204,7 +205,7 @@ final class KeyedTransactor: SimulatedClient {
         case (.confirm(let isCommitted), .described(let description)):
             try watch?.checkEnded(description, isCommitted: isCommitted)
             step = isCommitted ? .begin : .initialize
-            if isCommitted, random.chance(0.1) {
+            if isCommitted, freezesAt.contains(.begin), random.chance(0.15) {
                 // The coordinator first completes the transaction, so that its state looks like that after the next commit.
                 freezesNext = true
                 notBefore += 200_000_000

@@ -80,7 +80,8 @@ final class ReturningReplica: SimulatedClient {
         case .movingOff where isOff: enter(.compacting, for: 1_000_000_000...5_000_000_000)
         case .movingOff where now >= due: stage = .returningEarly
         case .compacting where now >= due || finishing:
-            if random.chance(0.5) { return enter(.returningEarly, for: 0...500_000_000) }
+            let hasRecords = world.profile.edgeCases.contains(.transactions)
+            if hasRecords, random.chance(0.7) { return enter(.returningEarly, for: 0...500_000_000) }
             restart()
             enter(.awaitingRemoval, for: Self.removalMax...Self.removalMax)
         case .returningEarly where now >= due:

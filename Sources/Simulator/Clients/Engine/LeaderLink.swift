@@ -28,10 +28,12 @@ struct LeaderLink {
     }
 
     /// Whom to ask now; nil: an answer is still to come, if only of who leads.
-    mutating func target(_ world: SimulatedWorld, using random: inout SeededRandom) -> Int? {
+    /// - Parameter avoided: a node that is not asked who leads.
+    mutating func target(_ world: SimulatedWorld, avoiding avoided: Int? = nil, using random: inout SeededRandom) -> Int? {
         guard !isWaiting(world) else { return nil }
         if let node = leader.node { return node }
-        ask(.leader, of: Int.random(in: 0..<world.profile.nodes, using: &random), world)
+        let node = Int.random(in: 0..<world.profile.nodes, using: &random)
+        ask(.leader, of: node == avoided ? (node + 1) % world.profile.nodes : node, world)
         return nil
     }
 
