@@ -56,15 +56,17 @@ final class LateReader: SimulatedClient {
     }
 
     private func take(_ outcome: ReadOutcome, _ world: SimulatedWorld) throws(SimulationFailure) {
-        guard let bytes = outcome.records.buffer else { violated("the world must read file regions into memory") }
-        let batches = try CommittedReader.batches(bytes, group)
-        let aborted = outcome.aborted.map { (producer: $0.producerID, from: $0.firstOffset) }
-        var (filtered, unfiltered) = (position, position)
-        let delivered = try CommittedReader.committed(batches, aborted, from: &filtered)
+        func values(in outcome: ReadOutcome) throws(SimulationFailure) -> [String] {
+            var position = position
+            return try CommittedReader.committed(in: outcome, of: group, from: &position).map { $0.value.map { String(buffer: $0) } ?? "" }
+        }
+        let delivered = try values(in: outcome)
         if let record = delivered.first(where: { !world.transactionHistory.mayBeCommitted($0) }) {
             throw SimulationFailure(.safety, "group \(group): reader \(index) gets the aborted record \(record) at offset \(position)")
         }
-        skipped.formUnion(Set(try CommittedReader.committed(batches, [], from: &unfiltered)).subtracting(delivered))
+        var unfiltered = outcome
+        unfiltered.aborted = []
+        skipped.formUnion(Set(try values(in: unfiltered)).subtracting(delivered))
         position = Int64.random(in: 0..<max(1, outcome.lastStableOffset), using: &random)
     }
 
