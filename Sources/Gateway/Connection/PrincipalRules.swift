@@ -1,75 +1,23 @@
-import Synchronization
-
 /// How a name in a client's certificate becomes the name of its principal: Kafka's `ssl.principal.mapping.rules` (KIP-371).
 ///
 /// Rules are separated by commas; the first whose pattern matches all of the name counts. `DEFAULT` takes the name as it is;
-/// `RULE:PATTERN/REPLACEMENT/` makes one of the pattern's groups (`$1`), with `L` or `U` behind it in lower or upper case.
+/// `RULE:PATTERN/REPLACEMENT/` makes one of the pattern's groups (`$1`, `${name}`), with `L` or `U` after it in lower or upper case. Patterns and
+/// replacements are Java's. A rule that cannot be evaluated exactly as Java does is rejected.
 public struct PrincipalRules: Sendable {
     public struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
+        /// What was expected, and what was given.
         public var description: String
     }
 
     private enum Rule {
         case unchanged
-        case pattern(Pattern)
+        case pattern(JavaPattern, JavaReplacement, Letters?)
     }
 
-    private enum Letters: Character { case lower = "L", upper = "U" }
+    private enum Letters: Unicode.Scalar { case lower = "L", upper = "U" }
 
-    private final class Pattern: Sendable {
-        // A Regex is not Sendable; one handshake at a time uses it.
-        private let expression: Mutex<Regex<AnyRegexOutput>>
-        private let replacement: Substring
-        private let letters: Letters?
-
-        init(_ text: Substring, _ replacement: Substring, _ letters: Letters?) throws(Problem) {
-            do {
-                expression = Mutex(try Regex(String(text)).matchingSemantics(.unicodeScalar))
-            } catch {
-                throw Problem(description: "\(text) is not a valid regular expression: \(error)")
-            }
-            self.replacement = replacement
-            self.letters = letters
-        }
-
-        func apply(to name: String) -> String? {
-            let replaced = expression.withLock { expression -> String? in
-                guard name.wholeMatch(of: expression) != nil else { return nil }
-                var (text, end) = ("", name.startIndex)
-                for match in name.matches(of: expression) {
-                    text += name[end..<match.range.lowerBound] + expanded(match.output)
-                    end = match.range.upperBound
-                }
-                return text + name[end...]
-            }
-            return switch letters {
-            case nil: replaced
-            case .lower: replaced?.lowercased()
-            case .upper: replaced?.uppercased()
-            }
-        }
-
-        /// The replacement with its `$1` filled in; a number that no group has stays as it is written.
-        private func expanded(_ groups: AnyRegexOutput) -> String {
-            var (text, rest) = ("", replacement)
-            while let character = rest.popFirst() {
-                if character == "\\", let literal = rest.popFirst() {
-                    text.append(literal)
-                } else if character == "$", let first = rest.first?.wholeNumberValue, first < groups.count {
-                    rest.removeFirst()
-                    var number = first
-                    while let digit = rest.first?.wholeNumberValue, number * 10 + digit < groups.count {
-                        number = number * 10 + digit
-                        rest.removeFirst()
-                    }
-                    text += groups[number].substring ?? ""
-                } else {
-                    text.append(character)
-                }
-            }
-            return text
-        }
-    }
+    /// Scalars, because a slash and a combining accent after it are one `Character`.
+    private typealias Text = Substring.UnicodeScalarView
 
     private var rules: [Rule] = []
 
@@ -77,39 +25,54 @@ public struct PrincipalRules: Sendable {
     public init() { rules = [.unchanged] }
 
     public init(_ text: String) throws(Problem) {
-        var rest = text[...]
+        var rest = text[...].unicodeScalars
         while true {
-            while let first = rest.first, first == "," || first.isWhitespace { rest.removeFirst() }
+            rest = rest.drop { $0 == "," || $0.properties.isWhitespace }
             if rest.isEmpty { return }
             let start = rest
-            if rest.hasPrefix("DEFAULT") {
-                rest.removeFirst("DEFAULT".count)
+            if rest.starts(with: "DEFAULT".unicodeScalars) {
+                rest = rest.dropFirst("DEFAULT".count)
                 rules.append(.unchanged)
-            } else if rest.hasPrefix("RULE:") {
-                rest.removeFirst("RULE:".count)
-                guard let pattern = Self.part(&rest), let replacement = Self.part(&rest) else { throw Self.malformed(start) }
+            } else if rest.starts(with: "RULE:".unicodeScalars) {
+                rest = rest.dropFirst("RULE:".count)
+                guard let expression = Self.part(&rest), let replacement = Self.part(&rest) else { throw Self.malformed(start) }
                 let letters = rest.first.flatMap(Letters.init)
-                if letters != nil { rest.removeFirst() }
-                rules.append(.pattern(try Pattern(pattern, replacement, letters)))
+                if letters != nil { rest = rest.dropFirst() }
+                let pattern = try JavaPattern(expression)
+                rules.append(.pattern(pattern, try JavaReplacement(replacement, for: pattern), letters))
             }
-            while let first = rest.first, first.isWhitespace { rest.removeFirst() }
+            rest = rest.drop(while: \.properties.isWhitespace)
             guard rest.startIndex > start.startIndex, rest.isEmpty || rest.first == "," else { throw Self.malformed(start) }
         }
     }
 
     /// The principal's name for a name; nil if no rule matches it.
     public func apply(to name: String) -> String? {
+        do throws(JavaPattern.TooExpensive) {
+            return try firstResult(for: name)
+        } catch {
+            // The rule might have matched, so a later one must not decide.
+            return nil
+        }
+    }
+
+    private func firstResult(for name: String) throws(JavaPattern.TooExpensive) -> String? {
+        let bytes = Array(name.utf8)
         for rule in rules {
-            switch rule {
-            case .unchanged: return name
-            case .pattern(let pattern): if let result = pattern.apply(to: name) { return result }
+            guard case .pattern(let pattern, let replacement, let letters) = rule else { return name }
+            guard try pattern.matchesWhole(bytes) else { continue }
+            let result = String(decoding: try pattern.replacingAll(in: bytes) { replacement.expanded(with: $0, of: bytes) }, as: UTF8.self)
+            return switch letters {
+            case nil: result
+            case .lower: result.lowercasedAsInJava
+            case .upper: result.uppercased()
             }
         }
         return nil
     }
 
     /// Takes all before the next slash that has no backslash before it, and the slash.
-    private static func part(_ rest: inout Substring) -> Substring? {
+    private static func part(_ rest: inout Text) -> String? {
         var index = rest.startIndex
         while index < rest.endIndex, rest[index] != "/" {
             if rest[index] == "\\" { index = rest.index(after: index) }
@@ -117,10 +80,10 @@ public struct PrincipalRules: Sendable {
         }
         guard index < rest.endIndex else { return nil }
         defer { rest = rest[rest.index(after: index)...] }
-        return rest[..<index]
+        return String(rest[..<index])
     }
 
-    private static func malformed(_ rule: Substring) -> Problem {
-        Problem(description: "expected DEFAULT, or RULE:PATTERN/REPLACEMENT/ optionally followed by L or U, but got: \(rule)")
+    private static func malformed(_ rule: Text) -> Problem {
+        Problem(description: "DEFAULT, or RULE:PATTERN/REPLACEMENT/ optionally followed by L or U, but got: \(String(rule))")
     }
 }

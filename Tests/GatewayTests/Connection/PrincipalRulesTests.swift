@@ -1,3 +1,4 @@
+import Foundation
 import Gateway
 import Testing
 
@@ -43,5 +44,46 @@ struct PrincipalRulesTests {
     ])
     func whatIsNoRuleIsRefused(text: String) {
         #expect(throws: PrincipalRules.Problem.self) { _ = try PrincipalRules(text) }
+    }
+
+    private struct Table: Decodable {
+        struct Row: Decodable {
+            var rule: String
+            /// By the index of the name; nil: Kafka throws.
+            var principals: [String: String]?
+        }
+
+        var names: [String]
+        var rules: [Row]
+    }
+
+    /// Tests/Clients/test_principal_mapping.py checks the table against Kafka's `SslPrincipalMapper`.
+    @Test func everyRuleGivesWhatKafkaGives() throws {
+        let file = URL(fileURLWithPath: #filePath).appending(path: "../../../Clients/principal_mapping.json").standardized
+        let table = try JSONDecoder().decode(Table.self, from: try Data(contentsOf: file))
+        #expect(table.rules.count > 80 && table.names.count > 20)
+        for row in table.rules {
+            guard let principals = row.principals else {
+                #expect(throws: PrincipalRules.Problem.self, "\(row.rule)") { _ = try PrincipalRules(row.rule) }
+                continue
+            }
+            let rules = try PrincipalRules(row.rule)
+            for (index, name) in table.names.enumerated() {
+                let (ours, kafkas) = (rules.apply(to: name), principals["\(index)"])
+                #expect(ours.map { Array($0.unicodeScalars) } == kafkas.map { Array($0.unicodeScalars) }, "\(row.rule) of \(name)")
+            }
+        }
+    }
+
+    @Test(arguments: [#"(?U)\w+"#, #"(?d).*"#, #"(?i)(a)\1"#, #"\X"#, #"\p{InGreek}"#, #"\p{javaLowerCase}"#, #"a{2}{3}"#, #"\b{g}"#])
+    func javaSyntaxWithoutAnExactTranslationIsRefused(pattern: String) throws {
+        let problem = try #require(throws: PrincipalRules.Problem.self) { _ = try PrincipalRules("RULE:\(pattern)/x/") }
+        #expect(problem.description.contains(pattern))
+    }
+
+    @Test func aSearchThatIsAbandonedRejectsTheClient() throws {
+        let rules = try PrincipalRules(#"RULE:(?:\w+)+\d/digit/,DEFAULT"#)
+        #expect(rules.apply(to: "aaa") == "aaa")
+        #expect(rules.apply(to: String(repeating: "a", count: 60)) == nil)
     }
 }
