@@ -29,7 +29,7 @@ public struct BearerServer: Sendable {
             state = .refused(error)
             return .refused(Array(error.answer.utf8))
         }
-        guard identity.map({ $0 == bearer.name }) ?? true else { throw .anotherIdentity }
+        guard identity?.isSameText(as: bearer.name) ?? true else { throw .anotherIdentity }
         return .loggedIn(bearer)
     }
 

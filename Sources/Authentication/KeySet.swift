@@ -27,7 +27,7 @@ public struct KeySet: Sendable {
         } catch {
             throw Problem(description: "it is not a JSON Web Key Set (JWKS): expected {\"keys\": [...]}")
         }
-        entries = set.keys.compactMap { published in published.entry }
+        entries = set.keys.compactMap(\.entry)
         guard !entries.isEmpty else {
             throw Problem(
                 description:
@@ -41,13 +41,26 @@ public struct KeySet: Sendable {
     func keys(for algorithm: SignatureAlgorithm, id: String?) -> [VerificationKey] {
         entries.filter { entry in
             entry.key.kind == algorithm.keyKind && (entry.algorithm ?? algorithm.rawValue) == algorithm.rawValue
-                && (id == nil || entry.id == id)
+                && (id.map { entry.id?.isSameText(as: $0) ?? false } ?? true)
         }.map(\.key)
     }
 }
 
 private struct PublishedSet: Decodable {
-    var keys: [PublishedKey]
+    var keys: [Element]
+
+    /// A malformed key is left out, and the others stay usable (RFC 7517, section 5).
+    struct Element: Decodable {
+        var entry: KeySet.Entry?
+
+        init(from decoder: any Decoder) throws {
+            do {
+                entry = try PublishedKey(from: decoder).entry
+            } catch is DecodingError {
+                entry = nil
+            }
+        }
+    }
 }
 
 /// A key as JSON, with all fields that any kind has.
@@ -59,13 +72,21 @@ private struct PublishedKey: Decodable {
     /// Of a curve.
     var x, y: String?
 
+    /// What the key may be used for (RFC 7517, section 4.3); nil: anything.
+    var operations: [String]?
+
+    private enum CodingKeys: String, CodingKey {
+        case kty, kid, use, alg, crv, n, e, x, y
+        case operations = "key_ops"
+    }
+
     var entry: KeySet.Entry? {
-        guard use ?? "sig" == "sig" else { return nil }
+        guard use ?? "sig" == "sig", operations?.contains("verify") ?? true else { return nil }
         return key.map { KeySet.Entry(id: kid, algorithm: alg, key: $0) }
     }
 
     private var key: VerificationKey? {
-        func bytes(_ text: String?) -> [UInt8]? { text.flatMap { WebText.bytes($0[...]) } }
+        func bytes(_ text: String?) -> [UInt8]? { text.flatMap(WebText.bytes(lenient:)) }
         switch kty {
         case "RSA":
             guard let modulus = bytes(n), let exponent = bytes(e) else { return nil }
@@ -83,6 +104,13 @@ private struct PublishedKey: Decodable {
 
 /// Bytes as text that may stand in an address (base64url, RFC 4648 section 5).
 enum WebText {
+    /// Also accepts padding and the standard alphabet, which some providers use for the numbers of their keys. Not for tokens.
+    static func bytes(lenient text: String) -> [UInt8]? {
+        var unpadded = text[...]
+        while unpadded.hasSuffix("=") { unpadded.removeLast() }
+        return bytes(unpadded.replacing("+", with: "-").replacing("/", with: "_"))
+    }
+
     static func bytes(_ text: Substring) -> [UInt8]? {
         guard !text.contains(where: { "+/=".contains($0) }) else { return nil }
         let plain = text.replacing("-", with: "+").replacing("_", with: "/")

@@ -5,8 +5,11 @@ public struct PlainPasswords: Sendable {
     /// What an unknown user's password is compared with, so that the answer takes as long as for a known one.
     private let nobody = ScramMechanism.sha256.hash([])
 
-    public init(_ passwords: [String: String] = [:]) {
-        hashes = Dictionary(uniqueKeysWithValues: passwords.map { (Array($0.key.utf8), ScramMechanism.sha256.hash(Array($0.value.utf8))) })
+    public init(_ passwords: [String: String] = [:]) { self.init(users: passwords.map { ($0.key, $0.value) }) }
+
+    /// If a name is listed twice, its last password counts.
+    public init(users: [(name: String, password: String)]) {
+        hashes = Dictionary(users.map { (Array($0.name.utf8), ScramMechanism.sha256.hash(Array($0.password.utf8))) }) { _, last in last }
     }
 
     public var isEmpty: Bool { hashes.isEmpty }

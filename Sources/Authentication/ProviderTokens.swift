@@ -79,22 +79,25 @@ public final class ProviderTokens: Sendable {
         if let begin = try claims.number("nbf"), begin - skew > seconds { throw TokenRefusal("it is not valid yet") }
         if let issuer = rules.issuer {
             let made = try claims.text("iss")
-            guard made == issuer else { throw TokenRefusal("it was issued by '\(made ?? "")', but the expected issuer is \(issuer)") }
+            guard made?.isSameText(as: issuer) ?? false else {
+                throw TokenRefusal("it was issued by '\(made ?? "")', but the expected issuer is \(issuer)")
+            }
         }
         let audiences = try claims.texts("aud")
-        guard rules.audiences.isEmpty ? audiences.isEmpty : audiences.contains(where: rules.audiences.contains) else {
+        let isForUs = audiences.contains { audience in rules.audiences.contains { $0.isSameText(as: audience) } }
+        guard rules.audiences.isEmpty ? audiences.isEmpty : isForUs else {
             throw TokenRefusal(
                 "its audience is \(audiences.isEmpty ? "not set" : audiences.joined(separator: ", ")), but sasl.oauthbearer.expected.audience is "
                     + (rules.audiences.isEmpty ? "not set" : rules.audiences.joined(separator: ",")))
         }
         // Providers write scopes as a list, or in one text with spaces between.
         let scopes = try claims.texts(rules.scopeClaim).flatMap { $0.split(separator: " ").map(String.init) }
-        guard rules.scopes.allSatisfy(scopes.contains) else {
+        guard rules.scopes.allSatisfy({ scope in scopes.contains { $0.isSameText(as: scope) } }) else {
             throw TokenRefusal(
                 "it has the scopes '\(scopes.joined(separator: " "))', but lacks a required scope",
                 lacking: rules.scopes.joined(separator: " "))
         }
-        let name = (try claims.text(rules.subjectClaim) ?? "").trimmingCharacters(in: .whitespacesAndNewlines)
+        let name = (try claims.text(rules.subjectClaim) ?? "").trimmedAsInJava
         guard !name.isEmpty else { throw TokenRefusal("it names no user: the claim '\(rules.subjectClaim)' is missing") }
         return Bearer(name: name, until: WallTime(milliseconds: Int64(min((end + skew) * 1000, 1e17))))
     }

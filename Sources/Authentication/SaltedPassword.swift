@@ -18,7 +18,9 @@ public final class SaltedPassword: Sendable {
     /// Connections that log in at once wait for the first of them.
     func salted(_ mechanism: ScramMechanism, _ password: String, salt: [UInt8], iterations: Int32) -> [UInt8] {
         last.withLock { last in
-            if let made = last, made.mechanism == mechanism, made.password == password, made.salt == salt, made.iterations == iterations {
+            if let made = last, made.mechanism == mechanism, made.password.isSameText(as: password), made.salt == salt,
+                made.iterations == iterations
+            {
                 return made.salted
             }
             let salted = mechanism.salted(password, salt: salt, iterations: iterations)

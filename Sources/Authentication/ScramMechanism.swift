@@ -76,7 +76,7 @@ public struct ScramCredential: Hashable, Sendable {
     }
 
     /// For a user who does not exist: nobody can prove to know it, and who tries to finds out no earlier than with that of somebody who does.
-    /// - Parameter secret: the same on all nodes, and at all times.
+    /// - Parameter secret: the same on all nodes and at all times, and unknown to clients.
     public static func ofNobody(_ user: String, _ mechanism: ScramMechanism, secret: String) -> ScramCredential {
         let salt = ScramMechanism.sha512.code(of: "\(mechanism.name) \(user)", key: Array(secret.utf8)).prefix(24)
         let unknown = mechanism.hash(Array(ScramMessage.nonce().utf8))

@@ -8,10 +8,15 @@ public struct ScramServer: Sendable {
         case loggedIn(user: String, [UInt8])
     }
 
+    /// The values that the client may repeat in its final message.
+    private struct Echoes {
+        var headers: [String]
+        var nonces: [String]
+    }
+
     private enum State {
         case begun
-        /// - nonces: those with which the client may go on.
-        case asked(user: String, ScramCredential, nonces: [String], messages: String)
+        case asked(user: String, ScramCredential, Echoes, messages: String)
         case ended
     }
 
@@ -39,8 +44,8 @@ public struct ScramServer: Sendable {
         guard let text = ScramMessage.text(of: message) else { throw refusal }
         switch state {
         case .begun: return .answer(try begin(text, nonce(), credential, token))
-        case .asked(let user, let credential, let nonces, let messages):
-            return .loggedIn(user: user, try end(text, credential, nonces, messages))
+        case .asked(let user, let credential, let echoes, let messages):
+            return .loggedIn(user: user, try end(text, credential, echoes, messages))
         case .ended: throw refusal
         }
     }
@@ -50,14 +55,15 @@ public struct ScramServer: Sendable {
     private mutating func begin(
         _ text: String, _ serverNonce: String, _ credential: (String) -> ScramCredential?, _ token: (String) -> ScramCredential?
     ) throws(LoginRefusal) -> [UInt8] {
-        // `n`: the client does not bind the login to the connection below, which is not offered either.
+        // No mechanism with channel binding is offered. `n`: the client does not support it. `y`: it does, and has seen that this server does not
+        // (RFC 5802, section 6).
         let parts = ScramMessage.parts(of: text[...], splitsMax: 2)
-        guard parts.count == 3, parts[0] == "n", let first = ScramMessage(parts[2]), let name = first["n", at: 0],
+        guard parts.count == 3, parts[0] == "n" || parts[0] == "y", let first = ScramMessage(parts[2]), let name = first["n", at: 0],
             let user = ScramMessage.unescaped(name), let clientNonce = first["r", at: 1]
         else { throw refusal }
         if !parts[1].isEmpty {
             guard parts[1].hasPrefix("a="), let other = ScramMessage.unescaped(parts[1].dropFirst(2)) else { throw refusal }
-            guard other == user else { throw .anotherIdentity }
+            guard other.isSameText(as: user) else { throw .anotherIdentity }
         }
         let hasToken = first.extensions(behind: 2).contains { $0.name == "tokenauth" && $0.value.lowercased() == "true" }
         guard let credential = hasToken ? token(user) : credential(user) else { throw refusal }
@@ -66,14 +72,18 @@ public struct ScramServer: Sendable {
         // librdkafka before 2.6.1, and so the kcat of most distributions, puts its own part before the whole. Kafka 4 no longer logs those in, but
         // the whole is there, and so is all that keeps a login from being used again.
         let nonces = [nonce, "\(clientNonce)\(nonce)"]
-        state = .asked(user: user, credential, nonces: nonces, messages: "\(parts[2]),\(answer)")
+        // Kafka does not check `c=`, so clients may omit the authorization id there. It can only be the user's own name.
+        let headers = ["\(parts[0]),\(parts[1]),", "\(parts[0]),,"]
+        state = .asked(user: user, credential, Echoes(headers: headers, nonces: nonces), messages: "\(parts[2]),\(answer)")
         return Array(answer.utf8)
     }
 
     private func end(
-        _ text: String, _ credential: ScramCredential, _ nonces: [String], _ messages: String
+        _ text: String, _ credential: ScramCredential, _ echoes: Echoes, _ messages: String
     ) throws(LoginRefusal) -> [UInt8] {
-        guard let last = ScramMessage(text[...]), last["c", at: 0] != nil, let echoed = last["r", at: 1], nonces.contains(String(echoed)),
+        guard let last = ScramMessage(text[...]), let header = last["c", at: 0].flatMap(ScramMessage.bytes(base64:)),
+            echoes.headers.contains(where: { $0.utf8.elementsEqual(header) }),
+            let echoed = last["r", at: 1], echoes.nonces.contains(where: { $0.utf8.elementsEqual(echoed.utf8) }),
             let encoded = last.last("p"), let proof = ScramMessage.bytes(base64: encoded)
         else { throw refusal }
         // What is signed is the whole talk, but for the proof itself.

@@ -141,4 +141,29 @@ struct ProviderTokenTests {
         }
         #expect("\(refusal)" == #"{"status":"invalid_token"}"# && refusal.cause.contains("not a signed token"))
     }
+
+    /// Whether the sample token is accepted with a key set that has its key in this form, beside an unrelated key.
+    private func verifies(x: String = "DYfDqJ5mYAKz1L2P68298B8XVjnCoEt9KUJJtalAq3Y", _ more: String = "") throws -> Bool {
+        let other = #"{"kty":"OKP","crv":"Ed25519","kid":"other","x":"DYfDqJ5mYAKz1L2P68298B8XVjnCoEt9KUJJtalAq3Y"}"#
+        let tokens = try tokens()
+        tokens.use(try KeySet(#"{"keys":[{"kid":7},\#(other),{"kty":"OKP","crv":"Ed25519","kid":"ed","x":"\#(x)"\#(more)}]}"#))
+        let token = try #require(TokenSamples.tokens["EdDSA"])
+        return (try? tokens.bearer(of: token, at: Self.during)) != nil
+    }
+
+    @Test func aKeyVerifiesOnlyIfItsOperationsAllowIt() throws {
+        #expect(try verifies() && verifies(#","key_ops":["sign","verify"]"#))
+        for operations in [#"["encrypt"]"#, "[]", #""verify""#] { #expect(try !verifies(#","key_ops":\#(operations)"#), "\(operations)") }
+    }
+
+    @Test func aKeyMayBePaddedButATokenMayNot() throws {
+        #expect(try verifies(x: "DYfDqJ5mYAKz1L2P68298B8XVjnCoEt9KUJJtalAq3Y="))
+        #expect(WebText.bytes(lenient: "+/8=") == [0xFB, 0xFF])
+        #expect(try refusal(of: try #require(TokenSamples.tokens["EdDSA"]) + "==") != nil)
+    }
+
+    @Test func namesInATokenAreComparedByBytes() throws {
+        #expect(" \talice\n".trimmedAsInJava == "alice" && "alice\u{A0}".trimmedAsInJava == "alice\u{A0}")
+        #expect(!"\u{212A}afka".isSameText(as: "Kafka"))
+    }
 }

@@ -119,10 +119,36 @@ struct ScramTests {
         }
     }
 
+    /// RFC 5802, sections 5.1 and 6.
+    @Test(arguments: [
+        ("n,,", "n,,", true), ("y,,", "y,,", true), ("n,a=alice,", "n,a=alice,", true), ("n,a=alice,", "n,,", true),
+        ("n,,", "y,,", false), ("y,,", "n,,", false), ("n,,", "n,a=bob,", false), ("n,,", "n,,binding", false),
+    ])
+    func theFinalMessageRepeatsTheHeader(header: String, repeated: String, isAccepted: Bool) throws {
+        let mechanism = ScramMechanism.sha256
+        let known = credential(mechanism, "secret")
+        let clientKey = mechanism.code(of: "Client Key", key: mechanism.salted("secret", salt: known.salt, iterations: known.iterations))
+        var server = ScramServer(mechanism)
+        guard case .answer(let asked) = try server.take(Array("\(header)n=alice,r=abc".utf8), nonce: "def", credential: { _ in known })
+        else { throw Unexpected() }
+        let unproven = "c=\(ScramMessage.base64(Array(repeated.utf8))),r=abcdef"
+        let talk = "n=alice,r=abc,\(String(decoding: asked, as: UTF8.self)),\(unproven)"
+        let proof = zip(clientKey, mechanism.code(of: talk, key: known.storedKey)).map { $0 ^ $1 }
+        let step = try? server.take(Array("\(unproven),p=\(ScramMessage.base64(proof))".utf8), nonce: "") { _ in nil }
+        #expect((step != nil) == isAccepted)
+    }
+
+    @Test func anAuthorizationIDThatOnlyLooksLikeTheUserIsRefused() {
+        var server = ScramServer(.sha256)
+        #expect(throws: LoginRefusal.anotherIdentity) {
+            try server.take(Array("n,a=\u{212A}ate,n=Kate,r=abc".utf8), nonce: "def") { _ in nil }
+        }
+    }
+
     @Test func refusesWhatIsNoMessage() {
         let known = credential(.sha256, "secret")
         for message in [
-            "", "n", "n,,", "n,,n=alice", "n,,r=abc", "n,,n=alice,r=", "y,,n=alice,r=abc", "p=tls-unique,,n=alice,r=abc", "n=alice,r=abc",
+            "", "n", "n,,", "n,,n=alice", "n,,r=abc", "n,,n=alice,r=", "x,,n=alice,r=abc", "p=tls-unique,,n=alice,r=abc", "n=alice,r=abc",
             "n,,n=al=ice,r=abc", "n,a=bob,n=alice,r=abc", "n,,n=alice,r=abc,tokenauth=true", "c=biws,r=abc,p=AAAA",
         ] {
             var server = ScramServer(.sha256)
