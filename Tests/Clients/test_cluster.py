@@ -188,13 +188,14 @@ def test_a_new_ca_takes_over_while_nodes_restart_and_clients_go_on(new_cluster, 
 
 
 def test_nodes_know_each_other_by_their_certificates(new_cluster, tmp_path):
-    """A stranger with a certificate of another CA, with another node's, or with none at all gets no word in."""
+    """A stranger with a certificate of another CA, with another node's, with a client's, or with none at all gets no word in."""
     certificates = Certificates(tmp_path / "certificates")
     cluster = new_cluster(certificates=certificates)
     topic(cluster, "t", 3)
     foreign = Certificates(tmp_path / "foreign")
     foreign.make("node", "node-4", "localhost")
     certificates.make("node", "node-5", "localhost")
+    certificates.make("client", "node-4")
 
     def stranger(*arguments: str) -> Node:
         node = Node(tmp_path / f"stranger-{time.monotonic_ns()}")
@@ -207,6 +208,7 @@ def test_nodes_know_each_other_by_their_certificates(new_cluster, tmp_path):
 
     strangers = {
         "not a trusted CA": stranger(*tls(foreign, "node-4", certificates.ca)),
+        "is not a node certificate": stranger(*tls(certificates, "node-4", certificates.ca)),
         "does not name node-4": stranger(*tls(certificates, "node-5", certificates.ca)),
         "no TLS connection": stranger(),
     }

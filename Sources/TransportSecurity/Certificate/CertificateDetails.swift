@@ -17,6 +17,7 @@ public struct CertificateDetails: Hashable, Sendable {
     public var notAfter = WallTime(milliseconds: .max)
 
     static let forClients = "1.3.6.1.5.5.7.3.2"
+    private static let forServers = "1.3.6.1.5.5.7.3.1"
     private static let forAnything = "2.5.29.37.0"
 
     public init() {}
@@ -43,6 +44,9 @@ public struct CertificateDetails: Hashable, Sendable {
 
     /// Whether it may be shown by who connects.
     var isForClients: Bool { usages.map { $0.contains(Self.forClients) || $0.contains(Self.forAnything) } ?? true }
+
+    /// Whether a server may present it.
+    var isForServers: Bool { usages.map { $0.contains(Self.forServers) || $0.contains(Self.forAnything) } ?? true }
 
     /// RFC 5280, section 4.1.
     private mutating func read(_ bytes: [UInt8]) throws(DERReader.Malformed) {

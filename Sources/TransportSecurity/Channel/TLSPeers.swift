@@ -42,6 +42,10 @@ public final class TLSPeers: Sendable {
     /// Why who is on a channel is not taken for a node; nil if its certificate names it. On the channel's loop, after the handshake.
     public func objection(to node: NodeID, on channel: any Channel) -> String? {
         guard let certificate = certificate(on: channel) else { return "it presented no certificate" }
+        // The handshake checks only the usage for one direction, which a client's certificate passes when it connects.
+        guard certificate.isForServers else {
+            return "its certificate (\(certificate.subject)) is not a node certificate: its extended key usage lacks serverAuth"
+        }
         let name = Self.name(of: node)
         let isNamed = certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
         return isNamed ? nil : "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(name)"
