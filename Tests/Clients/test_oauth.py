@@ -193,6 +193,24 @@ def test_keys_change_and_the_provider_may_be_away(new_node):
         provider.stop()
 
 
+def test_the_request_for_keys_carries_the_current_bearer_token(new_node, tmp_path):
+    provider, file = Provider(), tmp_path / "bearer"
+    provider.bearer = "first-token"
+    file.write_text("first-token\n")
+    endpoint = {"sasl.oauthbearer.jwks.endpoint.token.file": file, "sasl.oauthbearer.jwks.endpoint.refresh.ms": 200}
+    try:
+        node = new_node(settings(provider.address, **endpoint, **{"log-level": "debug"}))
+        address = f"127.0.0.1:{node.login_port}"
+        node.martlet("topics", "list", "--mechanism", "OAUTHBEARER", bootstrap=address, MARTLET_PASSWORD=provider.token("alice"))
+        provider.bearer = "second-token"
+        assert node.says("returned status 401"), node.log_tail()
+        file.write_text("second-token")
+        assert node.says("the token signing keys can be read again"), node.log_tail()
+        assert "first-token" not in node.log.read_text()
+    finally:
+        provider.stop()
+
+
 def test_clients_log_in_anew_before_their_token_ends(new_node, tmp_path):
     """Keys from a file; tokens that last for four seconds, through twelve."""
     provider = Provider()

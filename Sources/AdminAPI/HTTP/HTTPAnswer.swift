@@ -24,9 +24,10 @@ public struct HTTPAnswer: Hashable, Sendable {
 
     /// - Parameters:
     ///   - secure: nil: HTTP without TLS.
+    ///   - bearerToken: sent in the Authorization header. Redirects are not followed, so no other host receives it.
     ///   - patience: for everything, from the connection to the last byte.
     public static func get(
-        _ path: String, host: String, port: Int, secure: Secure? = nil, patience: Duration
+        _ path: String, host: String, port: Int, secure: Secure? = nil, bearerToken: String? = nil, patience: Duration
     ) async throws(Missing) -> HTTPAnswer {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let answered = loop.makePromise(of: HTTPAnswer.self)
@@ -41,7 +42,7 @@ public struct HTTPAnswer: Hashable, Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     try secure?(channel) { answered.fail($0) }
                     try channel.pipeline.syncOperations.addHTTPClientHandlers()
-                    try channel.pipeline.syncOperations.addHandler(HTTPQuestion(path, host: named, answered))
+                    try channel.pipeline.syncOperations.addHandler(HTTPQuestion(path, host: named, bearerToken: bearerToken, answered))
                 }
             }
             .connect(host: host, port: port)

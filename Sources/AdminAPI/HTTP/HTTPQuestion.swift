@@ -11,19 +11,22 @@ final class HTTPQuestion: ChannelInboundHandler {
 
     private let path: String
     private let host: String
+    private let bearerToken: String?
     private let answered: EventLoopPromise<HTTPAnswer>
     private var status = 0
     private var body = ByteBuffer()
 
     /// - Parameter answered: kept once; what comes after is of no interest.
-    init(_ path: String, host: String, _ answered: EventLoopPromise<HTTPAnswer>) {
+    init(_ path: String, host: String, bearerToken: String? = nil, _ answered: EventLoopPromise<HTTPAnswer>) {
         self.path = path
         self.host = host
+        self.bearerToken = bearerToken
         self.answered = answered
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        let headers = HTTPHeaders([("Host", host), ("Connection", "close")])
+        var headers = HTTPHeaders([("Host", host), ("Connection", "close")])
+        if let bearerToken { headers.add(name: "Authorization", value: "Bearer \(bearerToken)") }
         let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: path, headers: headers)
         context.write(wrapOutboundOut(.head(head)), promise: nil)
         context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)

@@ -95,6 +95,9 @@ extension BrokerConfigs {
             "sasl.oauthbearer.jwks.endpoint.url", .string, nil,
             "The URL at which the provider of OAUTHBEARER tokens publishes its keys (JWKS): https://..., or file:///... for a file."),
         start(
+            "sasl.oauthbearer.jwks.endpoint.token.file", .string, nil,
+            "A file with a bearer token that is sent with each request for the provider's keys (JWKS). It is read again for every request."),
+        start(
             "sasl.oauthbearer.jwks.endpoint.refresh.ms", .long, "3600000", .atLeast(1), "How often the provider's keys (JWKS) are reloaded."
         ),
         start(

@@ -5,6 +5,10 @@ import Glibc
 final class PosixDescriptor: Sendable {
     let number: Int32
 
+    /// New files and directories hold records and SCRAM keys, so other users get no access. The group may read, for backups.
+    static let fileMode: mode_t = 0o640
+    static let directoryMode: mode_t = 0o750
+
     private init(_ number: Int32) { self.number = number }
 
     deinit { close(number) }
@@ -17,7 +21,7 @@ final class PosixDescriptor: Sendable {
     static func openNumber(_ path: String, below root: Int32, _ flags: Int32, operation: String) throws(DiskError) -> Int32 {
         while true {
             // The data directory itself is the empty path.
-            let number = openat(root, path.isEmpty ? "." : path, flags | O_CLOEXEC, 0o644)
+            let number = openat(root, path.isEmpty ? "." : path, flags | O_CLOEXEC, fileMode)
             if number >= 0 { return number }
             if errno != EINTR { throw .last(operation, path) }
         }

@@ -110,13 +110,13 @@ public final class PosixDisk: Disk {
     }
 
     private static func createDirectory(_ path: String, below root: Int32) throws(DiskError) {
-        if path.isEmpty || mkdirat(root, path, 0o755) == 0 { return }
+        if path.isEmpty || mkdirat(root, path, PosixDescriptor.directoryMode) == 0 { return }
         switch errno {
         case EEXIST: return
         case ENOENT:
             guard let slash = path.utf8.lastIndex(of: UInt8(ascii: "/")), slash != path.startIndex else { break }
             try createDirectory(String(path[..<slash]), below: root)
-            if mkdirat(root, path, 0o755) == 0 || errno == EEXIST { return }
+            if mkdirat(root, path, PosixDescriptor.directoryMode) == 0 || errno == EEXIST { return }
         default: break
         }
         throw .last("create directory", path)

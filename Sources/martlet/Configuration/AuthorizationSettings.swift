@@ -33,7 +33,9 @@ extension Authorizer.Settings {
 
     /// - Parameter text: a value of `super.users`.
     static func principals(in text: String) -> [String] {
-        text.split(separator: ";").map { $0.trimmingCharacters(in: .whitespacesAndNewlines) }.filter { !$0.isEmpty }
+        // By bytes: to `String`, the Greek question mark is a semicolon.
+        let parts = text.utf8.split(separator: UInt8(ascii: ";")).map { String(decoding: $0, as: UTF8.self) }
+        return parts.map { $0.trimmingCharacters(in: CharacterSet(charactersIn: "\0"..." ")) }.filter { !$0.isEmpty }
     }
 
     private static func principals(_ setting: Setting) throws(ConfigurationError) -> Set<Name> {

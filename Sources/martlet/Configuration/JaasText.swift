@@ -1,3 +1,5 @@
+import KafkaProtocol
+
 /// A line of Java's JAAS, as Kafka's settings have it: `org...PlainLoginModule required username="admin" user_alice="alice-secret";`
 enum JaasText {
     struct Problem: Error, Hashable, CustomStringConvertible {
@@ -5,13 +7,13 @@ enum JaasText {
     }
 
     /// The options, by name.
-    static func options(_ text: String) throws(Problem) -> [String: String] {
+    static func options(_ text: String) throws(Problem) -> NameTable<String> {
         var rest = text[...]
         let module = word(&rest), flag = word(&rest)
         guard module.contains("."), ["required", "requisite", "sufficient", "optional"].contains(flag.lowercased()) else {
             throw Problem(description: "must begin with the name of a login module and `required`")
         }
-        var options: [String: String] = [:]
+        var options = NameTable<String>()
         while true {
             skipBlanks(&rest)
             if rest.first == ";" || rest.isEmpty { break }

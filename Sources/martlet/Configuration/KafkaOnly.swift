@@ -11,6 +11,10 @@ enum KafkaOnly {
     /// Nil if Kafka has no such setting either.
     /// - Parameter hasPeers: whether other settings name the nodes of the cluster.
     init?(_ setting: Setting, hasPeers: Bool) {
+        if KafkaSecuritySettings.contains(setting.key) {
+            self = KafkaSecuritySettings.objection(to: setting.key, setting.value).map { .refused($0) } ?? .idle
+            return
+        }
         switch setting.key {
         case "zookeeper.connect", "controller.quorum.bootstrap.servers":
             guard !hasPeers else {
@@ -33,10 +37,15 @@ enum KafkaOnly {
         }
     }
 
-    /// Every setting that begins like this is Kafka's alone.
+    /// Whether a setting may belong to a plug-in or to a vendor's extension, which can define any key.
+    static func isOfPlugIn(_ key: String) -> Bool {
+        ["confluent.", "remote.", "kafka.metrics.", "zookeeper."].contains(where: key.hasPrefix)
+    }
+
+    /// Every setting that begins like this is Kafka's alone. No family of security settings belongs here: it would hide misspelt names.
     private static let families = [
-        "alter.log.dirs.", "confluent.", "delegation.token.", "group.share.", "group.streams.", "kafka.metrics.", "metadata.",
-        "password.encoder.", "quota.", "remote.", "replica.", "replication.quota.", "sasl.", "share.", "transaction.", "unstable.",
+        "alter.log.dirs.", "confluent.", "group.share.", "group.streams.", "kafka.metrics.", "metadata.",
+        "password.encoder.", "quota.", "remote.", "replica.", "replication.quota.", "share.", "transaction.", "unstable.",
         "zookeeper.",
     ]
 
@@ -44,13 +53,13 @@ enum KafkaOnly {
     private static let names = Set(
         """
         add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms
-        alter.config.policy.class.name auto.leader.rebalance.enable broker.heartbeat.interval.ms broker.id.generation.enable
-        broker.session.timeout.ms client.quota.callback.class
+        auto.leader.rebalance.enable broker.heartbeat.interval.ms broker.id.generation.enable
+        broker.session.timeout.ms
         control.plane.listener.name controlled.shutdown.enable controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms
         controller.listener.names controller.quorum.append.linger.ms controller.quorum.auto.join.enable
         controller.quorum.election.backoff.max.ms controller.quorum.election.timeout.ms controller.quorum.fetch.timeout.ms
         controller.quorum.request.timeout.ms controller.quorum.retry.backoff.ms controller.quota.window.num
-        controller.quota.window.size.seconds controller.socket.timeout.ms create.topic.policy.class.name
+        controller.quota.window.size.seconds controller.socket.timeout.ms
         delete.records.purgatory.purge.interval.requests early.start.listeners eligible.leader.replicas.enable
         fetch.purgatory.purge.interval.requests group.consumer.migration.policy group.coordinator.append.linger.ms
         group.coordinator.new.enable group.coordinator.threads initial.broker.registration.timeout.ms inter.broker.listener.name
@@ -61,12 +70,12 @@ enum KafkaOnly {
         log.message.format.version log.message.timestamp.difference.max.ms max.connection.creation.rate metric.reporters
         metrics.num.samples metrics.recording.level metrics.sample.window.ms num.replica.alter.log.dirs.threads
         offsets.commit.required.acks offsets.commit.timeout.ms offsets.load.buffer.size offsets.topic.compression.codec
-        offsets.topic.segment.bytes principal.builder.class producer.id.expiration.check.interval.ms
+        offsets.topic.segment.bytes producer.id.expiration.check.interval.ms
         producer.purgatory.purge.interval.requests queued.max.request.bytes queued.max.requests request.timeout.ms reserved.broker.max.id
-        security.inter.broker.protocol security.providers server.max.startup.time.ms socket.connection.setup.timeout.max.ms
+        security.inter.broker.protocol server.max.startup.time.ms socket.connection.setup.timeout.max.ms
         socket.connection.setup.timeout.ms socket.listen.backlog.size ssl.allow.dn.changes ssl.allow.san.changes
-        ssl.endpoint.identification.algorithm ssl.engine.factory.class ssl.keymanager.algorithm ssl.keystore.password ssl.protocol
-        ssl.provider ssl.secure.random.implementation ssl.trustmanager.algorithm ssl.truststore.password telemetry.max.bytes
+        ssl.endpoint.identification.algorithm ssl.keystore.password ssl.protocol
+        ssl.secure.random.implementation ssl.truststore.password telemetry.max.bytes
         unclean.leader.election.interval.ms
         """.split(whereSeparator: \.isWhitespace).map(String.init))
 }

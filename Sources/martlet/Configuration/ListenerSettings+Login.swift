@@ -2,6 +2,7 @@ import Authentication
 import ClusterMetadata
 import Environment
 import Gateway
+import KafkaProtocol
 
 extension ListenerSettings {
     private static let plainUsers = "plain.sasl.jaas.config"
@@ -56,7 +57,7 @@ extension ListenerSettings {
         return (mechanisms, setting)
     }
 
-    static func jaasOptions(_ setting: Setting) throws(ConfigurationError) -> [String: String] {
+    static func jaasOptions(_ setting: Setting) throws(ConfigurationError) -> NameTable<String> {
         do throws(JaasText.Problem) {
             return try JaasText.options(setting.value)
         } catch {
@@ -67,8 +68,8 @@ extension ListenerSettings {
     private func passwords(_ setting: Setting) throws(ConfigurationError) -> PlainPasswords {
         let options = try Self.jaasOptions(setting)
         // `username` and `password` are those of Kafka's brokers among each other.
-        let users = options.filter { $0.key.hasPrefix("user_") && $0.key.count > 5 }
+        let users = options.inOrder.filter { $0.name.utf8.starts(with: "user_".utf8) && $0.name.utf8.count > 5 }
         guard !users.isEmpty else { throw ConfigurationError(setting, "\(setting.key) has no users: add user_alice=\"...\"") }
-        return PlainPasswords(Dictionary(uniqueKeysWithValues: users.map { (String($0.key.dropFirst(5)), $0.value) }))
+        return PlainPasswords(users: users.map { (String(decoding: $0.name.utf8.dropFirst(5), as: UTF8.self), $0.value) })
     }
 }

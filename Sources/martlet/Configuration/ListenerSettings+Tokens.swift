@@ -1,15 +1,12 @@
 import Authentication
 import ClusterMetadata
 import Environment
+import KafkaProtocol
 
 extension ListenerSettings {
     private static let module = "oauthbearer.sasl.jaas.config"
     private static let validator = "oauthbearer.sasl.server.callback.handler.class"
-    /// Kafka's own, which do what is done here.
-    private static let validators = [
-        "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler",
-        "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler",
-    ]
+    static let bearerTokenFile = "sasl.oauthbearer.jwks.endpoint.token.file"
     /// What a listener may have for itself where clients log in by tokens.
     static let ofTokens = Set(BrokerConfigs.all.map(\.name).filter { $0.hasPrefix("sasl.oauthbearer.") } + [module, validator])
 
@@ -17,7 +14,9 @@ extension ListenerSettings {
     /// - Parameter asked: says that clients log in by tokens.
     mutating func tokenKeys(of listener: String, _ asked: Setting) throws(ConfigurationError) -> TokenKeyOptions {
         let own = "\(Self.ownPrefix)\(listener.lowercased())."
-        if let handler = settings["\(own)\(Self.validator)"], !Self.validators.contains(handler.value) {
+        if let handler = settings["\(own)\(Self.validator)"],
+            KafkaSecuritySettings.objection(to: "sasl.server.callback.handler.class", handler.value) != nil
+        {
             throw ConfigurationError(
                 handler, "\(handler.value) is not supported: remove the setting, and set sasl.oauthbearer.jwks.endpoint.url")
         }
@@ -38,8 +37,19 @@ extension ListenerSettings {
         return TokenKeyOptions(
             tokens: ProviderTokens(try tokenRules(of: listener)), place: place, address: address,
             authorities: try settings["\(own)\(Self.module)"].flatMap { module throws(ConfigurationError) in try Self.authorities(module) },
+            bearerTokenFile: try bearerTokenFile(of: listener, for: place),
             refresh: .milliseconds(try number("sasl.oauthbearer.jwks.endpoint.refresh.ms", of: listener)),
             backoff: .milliseconds(least) ... .milliseconds(max(least, most)))
+    }
+
+    private func bearerTokenFile(of listener: String, for place: TokenKeyOptions.Place) throws(ConfigurationError) -> String? {
+        guard let (path, setting) = try value(Self.bearerTokenFile, of: listener), !path.isEmpty,
+            case .server(let server, _, let isSecure) = place
+        else { return nil }
+        guard isSecure || server.host.isLoopbackHost else {
+            throw ConfigurationError(setting, "\(setting.key) needs an https URL: the token would cross the network in plain text")
+        }
+        return path
     }
 
     private func tokenRules(of listener: String) throws(ConfigurationError) -> ProviderTokens.Rules {
@@ -59,7 +69,7 @@ extension ListenerSettings {
     /// Kafka has the CAs of the provider in the line for its module.
     private static func authorities(_ setting: Setting) throws(ConfigurationError) -> String? {
         let options = try jaasOptions(setting)
-        if let unsigned = options.keys.sorted().first(where: { $0.hasPrefix("unsecured") }) {
+        if let unsigned = options.names.first(where: { $0.hasPrefix("unsecured") }) {
             throw ConfigurationError(setting, "\(setting.key): \(unsigned) is for unsigned tokens, which are not accepted")
         }
         guard let file = options["ssl.truststore.location"] else { return nil }

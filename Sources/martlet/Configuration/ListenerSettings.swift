@@ -16,7 +16,10 @@ struct ListenerSettings {
     /// Those that name files, the listeners' own among them.
     var files: [Setting] {
         let keys = [OwnKey.tlsCertificate, .tlsKey, .tlsCA].map(\.rawValue)
-        return settings.sorted { $0.key < $1.key }.filter { keys.contains(Self.split($0.key)?.key ?? $0.key) }.map(\.value)
+        return settings.sorted { $0.key < $1.key }.filter { key, setting in
+            let name = Self.split(key)?.key ?? key
+            return keys.contains(name) || (name == Self.bearerTokenFile && !setting.value.isEmpty)
+        }.map(\.value)
     }
 
     /// Kafka's listeners for controllers: clients do not connect there, and nodes have an address of their own for each other.
@@ -144,33 +147,47 @@ struct ListenerSettings {
         }
     }
 
-    /// Settings for logins where there are none, and those of Kafka's that are not served.
-    private func isWithoutEffect(_ key: String, _ listener: String, _ listeners: [ListenerOptions]) -> Bool {
-        guard Self.ofLogin.contains(key) else { return key.contains("sasl.") }
-        return !listeners.contains { $0.name.lowercased() == listener && $0.login != nil }
-    }
-
     /// A listener's own settings must be for one that there is, and mean something.
     private mutating func checkOwn(_ listeners: [ListenerOptions]) throws(ConfigurationError) {
         for (key, setting) in settings.sorted(by: { $0.key < $1.key }) where Self.isOwn(key) {
-            if let (listener, rest) = Self.split(key),
-                ofControllers.contains(listener.uppercased()) || isWithoutEffect(rest, listener, listeners)
-            {
-                warnings.append("without effect in Martlet: \(setting.key)")
-                continue
-            }
-            let known = Self.ofTLS.union(Self.ofLogin)
-            guard let (listener, rest) = Self.split(key), known.contains(rest) else {
-                throw ConfigurationError(
-                    setting, "\(setting.key) is not a listener setting; the listener settings are \(known.sorted().joined(separator: ", "))"
-                )
-            }
-            guard ["peers", "admin"].contains(listener) || listeners.contains(where: { $0.name.lowercased() == listener }) else {
-                throw ConfigurationError(
-                    setting,
-                    "\(setting.key) is for a listener that does not exist; the listeners are \(listeners.map(\.name).joined(separator: ", "))"
-                )
-            }
+            let (listener, rest) = Self.split(key) ?? ("", key)
+            if try !takesEffect(rest, of: listener, setting, listeners) { warnings.append("without effect in Martlet: \(setting.key)") }
         }
+    }
+
+    /// - Throws: if ignoring the setting could leave a listener less protected than intended.
+    private func takesEffect(
+        _ key: String, of listener: String, _ setting: Setting, _ listeners: [ListenerOptions]
+    ) throws(ConfigurationError) -> Bool {
+        if ofControllers.contains(listener.uppercased()) { return false }
+        let served = listeners.first { $0.name.lowercased() == listener }
+        let exists = served != nil || ["peers", "admin"].contains(listener)
+        let missing = ConfigurationError(
+            setting,
+            "\(setting.key) is for a listener that does not exist; the listeners are \(listeners.map(\.name).joined(separator: ", "))")
+        if Self.ofTLS.contains(key) {
+            guard exists else { throw missing }
+            return true
+        }
+        let kafkaName = KafkaSecuritySettings.name(ofListenerKey: key)
+        guard Self.ofLogin.contains(key) || kafkaName != nil else {
+            let known = Self.ofTLS.union(Self.ofLogin).sorted()
+            let near = Spelling.suggestion(for: key, among: known)
+            let hint = near.isEmpty ? "; the listener settings are \(known.joined(separator: ", "))" : near
+            throw ConfigurationError(setting, "\(setting.key) is not a listener setting\(hint)")
+        }
+        if exists, let objection = kafkaName.flatMap({ KafkaSecuritySettings.objection(to: $0, setting.value) }) {
+            throw ConfigurationError(setting, "\(setting.key) is not supported: \(objection)")
+        }
+        // A file may configure listeners that only other nodes have. A name that is declared nowhere is a misspelling of one that authenticates.
+        let authenticates = listeners.contains { $0.login != nil || $0.security != .plaintext }
+        guard exists || !authenticates || isDeclared(listener) else { throw missing }
+        return Self.ofLogin.contains(key) && served?.login != nil
+    }
+
+    /// Whether a listener's name is that of a security protocol, or is mapped to one.
+    private func isDeclared(_ listener: String) -> Bool {
+        let mapped = ConfigKind.list(settings["listener.security.protocol.map"]?.value ?? "").map { $0.prefix { $0 != ":" }.lowercased() }
+        return (mapped + ["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"]).contains(listener)
     }
 }

@@ -1,4 +1,12 @@
+import Platform
+
 extension ServeOptions {
+    /// Releases up to 0.2.0 created all files world-readable, beginning with the lock file.
+    private static func exposedData(_ directory: String) -> [String] {
+        guard FileProblem.isSearchableByAll(directory), FileProblem.isReadableByAll("\(directory)/\(PosixDisk.lockName)") else { return [] }
+        return ["\(directory) holds records and SCRAM keys, and every user on this machine can read them: chmod o-rwx \(directory)"]
+    }
+
     /// Files with passwords or tokens in them that everybody on the machine can read.
     private static func exposedFiles(_ settings: [Setting]) -> [String] {
         let files = settings.compactMap { setting -> String? in
@@ -19,7 +27,7 @@ extension ServeOptions {
         let (variables, unknown) = try EnvironmentSettings.read(environment)
         var options = try ServeOptions(places: [flags, variables, file ?? []])
         options.warnings += unknown.map(EnvironmentSettings.warning)
-        options.warnings += exposedFiles(options.given)
+        options.warnings += exposedFiles(options.given) + exposedData(options.dataDirectory)
         options.queue = try QueueOptions.read(options.given)
         options.archive = try ArchiveOptions.read(options.given, environment: environment)
         options.warnings += options.archive?.warnings ?? []

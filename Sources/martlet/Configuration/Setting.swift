@@ -1,3 +1,5 @@
+import ClusterMetadata
+
 /// Where a setting was read.
 enum SettingSource: Hashable, CustomStringConvertible {
     case file(String)
@@ -20,9 +22,17 @@ struct Setting: Hashable {
     var source: SettingSource
 
     /// The value as it may stand in a log.
-    var shownValue: String { isSecret ? "[hidden]" : value }
+    var shownValue: String {
+        // Nobody knows which settings of Kafka's plug-ins hold secrets, and their values have no effect here.
+        if isSecret || KafkaOnly.isOfPlugIn(key) { return "[hidden]" }
+        return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
+    }
 
-    var isSecret: Bool { ["password", "token", "jaas.config"].contains(where: key.hasSuffix) }
+    var isSecret: Bool { BrokerConfigs.definition(key)?.isSensitive ?? false || Self.secretEndings.contains(where: key.hasSuffix) }
+
+    private static let secretEndings = [
+        "password", "passphrase", "token", "jaas.config", "secret", "secret.key", "master.key", "keystore.key",
+    ]
 }
 
 /// A setting that cannot be. Says where it stands, what it is, and what is allowed.

@@ -15,6 +15,8 @@ struct TokenKeyOptions {
     let address: String
     /// The CAs that the provider's certificate may come from, a PEM file; nil: what the system trusts.
     var authorities: String?
+    /// A file with the bearer token that requests for the keys carry; nil: they carry none.
+    var bearerTokenFile: String?
     var refresh: Duration
     /// Between two attempts after a failure: doubled each time.
     var backoff: ClosedRange<Duration>

@@ -24,5 +24,11 @@ struct FileProblem: Error, CustomStringConvertible {
         return stat(path, &status) == 0 && status.st_mode & S_IROTH != 0
     }
 
+    /// Whether a directory's permissions let everybody on the machine open the files in it.
+    static func isSearchableByAll(_ path: String) -> Bool {
+        var status = stat()
+        return stat(path, &status) == 0 && status.st_mode & S_IXOTH != 0
+    }
+
     static func system(_ code: Int32) -> FileProblem { FileProblem(description: String(cString: strerror(code)).lowercased()) }
 }

@@ -83,11 +83,12 @@ struct TokenKeyUpdates {
                 throw Problem(description: "\(options.address) cannot be read: \(error)")
             }
         case .server(let server, let path, let isSecure):
+            let token = try bearerToken()
             let answer: HTTPAnswer
             do {
                 answer = try await .get(
                     path, host: server.host, port: Int(server.port), secure: isSecure ? try secured(server.host) : nil,
-                    patience: Self.patience)
+                    bearerToken: token, patience: Self.patience)
             } catch {
                 throw Problem(description: "\(options.address) cannot be read: \(error)")
             }
@@ -96,6 +97,22 @@ struct TokenKeyUpdates {
             }
             return answer.text
         }
+    }
+
+    /// Read for each request, because Kubernetes replaces the token before it expires.
+    private func bearerToken() throws(Problem) -> String? {
+        guard let path = options.bearerTokenFile else { return nil }
+        let text: String
+        do throws(FileProblem) {
+            text = try TextFile.read(path)
+        } catch {
+            throw Problem(description: "\(options.address) needs the bearer token in \(path), which cannot be read: \(error)")
+        }
+        let words = text.split(whereSeparator: \.isWhitespace)
+        guard words.count == 1, words[0].utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
+            throw Problem(description: "\(options.address) needs the bearer token in \(path), which must be one word of ASCII characters")
+        }
+        return String(words[0])
     }
 
     private func secured(_ host: String) throws(TLSProblem) -> HTTPAnswer.Secure {

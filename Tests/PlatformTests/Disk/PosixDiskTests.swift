@@ -22,6 +22,15 @@ import Testing
         return Array(bytes[..<count])
     }
 
+    @Test func otherUsersHaveNoAccessToNewFilesAndDirectories() throws {
+        try disk.createDirectory("one/two")
+        _ = try disk.open("one/two/file", .create)
+        for path in ["", "lock", "one", "one/two", "one/two/file"] {
+            let mode = try FileManager.default.attributesOfItem(atPath: "\(temporary.path)/a/data/\(path)")[.posixPermissions] as? Int
+            #expect(try #require(mode) & 0o027 == 0, "\(path)")
+        }
+    }
+
     @Test func whatTheSystemHasInMemoryIsTold() throws {
         let file = try disk.open("cached", .create)
         try write([UInt8](repeating: 7, count: 100_000), at: 0, to: file)
