@@ -20,7 +20,7 @@ public struct MetadataImage: Sendable {
     /// Dynamic broker settings; the key -1 is the cluster-wide default.
     public internal(set) var brokerConfigs: [NodeID: [String: String]] = [:]
     /// Settings of single consumer groups (KIP-848); groups without any do not stand here.
-    public internal(set) var groupConfigs = TreeDictionary<String, [String: String]>()
+    public internal(set) var groupConfigs = NameTable<[String: String]>()
     /// What is stored of the passwords of those who log in by SCRAM.
     public internal(set) var users = NameTable<[ScramMechanism: ScramCredential]>()
     /// Delegation tokens, by their ids.

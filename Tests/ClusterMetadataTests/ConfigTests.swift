@@ -219,6 +219,14 @@ struct ConfigTests {
         #expect(image.groupConfigs.isEmpty)
     }
 
+    @Test("groups with canonically equivalent names have their own settings")
+    func groupsByBytes() {
+        var image = Self.imageWithTopic()
+        #expect(alter(&image, of: .group("caf\u{E9}"), set("consumer.session.timeout.ms", "50000")) == nil)
+        #expect(alter(&image, of: .group("cafe\u{301}"), set("consumer.session.timeout.ms", "55000")) == nil)
+        #expect(image.groupConfigs.inOrder.map { $0.value["consumer.session.timeout.ms"] } == ["55000", "50000"])
+    }
+
     @Test("what is described names every source in order of precedence")
     func synonyms() throws {
         var image = Self.imageWithTopic(["segment.bytes": "3000000"])

@@ -17,6 +17,9 @@ public struct NamespacedName: Hashable, Sendable {
         (namespace, name) = (String(parts[0]), String(parts[1]))
     }
 
+    /// The target that a value of `seaweedmq.topic` names once it is stored: white space around it is dropped.
+    public init?(setting value: String) { self.init(ConfigKind.trimmed(value)) }
+
     private static func isAllowed(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"),

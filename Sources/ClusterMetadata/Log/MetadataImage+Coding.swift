@@ -25,8 +25,8 @@ extension MetadataImage {
             $0.int($1.key.rawValue)
             $0.settings($1.value)
         }
-        writer.list(groupConfigs.sorted { $0.key < $1.key }) {
-            $0.text($1.key)
+        writer.list(groupConfigs.inOrder) {
+            $0.text($1.name)
             $0.settings($1.value)
         }
         writer.int(nextGroup.rawValue)

@@ -12,8 +12,14 @@ public struct Principal: Hashable, Sendable, CustomStringConvertible {
 
     /// - Parameter name: with the type, as rules have it.
     init(_ name: Name) {
-        let parts = name.text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-        self.init(type: String(parts[0]), name: parts.count == 2 ? String(parts[1]) : "")
+        // By bytes: a colon and a combining accent after it are one `Character`.
+        let parts = name.text.utf8.split(separator: UInt8(ascii: ":"), maxSplits: 1, omittingEmptySubsequences: false)
+        self.init(type: String(decoding: parts[0], as: UTF8.self), name: parts.count == 2 ? String(decoding: parts[1], as: UTF8.self) : "")
+    }
+
+    /// By bytes: canonically equivalent names are different users.
+    public static func == (one: Principal, other: Principal) -> Bool {
+        one.name.hasSameBytes(as: other.name) && one.type.hasSameBytes(as: other.type)
     }
 
     /// A client that has not said who it is.

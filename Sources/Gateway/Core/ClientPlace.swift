@@ -1,4 +1,5 @@
 import Environment
+import KafkaProtocol
 
 /// Which client a connection belongs to, as far as its server can tell: several processes of one machine may share it.
 public struct ClientPlace: Hashable, Sendable {
@@ -6,6 +7,10 @@ public struct ClientPlace: Hashable, Sendable {
     public var address: String
 
     public init(clientID: String, address: String) { (self.clientID, self.address) = (clientID, address) }
+
+    public static func == (one: ClientPlace, other: ClientPlace) -> Bool {
+        one.clientID.hasSameBytes(as: other.clientID) && one.address == other.address
+    }
 
     init(_ connection: Connection) {
         self.init(clientID: connection.latestClientID ?? "", address: connection.address)

@@ -1,4 +1,5 @@
 public import Environment
+import KafkaProtocol
 
 /// One group, as it is replicated: membership of its last complete generation, committed offsets, and why it rebalanced.
 public struct GroupImage: Equatable, Sendable {
@@ -75,5 +76,9 @@ public struct MemberProtocol: Equatable, Sendable {
     public init(name: String, metadata: Bytes) {
         self.name = name
         self.metadata = metadata
+    }
+
+    public static func == (one: MemberProtocol, other: MemberProtocol) -> Bool {
+        one.name.hasSameBytes(as: other.name) && one.metadata == other.metadata
     }
 }

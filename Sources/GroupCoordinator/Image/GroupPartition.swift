@@ -1,3 +1,5 @@
+import KafkaProtocol
+
 /// A partition of a topic, by name.
 public struct GroupPartition: Hashable, Sendable {
     public var topic: String
@@ -6,5 +8,9 @@ public struct GroupPartition: Hashable, Sendable {
     public init(topic: String, partition: Int32) {
         self.topic = topic
         self.partition = partition
+    }
+
+    public static func == (one: GroupPartition, other: GroupPartition) -> Bool {
+        one.partition == other.partition && one.topic.hasSameBytes(as: other.topic)
     }
 }

@@ -29,7 +29,7 @@ extension GroupImage {
         guard protocolType == "consumer" else { return .opaque }
         var topics: Set<String> = []
         for member in members.values {
-            guard let chosen = member.protocols.first(where: { $0.name == protocolName }) else { return .unreadable }
+            guard let chosen = member.protocols.first(where: { Name($0.name) == protocolName.map(Name.init) }) else { return .unreadable }
             do throws(ProtocolError) {
                 topics.formUnion(try Self.topics(of: chosen.metadata))
             } catch {

@@ -1,3 +1,5 @@
+import KafkaProtocol
+
 /// The committed offsets of a group, in order of topic and partition.
 ///
 /// Sorted arrays and not dictionaries: a group has few topics, two nodes' images must give the same bytes, and an offset takes 48 bytes instead
@@ -57,7 +59,7 @@ public struct OffsetTable: Equatable, Sendable {
 
     func index(of topic: String) -> Int? {
         let position = position(of: topic)
-        return position < topics.count && topics[position].name == topic ? position : nil
+        return position < topics.count && topics[position].name.hasSameBytes(as: topic) ? position : nil
     }
 
     /// Where the topic is, or would be inserted.

@@ -6,7 +6,7 @@ extension LiveGroup {
     func supports(type: String, _ protocols: [MemberProtocol]) -> Bool {
         guard !type.isEmpty, !protocols.isEmpty else { return false }
         if members.isEmpty { return true }
-        return type == protocolType && protocols.contains { supporters[$0.name] == members.count }
+        return Name(type) == protocolType.map(Name.init) && protocols.contains { supporters[$0.name] == members.count }
     }
 
     /// The vote: each member names the first of its protocols that all support; most votes win. In a tie the leader's own order decides.

@@ -1,5 +1,6 @@
 import Coordination
 import Environment
+import KafkaProtocol
 
 /// A member as the group's coordinator knows it: of the last generation, or joining the next. Confined to the shard's core.
 final class LiveMember {
@@ -118,5 +119,5 @@ final class LiveMember {
     }
 
     /// Metadata for the protocol named; empty if it does not know it.
-    func metadata(for protocolName: String) -> Bytes { info.protocols.first { $0.name == protocolName }?.metadata ?? [] }
+    func metadata(for protocolName: String) -> Bytes { info.protocols.first { $0.name.hasSameBytes(as: protocolName) }?.metadata ?? [] }
 }

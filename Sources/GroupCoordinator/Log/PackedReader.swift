@@ -10,7 +10,7 @@ struct PackedReader {
     private let source: UnsafeRawBufferPointer
     private var position = 0
     /// Topic names seen so far: thousands of groups name the same few.
-    private var names: Set<String> = []
+    private var names: Set<Name> = []
     /// Of the record or image that is read: says which fields it has.
     private(set) var version = 0
     private var featureLevel: Int16 = 1
@@ -109,7 +109,7 @@ struct PackedReader {
     mutating func commonText() throws(EntryCodingError) -> String {
         let text = try text()
         // Swift keeps up to 15 bytes within the string itself.
-        return text.utf8.count <= 15 ? text : names.insert(text).memberAfterInsert
+        return text.utf8.count <= 15 ? text : names.insert(Name(text)).memberAfterInsert.text
     }
 
     mutating func bytes() throws(EntryCodingError) -> Bytes { Bytes(try take(count())) }

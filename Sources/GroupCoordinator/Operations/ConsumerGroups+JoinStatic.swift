@@ -30,7 +30,7 @@ extension ConsumerGroups {
         case .preparing:
             park(join, of: member, group, &decision)
             completeIfReady(group, &decision)
-        case .stable where group.chooseProtocol() == group.protocolName:
+        case .stable where Name(group.chooseProtocol()) == group.protocolName.map(Name.init):
             takePlace(of: old.id, member, formerLeader: formerLeader, join, group, &decision)
         case .stable, .completing:
             // The leader may be assigning to the old id at this moment.

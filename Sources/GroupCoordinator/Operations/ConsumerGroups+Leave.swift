@@ -63,7 +63,7 @@ extension ConsumerGroups {
         // Named twice in one request, or in two ways: the second time it is no member any more.
         guard !member.isLeaving else { return .unknownMemberId }
         member.isLeaving = true
-        let isOwn = member.connection == client.connection || member.info.clientID == client.clientID
+        let isOwn = member.connection == client.connection || member.info.clientID.hasSameBytes(as: client.clientID)
         leavers.append((member, RebalanceCause(isOwn ? .memberLeft : .memberRemoved, of: member, reason: identity.reason)))
         return .none
     }

@@ -43,8 +43,8 @@ extension ConsumerGroups {
         guard let group = live[request.groupId] else { return .unknownMemberId }
         if let error = memberRefusal(request.memberId, instance: request.groupInstanceId, in: group) { return error }
         if request.generationId != group.generation, mutant != .skipGenerationFence { return .illegalGeneration }
-        if let type = request.protocolType, type != group.protocolType { return .inconsistentGroupProtocol }
-        if let name = request.protocolName, name != group.protocolName { return .inconsistentGroupProtocol }
+        if let type = request.protocolType, Name(type) != group.protocolType.map(Name.init) { return .inconsistentGroupProtocol }
+        if let name = request.protocolName, Name(name) != group.protocolName.map(Name.init) { return .inconsistentGroupProtocol }
         let bytes = request.assignments.reduce(0) { $0 + $1.assignment.readableBytes }
         return bytes <= limits.groupMetadataBytesMax ? nil : .invalidRequest
     }

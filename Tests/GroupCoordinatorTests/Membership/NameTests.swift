@@ -61,4 +61,23 @@ private let (composed, decomposed) = ("caf\u{E9}", "cafe\u{301}")
         coordinator.stable([one])
         #expect(other.sendJoin().value?.errorCode == .inconsistentGroupProtocol)
     }
+
+    /// The client was authorized for the name that it sent, not for the topic K.
+    @Test func theKelvinSignDoesNotFindTheOffsetsOfAnotherTopic() throws {
+        let host = OffsetsHost()
+        try host.commit("g", [("K", 0, 7)])
+        #expect(try host.fetch("g", [("K", [0])]).topics.first?.partitions.first?.committedOffset == 7)
+        #expect(try host.fetch("g", [("\u{212A}", [0])]).topics.first?.partitions.first?.committedOffset == -1)
+        _ = try host.deleteOffsets("g", [("\u{212A}", [0])])
+        #expect(try host.offsets("g") == ["K-0: 7"])
+    }
+
+    @Test func aMemberGetsTheMetadataOfExactlyTheChosenProtocol() {
+        let (one, other) = (TestMember(coordinator), TestMember(coordinator, connection: 2))
+        one.protocols = [(decomposed, [1]), (composed, [2])]
+        other.protocols = [(composed, [3])]
+        coordinator.stable([one, other])
+        #expect(
+            coordinator.describe("g").members.map { Array($0.memberMetadata.readableBytesView) }.sorted { $0[0] < $1[0] } == [[2], [3]])
+    }
 }

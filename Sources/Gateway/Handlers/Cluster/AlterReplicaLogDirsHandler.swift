@@ -27,7 +27,7 @@ enum AlterReplicaLogDirsHandler: RequestHandler {
     ) -> AlterReplicaLogDirsResponse {
         var response = AlterReplicaLogDirsResponse()
         // A topic named under two directories has one place in the answer.
-        var places: [String: Int] = [:]
+        var places = NameTable<Int>()
         for directory in directories {
             for topic in directory.topics {
                 let place = places[topic.name] ?? response.results.count

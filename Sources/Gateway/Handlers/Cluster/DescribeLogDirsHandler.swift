@@ -53,9 +53,9 @@ enum DescribeLogDirsHandler: RequestHandler {
         let asked: [(String, Set<Int32>?)] =
             message.topics.map { topics in
                 // In place: a topic may be named again and again.
-                var indices: [String: Set<Int32>] = [:]
+                var indices = NameTable<Set<Int32>>()
                 for topic in topics { indices[topic.topic, default: []].formUnion(topic.partitions) }
-                return indices.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+                return indices.inOrder.map { ($0.name, $0.value) }
             } ?? image.topicNamesInOrder.map { ($0, nil) }
         return asked.flatMap { name, indices -> [Place] in
             guard let topic = image.topics[name] else { return [] }

@@ -30,7 +30,7 @@ enum MetadataHandler: RequestHandler {
         }
         guard request.context.take(work: named.count) else { return refuse(named, .policyViolation, request) }
         var seen: Set<TopicKey> = []
-        var asked = named.filter { seen.insert(TopicKey(id: $0.topicId, name: $0.name)).inserted }
+        var asked = named.filter { seen.insert(TopicKey(id: $0.topicId, name: $0.name.map(Name.init))).inserted }
         let (access, names) = (core.access(of: request), core.metadata.topicNames)
         var withheld = access.withhold(from: &asked, .describe, on: .topic) { $0.topicId.isZero ? $0.name : names[$0.topicId] }
         var missing = missingTopics(asked, core)
@@ -104,7 +104,8 @@ enum MetadataHandler: RequestHandler {
         var seen: Set<TopicKey> = []
         for topic in asked {
             let record = record(of: topic, image)
-            guard seen.insert(TopicKey(id: record?.id ?? topic.topicId, name: record?.name ?? topic.name)).inserted else { continue }
+            let name = record?.name ?? topic.name
+            guard seen.insert(TopicKey(id: record?.id ?? topic.topicId, name: name.map(Name.init))).inserted else { continue }
             response.topics.append(record.map(describer.describe) ?? unknown(topic, failures))
         }
         let leaderless = response.topics.flatMap {
@@ -116,7 +117,7 @@ enum MetadataHandler: RequestHandler {
 
     private struct TopicKey: Hashable {
         var id: KafkaUUID
-        var name: String?
+        var name: Name?
     }
 
     private static func unknown(

@@ -20,7 +20,7 @@ struct AlteredResource {
         }
     }
 
-    fileprivate var key: [String] { ["\(type)", name] }
+    fileprivate var key: [Name] { [Name("\(type)"), Name(name)] }
 }
 
 extension GatewayCore {
@@ -34,6 +34,7 @@ extension GatewayCore {
         let times = Dictionary(resources.map { ($0.key, 1) }, uniquingKeysWith: +)
         var outcomes: [(ErrorCode, String?)] = []
         var wanted: [(place: Int, alteration: ConfigAlteration)] = []
+        let targets = PublishingTargets(access: access(of: request))
         for (place, resource) in resources.enumerated() {
             outcomes.append((.none, nil))
             if times[resource.key] != 1 {
@@ -43,7 +44,13 @@ extension GatewayCore {
                 continue
             }
             switch resource.alteration {
-            case .success(let alteration): wanted.append((place, alteration))
+            case .success(let alteration):
+                let configs = alteration.operations.lazy.filter { $0.verb != .delete }.map { (name: $0.name, value: $0.value) }
+                if case .topic(let topic) = alteration.resource, let denial = targets.denial(of: configs, altering: topic) {
+                    outcomes[place] = (.topicAuthorizationFailed, denial)
+                } else {
+                    wanted.append((place, alteration))
+                }
             case .failure(let error): outcomes[place] = (ErrorCode(error.kind), error.message)
             }
         }

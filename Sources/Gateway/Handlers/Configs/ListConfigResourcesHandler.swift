@@ -28,7 +28,7 @@ enum ListConfigResourcesHandler: RequestHandler {
                 case .topic: image.topicNamesInOrder
                 case .broker, .brokerLogger: image.nodesInOrder.map { "\($0.id)" }
                 case .clientMetrics: []
-                case .group: image.groupConfigs.keys.sorted()
+                case .group: image.groupConfigs.names
                 }
             response.configResources += names.map { name in
                 .with {

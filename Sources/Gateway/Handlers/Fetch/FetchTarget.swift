@@ -9,6 +9,10 @@ struct FetchTarget: Sendable {
         var topic: String
         var topicID: KafkaUUID
         var partition: Int32
+
+        static func == (one: Key, other: Key) -> Bool {
+            one.partition == other.partition && one.topicID == other.topicID && one.topic.hasSameBytes(as: other.topic)
+        }
     }
 
     var key: Key

@@ -34,7 +34,7 @@ final class GroupSession {
     }
 
     func note(clientID: String?, _ software: ClientSoftware?) {
-        guard client.clientID != clientID ?? "" || self.software != software else { return }
+        guard !client.clientID.hasSameBytes(as: clientID ?? "") || self.software != software else { return }
         client.clientID = clientID ?? ""
         self.software = software
         client.isProven = ProvenClients.contain(software, clientID: clientID)
@@ -51,7 +51,7 @@ final class GroupSession {
 
     /// Forgets members that left: whoever closes the connection now is none of them.
     func left(_ ids: [String], of group: String) {
-        members.removeAll { $0.group.hasSameBytes(as: group) && ids.contains($0.id) }
+        members.removeAll { member in member.group.hasSameBytes(as: group) && ids.contains { $0.hasSameBytes(as: member.id) } }
     }
 
     /// An address as Java prints it: without the port, without brackets.

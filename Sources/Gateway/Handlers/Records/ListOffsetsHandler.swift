@@ -27,6 +27,8 @@ enum ListOffsetsHandler: RequestHandler {
     private struct Place: Hashable {
         var topic: String
         var index: Int32
+
+        static func == (one: Place, other: Place) -> Bool { one.index == other.index && one.topic.hasSameBytes(as: other.topic) }
     }
 
     static func admit(_ message: inout ListOffsetsRequest, for access: Access) -> Admission<ListOffsetsResponse> {
@@ -51,7 +53,9 @@ enum ListOffsetsHandler: RequestHandler {
         } done: { (outcomes: [PartitionOutcome<OffsetOutcome>]) in
             var response = ListOffsetsResponse()
             for (item, outcome) in zip(items, outcomes) {
-                if response.topics.last?.name != item.topic { response.topics.append(.with { $0.name = item.topic }) }
+                if response.topics.last?.name.hasSameBytes(as: item.topic) != true {
+                    response.topics.append(.with { $0.name = item.topic })
+                }
                 var outcome = outcome
                 if case .success = outcome, !(0...1).contains(isolation) { outcome = .unknown(.unknownServerError) }
                 if repeated.contains(item.place) { outcome = .unknown(.invalidRequest) }

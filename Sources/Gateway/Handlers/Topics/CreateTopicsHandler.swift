@@ -16,10 +16,15 @@ enum CreateTopicsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...7
 
     static func admit(_ message: inout CreateTopicsRequest, for access: Access) -> Admission<CreateTopicsResponse> {
-        if access.hasOnCluster(.create) { return .served }
-        return .without(access.withhold(from: &message.topics, .create, on: .topic, name: \.name)) { answer, withheld in
-            answer.topics += withheld.map { failure($0.name, .topicAuthorizationFailed, nil) }
+        let withheld = access.hasOnCluster(.create) ? [] : access.withhold(from: &message.topics, .create, on: .topic, name: \.name)
+        var denied = withheld.map { failure($0.name, .topicAuthorizationFailed, nil) }
+        let targets = PublishingTargets(access: access)
+        message.topics.removeAll { topic in
+            guard let denial = targets.denial(of: topic.configs.lazy.map { (name: $0.name, value: $0.value) }) else { return false }
+            denied.append(failure(topic.name, .topicAuthorizationFailed, denial))
+            return true
         }
+        return .without(denied) { answer, denied in answer.topics += denied }
     }
 
     static func handle(_ message: CreateTopicsRequest, _ request: Request, on core: GatewayCore) {

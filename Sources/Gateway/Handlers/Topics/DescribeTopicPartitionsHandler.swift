@@ -18,7 +18,7 @@ enum DescribeTopicPartitionsHandler: RequestHandler {
     static func handle(_ message: DescribeTopicPartitionsRequest, _ request: Request, on core: GatewayCore) {
         let image = core.metadata
         guard request.context.take(work: message.topics.count) else { return refuse(message, .policyViolation, request) }
-        let asked = Set(message.topics.map(\.name)).sorted()
+        let asked = Set(message.topics.map { Name($0.name) }).sorted().map(\.text)
         if let cursor = message.cursor, cursor.partitionIndex < 0 || !(asked.isEmpty || asked.contains(cursor.topicName)) {
             return refuse(message, .invalidRequest, request)
         }
@@ -27,8 +27,8 @@ enum DescribeTopicPartitionsHandler: RequestHandler {
         let describer = TopicDescriber(core, request, operations: true)
         var left = max(1, min(Int(message.responsePartitionLimit), core.shared.limits.metadata.describedPartitionsMax))
         var response = DescribeTopicPartitionsResponse()
-        for name in names where message.cursor.map({ name >= $0.topicName }) ?? true {
-            let first = message.cursor.flatMap { $0.topicName == name ? Int($0.partitionIndex) : nil } ?? 0
+        for name in names where message.cursor.map({ Name(name) >= Name($0.topicName) }) ?? true {
+            let first = message.cursor.flatMap { $0.topicName.hasSameBytes(as: name) ? Int($0.partitionIndex) : nil } ?? 0
             guard left > 0 else {
                 response.nextCursor = cursor(name, first)
                 break

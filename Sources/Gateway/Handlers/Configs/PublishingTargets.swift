@@ -1,0 +1,30 @@
+import Authorization
+import ClusterMetadata
+import KafkaProtocol
+
+/// Decides who may name a SeaweedMQ topic in `seaweedmq.topic`. The nodes publish there on the client's behalf, so rights on the Kafka topic are not enough.
+///
+/// The client needs AlterConfigs on the cluster, or Write on the topic resource `/seaweedmq/NAMESPACE/NAME`. No Kafka topic can begin with a slash, so a
+/// prefixed ACL for ordinary topics never covers a target by accident.
+struct PublishingTargets {
+    private static let setting = "seaweedmq.topic"
+
+    let access: Access
+
+    /// - Parameters:
+    ///   - configs: the settings that the request gives a topic.
+    ///   - topic: the existing topic that is altered; it may keep its target. nil for a new topic.
+    /// - Returns: the error message for the client; nil if the settings name no target that it may not use.
+    func denial(of configs: some Sequence<(name: String, value: String?)>, altering topic: String? = nil) -> String? {
+        for config in configs where config.name == Self.setting {
+            // A value that is no target is rejected with the other invalid settings.
+            guard let value = config.value, let target = NamespacedName(setting: value) else { continue }
+            let current = topic.flatMap { access.core.metadata.topics[$0]?.configs[Self.setting] }.flatMap { NamespacedName($0) }
+            let resource = "/seaweedmq/\(target.namespace)/\(target.name)"
+            if target == current || access.hasOnCluster(.alterConfigs) || access.allows(.write, on: .topic, resource) { continue }
+            return
+                "Topic authorization failed: this \(Self.setting) needs Write on the topic resource \(resource), or AlterConfigs on the cluster"
+        }
+        return nil
+    }
+}
