@@ -18,8 +18,10 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// No API of Kafka's has this key, or the server does not serve it.
     case unservedApi(Int16)
     case unservedVersion(ApiKey, Int16)
-    /// The server decided so, with its reason (a malformed body, a failed produce with acks=0, a failed authentication).
+    /// The server decided so, with its reason (a malformed body, a failed produce with acks=0).
     case server(String)
+    /// The client failed to authenticate. `FailedLogins` decides whether that is logged above the debug level.
+    case authentication(String)
     /// The cluster waits for `martlet cluster recover`. The node logs that periodically, not for each client.
     case awaitingRecovery
     /// The node stops.
@@ -35,7 +37,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         case .malformedHeader(let text): "malformed request header: \(text)"
         case .unservedApi(let key): "API key \(key) is not supported"
         case .unservedVersion(let key, let version): "\(key) v\(version) is not supported"
-        case .server(let text): text
+        case .server(let text), .authentication(let text): text
         case .awaitingRecovery: "this node accepts no clients until the cluster is recovered"
         case .shutdown: "the node is shutting down"
         }
@@ -44,7 +46,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// How loud the log says it: what clients do every day is `debug`, what an operator may want to look at is `info`.
     public var logLevel: LogLevel {
         switch self {
-        case .peer, .transport, .idle, .awaitingRecovery, .shutdown: .debug
+        case .peer, .transport, .idle, .awaitingRecovery, .shutdown, .authentication: .debug
         case .stalledFrame, .frameLength, .malformedHeader, .unservedApi, .unservedVersion, .server: .info
         }
     }
@@ -52,7 +54,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// Whether answers already made are sent before the end.
     var sendsRest: Bool {
         switch self {
-        case .shutdown, .server, .awaitingRecovery: true
+        case .shutdown, .server, .awaitingRecovery, .authentication: true
         case .peer, .transport, .idle, .stalledFrame, .frameLength, .malformedHeader, .unservedApi, .unservedVersion: false
         }
     }

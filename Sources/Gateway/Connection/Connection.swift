@@ -212,6 +212,7 @@ extension Connection {
             let head = try RequestHead(frame, for: door.server, known: &clientID)
             counters.requests &+= 1
             let slot = answers.open(bytes: bytes)
+            if !head.isServed, login?.hasExpired(at: now) ?? false { return close(.server("the client's SASL session had ended")) }
             guard head.isServed else { return answer(slot, door.unsupportedApiVersions(correlationID: head.correlationID)) }
             door.server.serve(
                 Request(

@@ -47,7 +47,7 @@ extension CloseReason {
         case .stalledFrame: .stalled
         case .frameLength, .malformedHeader: .malformed
         case .unservedApi, .unservedVersion: .unserved
-        case .server, .awaitingRecovery: .server
+        case .server, .awaitingRecovery, .authentication: .server
         case .shutdown: .shutdown
         }
     }

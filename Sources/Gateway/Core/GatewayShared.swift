@@ -29,6 +29,7 @@ public final class GatewayShared: Sendable {
     public let connections: ConnectionRegistry
     /// The listeners on which clients log in, and how.
     let logins: [ListenerName: LoginRules]
+    let failedLogins = FailedLogins()
     /// Who may do everything, and the like; nil: there are no rules to go by.
     let authorization: Authorizer.Settings?
     let refusals: Refusals

@@ -10,7 +10,9 @@ extension GatewayCore {
     func isAdmitted(_ request: Request) -> Bool {
         let connection = request.connection
         switch request.apiKey {
-        case _ where connection.login == nil, .saslHandshake, .saslAuthenticate: return true
+        case _ where connection.login == nil, .saslHandshake: return true
+        case _ where connection.login?.hasExpired(at: now) ?? false: break
+        case .saslAuthenticate: return true
         case .apiVersions:
             if connection.login?.asksVersions() ?? true { return true }
             if case .proving = connection.login?.phase {
@@ -20,11 +22,22 @@ extension GatewayCore {
             if connection.login?.isLoggedIn(at: now) ?? true { return true }
         }
         let isLate = connection.login?.hasEnded ?? false
-        connection.close(
-            .server(
-                "\(request.apiKey) arrived \(isLate ? "after the client's SASL session had ended" : "before the client had authenticated")")
-        )
+        let when = isLate ? "after the client's SASL session had ended" : "before the client had authenticated"
+        connection.close(noteFailedLogin(of: connection, "\(request.apiKey) arrived \(when)"))
         return false
+    }
+
+    /// Logs a failed authentication, unless its address has caused the same or many others in the last minute.
+    /// - Returns: the reason with which to close the connection.
+    func noteFailedLogin(of connection: Connection, _ cause: String) -> CloseReason {
+        let (isLogged, opensWindow) = shared.failedLogins.note(cause, from: connection.address)
+        if isLogged { environment.log(.info, "client \(connection.remote) (connection \(connection.id)): \(cause)") }
+        if opensWindow {
+            _ = setTimer(at: now + FailedLogins.window) { [unowned self] in
+                for line in shared.failedLogins.endWindow() { environment.log(.info, line) }
+            }
+        }
+        return .authentication(cause)
     }
 
     /// Characters of a name that the log has: it is the client's.
@@ -35,10 +48,10 @@ extension GatewayCore {
     func logIn(_ connection: Connection, _ token: ByteBuffer, done: @escaping (Result<[UInt8], LoginRefusal>?) -> Void) {
         guard let login = connection.login else { return done(nil) }
         connection.isBeingChecked = true
-        let (now, wallTime, metadata) = (now, environment.clock.wallTime, metadata)
+        let (now, wallTime, metadata, settings) = (now, environment.clock.wallTime, metadata, shared.staticConfigs)
         offCore(on: environment.loginLane) { _ in
             var login = login
-            let step = login.check(Array(token.readableBytesView), at: now, wallTime, by: metadata)
+            let step = login.check(Array(token.readableBytesView), at: now, wallTime, by: metadata, settings)
             return (login, step)
         } done: { [unowned self] (checked: (login: Login, step: Result<Login.Step?, LoginRefusal>)) in
             guard connection.isOpen else { return }
@@ -58,13 +71,13 @@ extension GatewayCore {
     private func refuse(_ connection: Connection, _ refusal: LoginRefusal, _ done: @escaping () -> Void) {
         // Nothing more of it is heard meanwhile.
         let user = connection.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
-        connection.finish(.server("\(refusal.cause)\(user)"))
+        connection.finish(noteFailedLogin(of: connection, "\(refusal.cause)\(user)"))
         _ = setTimer(at: now + (connection.login?.rules.refusalDelay ?? .zero), done)
     }
 
     public func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
         logIn(connection, token) { [unowned self] result in
-            guard case .success(let answer) = result else { return connection.close(.server("authentication failed")) }
+            guard case .success(let answer) = result else { return connection.close(.authentication("authentication failed")) }
             door.writer.beginFrame()
             door.writer.raw(ByteBuffer(bytes: answer))
             do {
@@ -79,8 +92,9 @@ extension GatewayCore {
 extension Login {
     /// The same as ``take(_:at:_:credential:delegation:unknown:)``, with what the cluster knows of its users. Slow: for a lane.
     fileprivate mutating func check(
-        _ token: [UInt8], at now: Instant, _ wallTime: WallTime, by metadata: MetadataImage
+        _ token: [UInt8], at now: Instant, _ wallTime: WallTime, by metadata: MetadataImage, _ settings: [String: String]
     ) -> Result<Step?, LoginRefusal> {
+        let unknownUsers = UnknownUsers(metadata, settings: settings)
         do throws(LoginRefusal) {
             return .success(
                 try take(token, at: now, wallTime) { user, mechanism in
@@ -88,7 +102,7 @@ extension Login {
                 } delegation: { id in
                     metadata.tokens[id].flatMap { $0.expires > wallTime ? $0 : nil }
                 } unknown: { user, mechanism in
-                    .ofNobody(user, mechanism, secret: "\(metadata.clusterID)")
+                    unknownUsers.credential(of: user, mechanism)
                 })
         } catch {
             return .failure(error)

@@ -79,6 +79,11 @@ struct Login: Sendable {
         return end.map { now < $0 } ?? true
     }
 
+    /// Whether the session has ended, and the client has not begun to re-authenticate. Only SaslHandshake is accepted then (KIP-368).
+    func hasExpired(at now: Instant) -> Bool {
+        if case .loggedIn(let end?) = phase { now >= end } else { false }
+    }
+
     /// SaslHandshake.
     mutating func choose(_ name: String, isBare: Bool) -> Choice {
         switch phase {
@@ -145,7 +150,7 @@ struct Login: Sendable {
 
     /// - Parameter time: how long what was shown is good; nil: for ever.
     private mutating func end(as proven: Principal, within time: Duration? = nil, at now: Instant) throws(LoginRefusal) -> Principal {
-        if let principal, !"\(principal)".hasSameBytes(as: "\(proven)") {
+        if let principal, principal != proven {
             throw .changedPrincipal(from: "\(principal)", to: "\(proven)")
         }
         principal = proven

@@ -17,7 +17,7 @@ public final class MachineEnvironment: NodeEnvironment {
     public let archivingLane: any Lane
     public let retrievalLane: any Lane
     private let logger: Logger
-    private let seed: UInt64
+    private let seed: UInt64?
     private let generators = Atomic<UInt64>(0)
     private let stop: @Sendable (String) -> Void
 
@@ -33,7 +33,7 @@ public final class MachineEnvironment: NodeEnvironment {
         self.cores = cores
         self.logger = logger
         self.clock = clock
-        self.seed = seed ?? UInt64.random(in: .min ... .max)
+        self.seed = seed
         self.stop = stop
         journalLane = ThreadLane(name: "journal")
         backgroundLane = ThreadLane(name: "background")
@@ -47,6 +47,8 @@ public final class MachineEnvironment: NodeEnvironment {
     }
 
     public func random(for part: String) -> SeededRandom {
+        // One output of a generator reveals its state. With a common seed, the cluster id would reveal every other generator's numbers.
+        guard let seed else { return SeededRandom(seed: UInt64.random(in: .min ... .max)) }
         let call = generators.wrappingAdd(1, ordering: .relaxed).newValue
         // FNV-1a of the name, so that each part has a stream of its own from the same seed.
         let name = part.utf8.reduce(0xCBF2_9CE4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }

@@ -23,7 +23,9 @@ struct ClusterEntry {
     static func make(_ options: ServeOptions, disk: any Disk, environment: any NodeEnvironment, logger: Logger) async throws -> ClusterEntry
     {
         var random = environment.random(for: "cluster")
-        let own = try DirectoryIdentity.establish(options.node.id, disk: disk, newDirectoryID: random.next()).voter
+        // From a generator of its own: SCRAM uses the directory id as a secret.
+        var secret = environment.random(for: "directory id")
+        let own = try DirectoryIdentity.establish(options.node.id, disk: disk, newDirectoryID: secret.next()).voter
         let known = try ClusterIdentity.read(disk)
         guard let address = try options.peerAddresses() else {
             let cluster = known ?? ClusterIdentity(number: max(1, random.next()), founders: [own])

@@ -13,7 +13,7 @@ struct LoginTests {
     private static let listener = ListenerName("SASL_SSL")
     private typealias Client = (connection: Connection, output: ScriptedOutput)
 
-    private func fixture(change: (inout LoginRules) -> Void = { _ in }) -> GatewayFixture {
+    private func fixture(directories: [UInt64] = [], change: (inout LoginRules) -> Void = { _ in }) -> GatewayFixture {
         var rules = LoginRules([.plain, .scram(.sha256)])
         rules.passwords = PlainPasswords(["alice": "alice-secret", "bob": "bob-secret"])
         change(&rules)
@@ -22,6 +22,9 @@ struct LoginTests {
             .sha256, saltedPassword: ScramMechanism.sha256.salted("pencil", salt: salt, iterations: 4096), salt: salt, iterations: 4096)
         return GatewayFixture(partitions: 1, logins: [Self.listener: rules]) {
             $0.replay(.setCredential(user: "carol", .sha256, credential))
+            for (index, directory) in directories.enumerated() {
+                $0.replay(.registerNode(NodeRecord(id: NodeID(Int32(10 + index)), directory: directory, rack: nil, endpoints: [])))
+            }
         }
     }
 
@@ -191,5 +194,52 @@ struct LoginTests {
         #expect(!large.connection.isOpen)
         for _ in 0..<3 { gateway.advance(by: .seconds(10)) }
         #expect(!silent.connection.isOpen && loggedIn.connection.isOpen)
+    }
+
+    @Test func onlyAHandshakeIsAcceptedAfterTheSessionHasExpired() throws {
+        let gateway = fixture { $0.sessionMax = .seconds(4) }
+        let clients = (0..<4).map { _ in gateway.connect(through: Self.listener) }
+        for client in clients {
+            #expect(try choose("PLAIN", client, gateway) == ErrorCode.none)
+            #expect(try prove(plain("alice", "alice-secret"), client, gateway)?.errorCode == ErrorCode.none)
+            #expect(try gateway.ask(ApiVersionsRequest(), version: 0, on: client, as: ApiVersionsResponse.self) != nil)
+        }
+        gateway.advance(by: .seconds(4))
+        #expect(try gateway.ask(ApiVersionsRequest(), version: 0, on: clients[0], as: ApiVersionsResponse.self) == nil)
+        #expect(try prove(plain("alice", "alice-secret"), clients[1], gateway) == nil)
+        // ApiVersions v99, which the connection would answer itself.
+        clients[2].connection.received(
+            ByteBuffer(bytes: [0, 0, 0, 11, 0, 18, 0, 99, 0, 0, 0, 1, 255, 255, 0]), at: gateway.environment.clock.now)
+        gateway.settle()
+        #expect(clients[2].output.takeFrame() == nil)
+        #expect(clients.map(\.connection.isOpen) == [false, false, false, true])
+        #expect(try choose("PLAIN", clients[3], gateway) == ErrorCode.none)
+        #expect(try prove(plain("alice", "alice-secret"), clients[3], gateway)?.errorCode == ErrorCode.none)
+        #expect(try isServed(clients[3], gateway))
+    }
+
+    @Test func anUnknownUsersSaltIsStableAndDoesNotFollowFromTheClusterID() throws {
+        func salt(_ user: String, directories: [UInt64]) throws -> Substring {
+            let gateway = fixture(directories: directories)
+            let client = gateway.connect(through: Self.listener)
+            #expect(try choose("SCRAM-SHA-256", client, gateway) == ErrorCode.none)
+            let first = try #require(try prove(Array("n,,n=\(user),r=abc".utf8), client, gateway))
+            return String(buffer: first.authBytes).split(separator: ",")[1]
+        }
+        let known = try salt("nobody", directories: [5])
+        #expect(try salt("nobody", directories: [5]) == known && salt("other", directories: [5]) != known)
+        // The same cluster id.
+        #expect(try salt("nobody", directories: [6]) != known)
+    }
+
+    @Test func theCountOfFailuresIsLoggedAfterAMinute() throws {
+        let gateway = fixture()
+        for _ in 0..<5 {
+            let client = gateway.connect(through: Self.listener)
+            #expect(try choose("PLAIN", client, gateway) == ErrorCode.none)
+            _ = try prove(plain("alice", "guess"), client, gateway)
+        }
+        gateway.advance(by: .seconds(60))
+        #expect(gateway.environment.lines.contains("4 more failed authentications from 198.51.100.7 in the last minute"))
     }
 }

@@ -23,7 +23,9 @@ enum SaslAuthenticateHandler: RequestHandler {
         }
         switch connection.login?.phase {
         case nil, .loggedIn: return refuse(.illegalSaslState, "SaslAuthenticate request received after successful authentication")
-        case .begun, .asked: return connection.close(.server("the client sent SaslAuthenticate without choosing a SASL mechanism"))
+        case .begun, .asked:
+            return connection.close(
+                core.noteFailedLogin(of: connection, "the client sent SaslAuthenticate without choosing a SASL mechanism"))
         case .proving: break
         }
         core.logIn(connection, message.authBytes) { result in

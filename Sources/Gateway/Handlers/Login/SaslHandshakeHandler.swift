@@ -26,11 +26,11 @@ enum SaslHandshakeHandler: RequestHandler {
         case .taken: answer(.none, mechanisms)
         case .unknown:
             answer(.unsupportedSaslMechanism, mechanisms)
-            connection.close(
-                .server("the client requested a SASL mechanism other than \(mechanisms.map(\.name).joined(separator: ", "))"))
+            let offered = mechanisms.map(\.name).joined(separator: ", ")
+            connection.close(core.noteFailedLogin(of: connection, "the client requested a SASL mechanism other than \(offered)"))
         case .outOfTurn(ends: true):
             answer(.illegalSaslState)
-            connection.close(.server("the client started a second SASL handshake during authentication"))
+            connection.close(core.noteFailedLogin(of: connection, "the client started a second SASL handshake during authentication"))
         case .outOfTurn, nil: answer(.illegalSaslState)
         }
     }
