@@ -35,6 +35,7 @@ struct SecuritySettingsTests {
         ("listener.name.clients.oauthbearer.sasl.oauthbearer.expected.issuer", "is not a listener setting"),
         ("listener.name.clients.scram-sha-512.connections.max.reauth.ms", "is not a listener setting"),
         ("listener.name.client.sasl.oauthbearer.expected.issuer", "is for a listener that does not exist"),
+        ("listener.name.sasl_plaintext.sasl.oauthbearer.expected.issuer", "is for a listener that does not exist"),
         ("sasl.enabled.mechanism", "did you mean sasl.enabled.mechanisms"),
         ("delegation.token.max.liftime.ms", "did you mean delegation.token.max.lifetime.ms"),
     ])
@@ -63,6 +64,12 @@ struct SecuritySettingsTests {
     func secretsAreNotShown(line: String) {
         #expect(!setting(line).shownValue.contains("hush") && setting(line).shownValue.contains("[hidden]"))
         #expect(setting("peers=1@a:1,2@b:1").shownValue == "1@a:1,2@b:1")
+    }
+
+    @Test func aListenerMayHaveItsOwnLimitsForAuthentication() throws {
+        let read = try options(
+            "listener.name.clients.sasl.server.max.receive.size=1000", "listener.name.clients.connection.failed.authentication.delay.ms=7")
+        #expect(read.warnings.isEmpty && read.listeners[0].login?.frameBytesMax == 1000)
     }
 
     @Test func aBearerTokenIsNotSentOverPlainHTTP() throws {

@@ -9,7 +9,7 @@ extension ListenerSettings {
     /// What a listener on which clients log in may have for itself.
     static let ofLogin: Set<String> = ofTokens.union([
         plainUsers, "sasl.enabled.mechanisms", "connections.max.reauth.ms", "scram-sha-256.sasl.jaas.config",
-        "scram-sha-512.sasl.jaas.config",
+        "scram-sha-512.sasl.jaas.config", "sasl.server.max.receive.size", "connection.failed.authentication.delay.ms",
     ])
 
     /// How clients log in on a listener that speaks SASL.

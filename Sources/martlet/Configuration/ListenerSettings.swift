@@ -182,6 +182,12 @@ struct ListenerSettings {
         // A file may configure listeners that only other nodes have. A name that is declared nowhere is a misspelling of one that authenticates.
         let authenticates = listeners.contains { $0.login != nil || $0.security != .plaintext }
         guard exists || !authenticates || isDeclared(listener) else { throw missing }
+        // Kafka's examples name a listener after its protocol. Here the listener with that protocol has another name.
+        if !exists,
+            listeners.contains(where: { $0.login != nil && listener == ($0.security == .plaintext ? "sasl_plaintext" : "sasl_ssl") })
+        {
+            throw missing
+        }
         return Self.ofLogin.contains(key) && served?.login != nil
     }
 
