@@ -34,6 +34,10 @@ public protocol NodeEnvironment: Sendable {
     var readLane: any Lane { get }
     /// What clients show of themselves is checked here: a thousand that log in at once hold up nobody else.
     var loginLane: any Lane { get }
+    /// Produced batches that are too much work for a core are decompressed and validated here. At least one.
+    var validationLanes: [any Lane] { get }
+    /// The largest batches are decompressed here, one at a time, which bounds the memory that they take.
+    var largeBatchLane: any Lane { get }
     /// Where records are archived; nil: nowhere.
     var archive: (any ObjectStore)? { get }
     /// What is sent to the archive. Here, too, jobs may run side by side.
@@ -51,6 +55,8 @@ extension NodeEnvironment {
     /// Where nothing is compacted for long.
     public var cleaningLane: any Lane { backgroundLane }
     public var loginLane: any Lane { readLane }
+    public var validationLanes: [any Lane] { [readLane] }
+    public var largeBatchLane: any Lane { readLane }
     public var archive: (any ObjectStore)? { nil }
     public var archivingLane: any Lane { backgroundLane }
     public var retrievalLane: any Lane { readLane }

@@ -6,10 +6,13 @@ public struct ConnectionLimits: Sendable {
     public var requestsInFlightMax = 256
     /// Bytes of in-flight requests per connection. At the limit the node stops reading from the connection.
     public var requestBytesInFlightMax = 128 << 20
-    /// Bytes of in-flight requests on all connections of a node. At the limit the node stops reading from every connection.
+    /// Bytes of in-flight requests on all connections of a node. At the limit the node reads only from clients that hold little of it.
     public var nodeRequestBytesInFlightMax = 512 << 20
     /// Names that one request may look up: topics, partitions, groups and settings. Further names are rejected (`POLICY_VIOLATION`).
+    /// A list of more than twice as many closes the connection.
     public var requestWorkMax = 100_000
+    /// Bytes that the batches of one Produce request may decompress to. Further batches are rejected (`MESSAGE_TOO_LARGE`).
+    public var requestDecompressedBytesMax = 512 << 20
     /// Bytes of one response that returns much data for each requested name: settings, group members, offset metadata or producers. Entries
     /// that do not fit are rejected (`POLICY_VIOLATION`).
     public var requestAnswerBytesMax = 64 << 20

@@ -4,7 +4,7 @@ public struct MemoryLimits: Sendable {
     /// evicted, oldest first. Other data waits at its source: the client or the other node.
     public var bytesMax = 1 << 30
 
-    /// Requests of clients that are not answered yet. At the limit nothing more is read from clients.
+    /// Requests of clients that are not answered yet. At the limit the node reads only from clients that hold little of it.
     public var requests: Int { bytesMax / 8 * 3 }
     /// Entries of partitions' logs. At the limit applied ones go: a replica that lacks them gets them from the disk. If those that are not applied
     /// yet are as many, producers are refused with a retriable error, and other nodes are told to send again later.

@@ -51,13 +51,14 @@ struct Access {
 }
 
 extension Access {
-    /// Takes out of a list what the client may not do something to.
+    /// Takes out of a list what the client may not do something to. A list that exceeds the request's work limit is left unchecked: the
+    /// handler must call ``RequestContext/take(work:)`` before it acts, and that call fails.
     /// - Parameter name: of the resource that an element is about; nil: none, and it stays.
     /// - Returns: what was taken out.
     func withhold<Element>(
         from list: inout [Element], _ operation: AccessOperation, on type: ResourceType, name: (Element) -> String?
     ) -> [Element] {
-        guard !rights.areAll else { return [] }
+        guard !rights.areAll, !request.context.refusesAll(names: list.count) else { return [] }
         var withheld: [Element] = []
         list.removeAll { element in
             guard let name = name(element), !allows(operation, on: type, name) else { return false }
@@ -71,7 +72,7 @@ extension Access {
     func withheld<Element>(
         from list: inout [Element], _ operation: AccessOperation, resource: (Element) -> (type: Int8, name: String)
     ) -> [(Element, ErrorCode)] {
-        guard !rights.areAll else { return [] }
+        guard !rights.areAll, !request.context.refusesAll(names: list.count) else { return [] }
         var withheld: [(Element, ErrorCode)] = []
         list.removeAll { element in
             let (type, name) = resource(element)

@@ -11,6 +11,12 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     case idle
     /// A request begun stayed incomplete without a byte of progress for `ConnectionLimits.stalledFrameMax`.
     case stalledFrame
+    /// A request was read beyond its client's share of memory, and stayed incomplete while other requests waited for it.
+    case slowFrame
+    /// An incomplete request waited for its client's share of memory for `ConnectionLimits.stalledFrameMax`.
+    case noFrameMemory
+    /// A request has too many elements or too long a string, with the details.
+    case oversizedRequest(String)
     /// A length prefix that no request can have: zero, negative, or above `ConnectionLimits.frameBytesMax`.
     case frameLength(Int32)
     /// A frame that does not begin with a request header.
@@ -25,12 +31,18 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// The node stops.
     case shutdown
 
+    /// No authentication within `ConnectionLimits.handshakeMax`.
+    static let authenticationTimeout = CloseReason.server("the client did not authenticate in time")
+
     public var description: String {
         switch self {
         case .peer: "closed by the client"
         case .transport(let text): "transport error: \(text)"
         case .idle: "idle for too long"
         case .stalledFrame: "a request stayed incomplete for too long"
+        case .slowFrame: "a large request arrived too slowly while other requests waited for its memory"
+        case .noFrameMemory: "a request waited too long for memory, because incomplete requests fill the client's share"
+        case .oversizedRequest(let text): text
         case .frameLength(let length): "a frame of \(length) bytes is not a Kafka request\(Self.guess(length))"
         case .malformedHeader(let text): "malformed request header: \(text)"
         case .unservedApi(let key): "API key \(key) is not supported"
@@ -46,13 +58,24 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .peer, .transport, .idle, .awaitingRecovery, .shutdown: .debug
         case .stalledFrame, .frameLength, .malformedHeader, .unservedApi, .unservedVersion, .server: .info
+        case .slowFrame, .noFrameMemory, .oversizedRequest: .info
+        }
+    }
+
+    /// Under which limit of the ``OffenderLog`` it is logged.
+    var offence: Offence {
+        switch self {
+        case .stalledFrame, .slowFrame, .noFrameMemory, Self.authenticationTimeout: .requestMemory
+        case .oversizedRequest: .oversizedRequests
+        default: .closedConnections
         }
     }
 
     /// Whether answers already made are sent before the end.
     var sendsRest: Bool {
         switch self {
-        case .shutdown, .server, .awaitingRecovery: true
+        case .shutdown, .server, .oversizedRequest, .awaitingRecovery: true
+        case .slowFrame, .noFrameMemory: false
         case .peer, .transport, .idle, .stalledFrame, .frameLength, .malformedHeader, .unservedApi, .unservedVersion: false
         }
     }

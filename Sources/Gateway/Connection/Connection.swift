@@ -14,7 +14,7 @@ public final class Connection {
     public let remote: String
     public let listener: ListenerName
     /// Set by authentication.
-    public var principal: Principal = .anonymous { didSet { (rights, quotas) = (nil, nil) } }
+    public var principal: Principal = .anonymous { didSet { identify() } }
     /// What it may do, by one version of the rules. See `GatewayCore.access(of:)`.
     var rights: (version: UInt64, rights: Rights)?
     /// What its client may use up. See `GatewayCore.beginQuotas(of:)`.
@@ -33,6 +33,9 @@ public final class Connection {
     var isToAskAnew = false
     /// Set with the first request of a consumer group.
     var groupSession: GroupSession?
+    /// Set while its requests wait for a worker thread.
+    var backlog: RequestBacklog?
+    var rates = RequestRates()
     public private(set) var counters = ConnectionCounters()
     /// False once it is closed, by whichever side. Answers given after that are dropped.
     public private(set) var isOpen = true
@@ -43,8 +46,7 @@ public final class Connection {
     private var answers = AnswerQueue()
     /// Small answers that leave together, behind everything given to the output.
     private var tail: ByteBuffer?
-    /// Bytes of a frame begun, already taken from the node's budget.
-    private var bytesBegun = 0
+    private(set) var memory: ConnectionMemory
     let openedAt: Instant
     private(set) var lastReceived: Instant
     private var clientID = KnownClientID()
@@ -79,6 +81,14 @@ public final class Connection {
         self.output = output
         openedAt = now
         lastReceived = now
+        memory = ConnectionMemory(door.budget, id: id, client: .unauthenticated)
+    }
+
+    /// Finds out which client is charged, and forgets what applied to the previous principal.
+    func identify() {
+        (rights, quotas) = (nil, nil)
+        guard isOpen else { return }
+        memory.assign(to: principal != .anonymous ? .principal(Name("\(principal)")) : isNewcomer ? .unauthenticated : .address(address))
     }
 
     /// The client's address without its port.
@@ -101,7 +111,9 @@ public final class Connection {
         splitter.append(bytes)
         // Paused: they wait, and are cut when there is room.
         guard !isPaused else { return }
-        if isNewcomer { door.hearSoon(self) } else { serveFrames(at: now) }
+        guard isNewcomer else { return serveFrames(at: now) }
+        // Bytes that wait for a newcomer's turn are not charged yet, so they must stay few.
+        if isAwaitingHearing { setReading(false) } else { door.hearSoon(self) }
     }
 
     /// The other side closed the connection, or (with a text) the network broke it.
@@ -123,7 +135,7 @@ public final class Connection {
     public func answer(_ slot: AnswerSlot, _ answer: WireOutput) {
         guard isOpen else { return }
         if answers.isFirst(slot) {
-            door.budget.give(answers.popWaiting())
+            memory.give(answers.popWaiting())
             emit(answer)
             leaveInOrder()
         } else {
@@ -137,7 +149,7 @@ public final class Connection {
     public func noAnswer(_ slot: AnswerSlot) {
         guard isOpen else { return }
         if answers.isFirst(slot) {
-            door.budget.give(answers.popWaiting())
+            memory.give(answers.popWaiting())
             leaveInOrder()
         } else {
             answers.fill(slot, .silent)
@@ -163,7 +175,7 @@ public final class Connection {
         finishing = reason
         setReading(false)
         splitter.clear()
-        releaseBegun()
+        memory.releaseFrame()
         if answers.count == 0 { close(reason) }
     }
 
@@ -191,14 +203,15 @@ extension Connection {
         let limits = door.limits
         while isOpen, finishing == nil {
             guard hasRoom else { return pause() }
-            switch splitter.next(frameBytesMax: login?.frameBytesMax(limits) ?? limits.frameBytesMax) {
-            case .needsBytes: return takeBegun()
+            switch splitter.next(frameBytesMax: login?.frameBytesMax(limits) ?? limits.frameBytesMax, trustsLength: false) {
+            case .needsBytes:
+                memory.holdFrame(received: splitter.bytesReceived, of: splitter.bytesBegun)
+                if !memory.hasRoom { pause() }
+                return
             case .invalidLength(let length): return close(.frameLength(length))
             case .frame(let frame):
-                let bytes = frame.readableBytes
-                // A frame that came in parts was paid for when it began.
-                if bytesBegun > 0 { bytesBegun = 0 } else { door.budget.take(bytes) }
-                serve(frame, bytes: bytes, at: now)
+                memory.take(frame.readableBytes)
+                serve(frame, bytes: frame.readableBytes, at: now)
             }
         }
     }
@@ -219,22 +232,8 @@ extension Connection {
                     clientID: head.clientID, body: head.body, receivedAt: now,
                     context: RequestContext(principal: principal, listener: listener, limits: door.limits)))
         } catch {
-            door.budget.give(bytes)
             close(error)
         }
-    }
-
-    /// Pays for a frame whose buffer was just allocated. It was begun only because the node had room; once begun it is always read to its
-    /// end, so that frames in parts cannot hold all of the budget and wait for each other.
-    private func takeBegun() {
-        guard splitter.bytesBegun > bytesBegun else { return }
-        door.budget.take(splitter.bytesBegun)
-        bytesBegun = splitter.bytesBegun
-    }
-
-    private func releaseBegun() {
-        if bytesBegun > 0 { door.budget.give(bytesBegun) }
-        bytesBegun = 0
     }
 }
 
@@ -249,7 +248,7 @@ extension Connection {
     /// Lets go what need no longer wait behind the answer that just left.
     private func leaveInOrder() {
         while let (state, bytes) = answers.popReady() {
-            door.budget.give(bytes)
+            memory.give(bytes)
             if case .ready(let answer) = state { emit(answer) }
         }
         countAnswers()
@@ -316,8 +315,8 @@ extension Connection {
     private var hasRoom: Bool {
         let limits = door.limits
         return restsUntil == nil && !isBeingChecked && isWritable && answers.count < limits.requestsInFlightMax
-            && answers.requestBytes < limits.requestBytesInFlightMax
-            && answers.heldBytes < limits.answerBytesMax && (bytesBegun > 0 || door.budget.hasRoom)
+            && answers.requestBytes < limits.requestBytesInFlightMax && answers.heldBytes < limits.answerBytesMax
+            && (backlog?.acceptsMore ?? true) && memory.hasRoom
     }
 
     /// Whether a connection that paused may go on: below half of each limit, so that it does not stop and go with every request.
@@ -325,7 +324,7 @@ extension Connection {
         let limits = door.limits
         return restsUntil == nil && !isBeingChecked && isWritable && answers.count <= limits.requestsInFlightMax / 2
             && answers.requestBytes <= limits.requestBytesInFlightMax / 2 && answers.heldBytes <= limits.answerBytesMax / 2
-            && (bytesBegun > 0 || door.budget.isRelieved)
+            && (backlog?.acceptsMore ?? true) && memory.isRelieved()
     }
 
     /// Whether its client has yet to log in.
@@ -334,24 +333,22 @@ extension Connection {
     /// Serves what a newcomer has sent. Called by the core, see ``CoreDoor/hearSoon(_:)``.
     func hear(at now: Instant) {
         if isOpen, !isPaused, finishing == nil { serveFrames(at: now) }
+        if isReadingStopped { door.flushSoon(self) }
     }
 
     private func pause() {
         isPaused = true
         door.flushSoon(self)
-        // Nobody tells this connection when others give back; the core will.
-        if bytesBegun == 0, !door.budget.hasRoom { door.resumeAfterRelief(self) }
+        if !memory.hasRoom { door.reportMemory(of: self) }
         // What was answered between the limit and here may be all there is.
         resumeIfRelieved()
     }
 
     func resumeIfRelieved() {
         guard isPaused, finishing == nil else { return }
-        if isRelieved {
-            door.resumeSoon(self)
-        } else if bytesBegun == 0, !door.budget.isRelieved {
-            door.resumeAfterRelief(self)
-        }
+        // Nobody tells this connection when others release memory; the core will. Ask for that first, so that no release is missed.
+        if !memory.isRelieved() { door.resumeAfterRelief(self) }
+        if isRelieved { door.resumeSoon(self) }
     }
 
     /// Goes on after a pause, if there still is room. Called by the core, never from within an answer.
@@ -359,6 +356,8 @@ extension Connection {
         guard isOpen, isPaused, finishing == nil else { return }
         guard isRelieved else { return resumeIfRelieved() }
         isPaused = false
+        // The time in which the node did not read is not the client's stall.
+        if splitter.isMidFrame { lastReceived = now }
         serveFrames(at: now)
         door.flushSoon(self)
     }
@@ -375,9 +374,9 @@ extension Connection {
         let quiet = now - lastReceived
         // Not while it is we who do not read; a client that does not read its answers has only itself to wait for.
         if splitter.isMidFrame, !isPaused || !isWritable, quiet > limits.stalledFrameMax { return close(.stalledFrame) }
-        if let login, !login.hasEnded, now - openedAt > limits.handshakeMax {
-            return close(.server("the client did not authenticate in time"))
-        }
+        if memory.waitsForFrameMemory, quiet > limits.stalledFrameMax { return close(.noFrameMemory) }
+        if memory.inspectFrame() { return close(.slowFrame) }
+        if isNewcomer, now - openedAt > limits.handshakeMax { return close(.authenticationTimeout) }
         if answers.count == 0 {
             if let idleMax = limits.idleMax, quiet > idleMax, restsUntil == nil { return close(.idle) }
             answers.trim()
@@ -387,8 +386,8 @@ extension Connection {
     /// Gives everything back, and tells.
     private func ended(_ reason: CloseReason) {
         isOpen = false
-        if answers.requestBytes > 0 { door.budget.give(answers.requestBytes) }
-        releaseBegun()
+        backlog?.connectionClosed()
+        memory.releaseAll()
         answers.clear()
         countAnswers()
         splitter.clear()

@@ -26,6 +26,8 @@ public final class CoreDoor {
     private var awaitingFlush: [Connection] = []
     private var awaitingResume: [Connection] = []
     private var awaitingBudget: [Connection] = []
+    /// ``NodeBudget/wakes`` when `awaitingBudget` was last looked at.
+    private var budgetWakes = 0
     private var awaitingHearing: Deque<Connection> = []
     /// Newcomers served since `nextHearing` was set.
     private var heard = 0
@@ -61,6 +63,7 @@ public final class CoreDoor {
         self.budget = budget
         self.server = server
         answerBytesMax = limits.nodeAnswerBytesMax / environment.cores.coreCount
+        writer.shortensStrings = true
     }
 
     /// Whether records for another answer must come from the disk.
@@ -87,6 +90,8 @@ public final class CoreDoor {
             environment.cores.wake(core: core)
         }
         server.connectionOpened(connection)
+        // The server has now decided whether the client must authenticate.
+        connection.identify()
         if let drainReason { connection.finish(drainReason) }
         return connection
     }
@@ -107,7 +112,7 @@ public final class CoreDoor {
     /// - Returns: when it wants to be called again even if nothing happens; nil if never.
     public func endTurn(at now: Instant) -> Instant? {
         phase = .beforeResuming
-        if !awaitingBudget.isEmpty { resumeRelieved() }
+        if !awaitingBudget.isEmpty, budget.wakes != budgetWakes { resumeRelieved() }
         hearNewcomers(at: now)
         phase = .beforeFlushing
         resumeAll(at: now)
@@ -160,7 +165,22 @@ extension CoreDoor {
         guard !connection.isAwaitingBudget else { return }
         connection.isAwaitingBudget = true
         awaitingBudget.append(connection)
-        if awaitingBudget.count == 1 { budget.awaitRelief() }
+        if awaitingBudget.count == 1 { budgetWakes = budget.wakes }
+        budget.awaitRelief()
+    }
+
+    /// Names a client that burdens the node in the log, once.
+    func report(_ offence: Offence, of connection: Connection, _ text: @autoclosure () -> String) {
+        budget.offenders.report(offence, of: connection, in: environment, text())
+    }
+
+    /// A connection has paused for lack of memory. That is reported only if its own client is the cause.
+    func reportMemory(of connection: Connection) {
+        if connection.memory.waitsForFrameMemory {
+            report(.requestMemory, of: connection, "incomplete requests fill the client's share of memory; its large requests wait")
+        } else if budget.isFilled(by: connection.memory.share) {
+            report(.requestMemory, of: connection, "the client's in-flight requests fill most of the node's memory for requests")
+        }
     }
 
     func ended(_ connection: Connection, _ reason: CloseReason) {
@@ -171,7 +191,11 @@ extension CoreDoor {
             all[connection.index] = last
         }
         traffic.closed[reason.kind, default: 0] += 1
-        environment.log(reason.logLevel, "client \(connection.remote) (connection \(connection.id)): \(reason)")
+        if reason.logLevel == .debug {
+            environment.log(.debug, "client \(connection.remote) (connection \(connection.id)): \(reason)")
+        } else {
+            report(reason.offence, of: connection, "\(reason)")
+        }
         server.connectionClosed(connection, reason)
     }
 
@@ -198,12 +222,11 @@ extension CoreDoor {
 
 extension CoreDoor {
     private func resumeRelieved() {
-        guard budget.isRelieved else { return budget.awaitRelief() }
         let relieved = awaitingBudget
         awaitingBudget.removeAll(keepingCapacity: true)
         for connection in relieved {
             connection.isAwaitingBudget = false
-            resumeSoon(connection)
+            if connection.isOpen { connection.resumeIfRelieved() }
         }
     }
 
@@ -252,6 +275,8 @@ extension CoreDoor {
 
     private func inspectAll(at now: Instant) {
         for connection in all { connection.inspect(at: now) }
+        // Also lets go of the closed connections in the list.
+        resumeRelieved()
         nextInspection = all.isEmpty ? .distantFuture : now + inspectionInterval
     }
 }

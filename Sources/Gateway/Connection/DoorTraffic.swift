@@ -44,8 +44,8 @@ extension CloseReason {
         case .peer: .client
         case .transport: .broken
         case .idle: .idle
-        case .stalledFrame: .stalled
-        case .frameLength, .malformedHeader: .malformed
+        case .stalledFrame, .slowFrame, .noFrameMemory: .stalled
+        case .frameLength, .malformedHeader, .oversizedRequest: .malformed
         case .unservedApi, .unservedVersion: .unserved
         case .server, .awaitingRecovery: .server
         case .shutdown: .shutdown

@@ -28,7 +28,7 @@ public struct Request {
 extension Request {
     /// Answers with a message, in the request's version. It leaves when the answers before it have.
     ///
-    /// A message that its form cannot carry (a string too long for an old version) closes the connection: there is nothing else to say.
+    /// A message that its form cannot carry closes the connection. Strings above Kafka's limit are shortened.
     public func respond(_ message: some ResponseMessage) {
         let message = context.additions.isEmpty ? message : context.additions.reduce(message) { $1.completed($0) }
         guard context.throttle > .zero, var throttled = message as? any ThrottledResponse else {
@@ -44,6 +44,9 @@ extension Request {
         do {
             let frame = try message.frame(correlationId: correlationID, version: version, with: &door.writer)
             door.meter.answered(apiKey, receivedAt: receivedAt, error: door.writer.firstError)
+            if context.hasRefusedWork {
+                door.report(.oversizedRequests, of: connection, "\(apiKey) names more than limits.connections.request-work-max allows")
+            }
             connection.answer(slot, frame)
         } catch {
             connection.close(.server("cannot encode the response \(type(of: message)) v\(version): \(error)"))

@@ -11,13 +11,17 @@ public final class RequestContext {
     var quotas: ClientQuotas?
     /// For how long its client is to rest, as the answer tells it.
     var throttle = Duration.zero
+    /// Whether the request asked for more work than it may.
+    private(set) var hasRefusedWork = false
+    private let workMax: Int
     private var workLeft: Int
     private var answerBytesLeft: Int
 
     init(principal: Principal, listener: ListenerName, limits: ConnectionLimits) {
         self.principal = principal
         self.listener = listener
-        workLeft = limits.requestWorkMax
+        workMax = limits.requestWorkMax
+        workLeft = workMax
         answerBytesLeft = limits.requestAnswerBytesMax
     }
 
@@ -25,8 +29,19 @@ public final class RequestContext {
     /// - Parameter work: names to be looked up.
     /// - Returns: false if there is not so much left: the work is not to be done. What needs less may still be.
     func take(work: Int) -> Bool {
-        guard work <= workLeft else { return false }
+        guard work <= workLeft else {
+            hasRefusedWork = true
+            return false
+        }
         workLeft -= work
+        return true
+    }
+
+    /// Refuses all work of a request that has a list of more names than it may look up, so that they need not be authorized.
+    /// - Returns: true if every call of ``take(work:)`` fails. False if the list is within the limit, or work was granted already.
+    func refusesAll(names: Int) -> Bool {
+        guard names > workMax, workLeft == workMax else { return false }
+        workLeft = -1
         return true
     }
 

@@ -38,10 +38,14 @@ struct RequestHead {
         self.body = body
     }
 
+    /// Kafka defines no tagged field for the header.
+    private static let taggedFieldsMax = 1000
+
     /// The header, and its bytes.
     private static func parse(_ frame: ByteBuffer) throws(CloseReason) -> (RequestHeader, Int) {
         do throws(ProtocolError) {
             return try WireReader.open(frame) { reader throws(ProtocolError) in
+                reader.limits.elementsMax = taggedFieldsMax
                 let header = try RequestHeader.read(from: &reader)
                 return (header, frame.readableBytes - reader.bytesLeft)
             }

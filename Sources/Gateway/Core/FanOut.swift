@@ -23,9 +23,10 @@ enum PartitionOutcome<Value: Sendable>: Sendable {
 extension GatewayCore {
     /// Runs an operation on many partitions, each on its owner's core, and hands over the outcomes in the order asked. All are refused if they are more than the
     /// request may cost.
+    /// - Parameter isSearch: whether the operation reads records, and so needs one of the client's ``SearchSlots``.
     func fanOut<Item: Sendable, Value: Sendable>(
         _ items: [Item], for request: Request, partition: (Item) -> (topic: String, index: Int32),
-        refuse: (TopicRecord) -> ErrorCode? = { _ in nil },
+        refuse: (TopicRecord) -> ErrorCode? = { _ in nil }, isSearch: (Item) -> Bool = { _ in false },
         _ operation: @escaping @Sendable (any StorageEngine, GroupID, Item, @escaping (Result<Value, StorageError>) -> Void) -> Void,
         done: @escaping ([PartitionOutcome<Value>]) -> Void
     ) {
@@ -43,14 +44,23 @@ extension GatewayCore {
                 continue
             }
             let group = record.group
-            onStorage(of: group) { engine, done in
-                operation(engine, group, item, done)
-            } done: { (result: Result<Value, StorageError>) in
-                switch result {
-                case .success(let value): collector.set(position, .success(value))
-                case .failure(let error): collector.set(position, .failure(error))
+            let run: SearchSlots.Search = { [unowned self] ended in
+                onStorage(of: group) { engine, done in
+                    operation(engine, group, item, done)
+                } done: { (result: Result<Value, StorageError>) in
+                    switch result {
+                    case .success(let value): collector.set(position, .success(value))
+                    case .failure(let error): collector.set(position, .failure(error))
+                    }
+                    ended()
                 }
             }
+            guard isSearch(item) else {
+                run {}
+                continue
+            }
+            // Nobody waits for the searches of a closed connection.
+            searches.run(for: request.connection.memory.share.key) { ended in request.connection.isOpen ? run(ended) : ended() }
         }
     }
 }

@@ -30,6 +30,9 @@ public final class GatewayCore {
     private var cachedImage: MetadataImage
     var leaderWaits = LeaderWaits()
     var policies = TopicPolicies()
+    var allowances = TurnAllowances()
+    let searches = SearchSlots()
+    let decodingLimits: DecodingLimits
     let producerIDs = ProducerIDBlock()
     var fetchesByTicket: [UInt64: PendingFetch] = [:]
     var nextFetchTicket: UInt64 = 0
@@ -45,6 +48,7 @@ public final class GatewayCore {
         self.engine = engine
         self.inbox = shared.inboxes[index]
         self.cachedImage = shared.metadata.current
+        self.decodingLimits = DecodingLimits(requests: shared.limits.connections)
         self.authorizer = shared.authorization.map { Authorizer($0) }
         self.door = CoreDoor(
             core: index, environment: shared.environment, limits: shared.limits.connections, budget: budget, server: self)
@@ -65,6 +69,7 @@ public final class GatewayCore {
     public func beginTurn(at now: Instant) {
         turnBy = nil
         door.beginTurn()
+        allowances.beginTurn()
         inbox.drain(for: self)
         for action in timers.due(at: now) { action() }
     }
@@ -186,6 +191,14 @@ public final class GatewayCore {
 extension GatewayCore: RequestServer {
     public func serve(_ request: Request) {
         guard isAdmitted(request) else { return }
+        if let (offence, text) = request.connection.rates.count(request.apiKey, at: request.receivedAt) {
+            door.report(offence, of: request.connection, text)
+        }
+        if let backlog = request.connection.backlog { backlog.add(request) } else { start(request) }
+    }
+
+    /// Passes an admitted request to its handler.
+    func start(_ request: Request) {
         releaseHeldHeartbeat(before: request)
         endLongPolls(before: request)
         beginQuotas(of: request)

@@ -37,6 +37,8 @@ public final class GatewayShared: Sendable {
     public let quotas: QuotaMeter
     private let metadataHeard = Mutex<Instant?>(nil)
     let fetchSessions: FetchSessions
+    let validationWorkers: FairWorkers
+    let largeBatchWorker: FairWorkers
     let mutant: Mutant?
 
     public init(
@@ -61,6 +63,8 @@ public final class GatewayShared: Sendable {
         self.health = health
         self.mutant = mutant
         self.memory = RecordMemory(limits)
+        self.validationWorkers = FairWorkers(environment.validationLanes)
+        self.largeBatchWorker = FairWorkers([environment.largeBatchLane])
         self.connections = ConnectionRegistry(limits.connections)
         self.fetchSessions = FetchSessions(
             random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax, mutant: mutant)

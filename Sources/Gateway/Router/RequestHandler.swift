@@ -20,9 +20,9 @@ extension RequestHandler {
     static func serve(_ request: Request, on core: GatewayCore) {
         var message: Message
         do throws(ProtocolError) {
-            message = try Message.decode(prefixOf: request.body, version: request.version)
+            message = try Message.decode(prefixOf: request.body, version: request.version, limits: core.decodingLimits)
         } catch {
-            return request.connection.close(.server("\(request.apiKey) v\(request.version) cannot be decoded: \(error)"))
+            return request.connection.close(CloseReason(error, decoding: request))
         }
         if core.authorizer != nil {
             switch admit(&message, for: core.access(of: request)) {

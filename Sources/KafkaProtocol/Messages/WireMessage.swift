@@ -62,8 +62,16 @@ extension WireMessage {
     /// Requests are read so, as Kafka does: librdkafka (2.16) asks for all topics in a Metadata request that is three bytes too long.
     /// - Throws: as ``decode(_:version:)``, but for trailing bytes.
     public static func decode(prefixOf bytes: ByteBuffer, version: Int16) throws(ProtocolError) -> Self {
+        try decode(prefixOf: bytes, version: version, limits: DecodingLimits())
+    }
+
+    /// The same within limits.
+    public static func decode(prefixOf bytes: ByteBuffer, version: Int16, limits: DecodingLimits) throws(ProtocolError) -> Self {
         guard versions.contains(version) else { throw .unsupportedVersion(version) }
-        return try WireReader.open(bytes) { reader throws(ProtocolError) in try Self(from: &reader, version: version) }
+        return try WireReader.open(bytes) { reader throws(ProtocolError) in
+            reader.limits = limits
+            return try Self(from: &reader, version: version)
+        }
     }
 
     /// The message's bytes, without any header or length.

@@ -2,8 +2,8 @@ public import NIOCore
 
 /// Cuts a byte stream into frames: a 4-byte big-endian length, then that many bytes.
 ///
-/// A frame complete within one read is a slice of it, without a copy. One that is not gets a buffer of exactly its length, once, and further
-/// reads are copied into it. The length is checked before anything is allocated.
+/// A frame complete within one read is a slice of it, without a copy. One that is not gets a buffer of its own, and further reads are
+/// copied into it. The length is checked before anything is allocated.
 public struct FrameSplitter {
     public enum Step {
         case frame(ByteBuffer)
@@ -24,8 +24,10 @@ public struct FrameSplitter {
     private var partial: ByteBuffer?
     private var partialLength = 0
 
-    /// Bytes of the frame begun and not complete, of which its buffer was allocated; 0 if there is none.
+    /// The announced length of the incomplete frame; 0 if there is none.
     public var bytesBegun: Int { partialLength }
+    /// Bytes received of the incomplete frame.
+    public var bytesReceived: Int { partial?.readableBytes ?? 0 }
     /// Whether the stream stands within a frame.
     public var isMidFrame: Bool { partial != nil || prefixBytes > 0 }
 
@@ -36,7 +38,9 @@ public struct FrameSplitter {
         if current.readableBytes == 0 { current = bytes } else { waiting.append(bytes) }
     }
 
-    public mutating func next(frameBytesMax: Int) -> Step {
+    /// - Parameter trustsLength: whether an incomplete frame gets a buffer of its announced length at once. If not, the buffer grows with
+    ///   the bytes received.
+    public mutating func next(frameBytesMax: Int, trustsLength: Bool = true) -> Step {
         while true {
             guard current.readableBytes > 0 else {
                 guard advance() else { return .needsBytes }
@@ -50,7 +54,7 @@ public struct FrameSplitter {
             guard length > 0, Int(length) <= frameBytesMax else { return .invalidLength(length) }
             if let frame = current.readSlice(length: Int(length)) { return .frame(frame) }
             partialLength = Int(length)
-            partial = ByteBufferAllocator().buffer(capacity: partialLength)
+            partial = ByteBufferAllocator().buffer(capacity: trustsLength ? partialLength : 0)
         }
     }
 
@@ -86,6 +90,10 @@ public struct FrameSplitter {
     private mutating func fillPartial() -> ByteBuffer? {
         guard var frame = partial.take() else { return nil }
         var part = current.readSlice(length: min(current.readableBytes, partialLength - frame.readableBytes)) ?? ByteBuffer()
+        if frame.writableBytes < part.readableBytes {
+            // In large steps, so that an ordinary frame is moved once at most.
+            frame.reserveCapacity(min(partialLength, 4 * (frame.readableBytes + part.readableBytes)))
+        }
         frame.writeBuffer(&part)
         guard frame.readableBytes == partialLength else {
             partial = frame

@@ -10,6 +10,10 @@ public enum ProtocolError: Error, Hashable, Sendable {
     case tooManyElements(Int)
     /// The decoded arrays would need more memory than the reader may use (``WireReader/arrayBytesMaxDefault(frameBytes:)``).
     case tooMuchMemory
+    /// A string of this many bytes, which is more than ``DecodingLimits/stringBytesMax``.
+    case stringTooLong(Int)
+    /// More elements than this limit of ``DecodingLimits``.
+    case elementLimit(Int)
     /// A null where this version has none.
     case unexpectedNull
     /// A string that is not UTF-8.

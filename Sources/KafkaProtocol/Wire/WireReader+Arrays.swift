@@ -30,6 +30,7 @@ extension WireReader {
         if announced == 0 { return 0 }
         // Counts have at most 32 bits and element sizes are small constants, so the products fit in 64 bits.
         guard announced <= bytesLeft / max(wireBytes, 1) else { throw .tooManyElements(announced) }
+        try countElements(announced)
         arrayBytesLeft -= announced * memoryBytes + 32
         guard arrayBytesLeft >= 0 else { throw .tooMuchMemory }
         return announced

@@ -24,6 +24,7 @@ extension WireReader {
         let count = try unsignedVarint()
         // Each takes two bytes at least: its number and its size.
         if Int(count) > bytesLeft / 2 { throw .tooManyElements(Int(count)) }
+        try countElements(Int(count))
         return count
     }
 

@@ -16,6 +16,10 @@ public struct WireReader: ~Copyable {
     let frame: ByteBuffer
     /// Bytes of memory that arrays may still take.
     var arrayBytesLeft: Int
+    /// None unless the caller sets them before it reads.
+    public var limits = DecodingLimits()
+    /// Elements of the arrays and tagged sections so far.
+    private var elements = 0
 
     @usableFromInline
     init(base: UnsafeRawPointer, frame: ByteBuffer, arrayBytesMax: Int) {
@@ -60,6 +64,13 @@ public struct WireReader: ~Copyable {
     /// Throws unless everything was read.
     public func finish() throws(ProtocolError) {
         if position != end { throw .trailingBytes(end - position) }
+    }
+
+    /// Counts the elements of an array or a tagged section against ``limits``.
+    mutating func countElements(_ count: Int) throws(ProtocolError) {
+        guard count <= limits.arrayElementsMax else { throw .elementLimit(limits.arrayElementsMax) }
+        elements += count
+        guard elements <= limits.elementsMax else { throw .elementLimit(limits.elementsMax) }
     }
 
     /// Advances by `count` bytes and returns the offset of the first of them.

@@ -4,6 +4,7 @@ extension WireWriter {
     /// A string in the compact form of flexible versions, or in the old one, which carries at most 32,767 bytes.
     public mutating func string(_ value: String, _ flexible: Bool) {
         let length = value.utf8.count
+        if length > DecodingLimits.kafkaStringBytesMax, shortensStrings { return string(Self.shortened(value), flexible) }
         if flexible {
             compactLength(length)
         } else {
@@ -15,6 +16,15 @@ extension WireWriter {
         let copied: Void? = value.utf8.withContiguousStorageIfAvailable { target.copyMemory(from: UnsafeRawBufferPointer($0)) }
         // Only strings bridged from elsewhere are not contiguous.
         if copied == nil { target.copyBytes(from: value.utf8) }
+    }
+
+    /// Cuts between two Unicode scalars, and ends with an ellipsis.
+    @inline(never)
+    private static func shortened(_ value: String) -> String {
+        let (bytes, ellipsis) = (value.utf8, "...")
+        var end = bytes.index(bytes.startIndex, offsetBy: DecodingLimits.kafkaStringBytesMax - ellipsis.utf8.count)
+        while UTF8.isContinuation(bytes[end]) { end = bytes.index(before: end) }
+        return String(decoding: bytes[..<end], as: UTF8.self) + ellipsis
     }
 
     public mutating func nullableString(_ value: String?, _ flexible: Bool) {

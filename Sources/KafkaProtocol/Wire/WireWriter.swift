@@ -22,6 +22,9 @@ public struct WireWriter: ~Copyable {
     var insertions: [Insertion] = []
     var insertedBytes = 0
     var failed = false
+    /// Whether a string above ``DecodingLimits/kafkaStringBytesMax`` is cut to that length. Kafka's Java client rejects a whole response
+    /// that has a longer one.
+    public var shortensStrings = false
     /// The first error written since ``beginFrame()``, also when the frame has been taken: what metrics say that an answer came to.
     public internal(set) var firstError = ErrorCode.none
 

@@ -11,7 +11,8 @@ extension MessageSet {
     ///   - format: `.magic0` for Fetch v0 and v1, `.magic1` for v2 and v3.
     ///   - startOffset: records before it are left out, so that a fetch may begin amid a batch.
     ///   - limit: bytes that the records of one batch may decompress to.
-    /// - Returns: the set. It may be empty although `batches` is not.
+    /// - Returns: the set. It may be empty although `batches` is not. It ends early, after the batch with which the compressed batches have
+    ///   decompressed to 16 MiB: the client fetches the rest with its next request.
     /// - Throws: `.unsupportedCompression` if the first batch that has to be converted is compressed with zstd (before a later one the set
     ///   ends); as `RecordBatch.forEachRecord(limit:_:)` for broken batches.
     public static func downConverted(
@@ -19,6 +20,7 @@ extension MessageSet {
     ) throws(RecordsError) -> ByteBuffer {
         var set = ByteBuffer()
         set.reserveCapacity(batches.readableBytes)
+        var decompressed = 0
         for batch in try RecordBatch.all(in: batches) where !batch.header.isControl && batch.header.lastOffset >= startOffset {
             guard let codec = batch.header.codec else { throw batch.header.unknownCodec }
             switch codec {
@@ -29,18 +31,22 @@ extension MessageSet {
             case .none:
                 try write(batch, from: startOffset, to: format, relativeTo: 0, limit: limit, into: &set)
             case .gzip, .snappy, .lz4:
-                try writeWrapper(of: batch, codec: codec, from: startOffset, to: format, limit: limit, into: &set)
+                decompressed += try writeWrapper(of: batch, codec: codec, from: startOffset, to: format, limit: limit, into: &set)
+                if decompressed >= decompressedBytesMax { return set }
             }
         }
         return set
     }
 
+    private static let decompressedBytesMax = 16 << 20
+
+    /// - Returns: bytes of the messages in the wrapper.
     private static func writeWrapper(
         of batch: RecordBatch, codec: CompressionCodec, from startOffset: Int64, to format: Format, limit: Int, into set: inout ByteBuffer
-    ) throws(RecordsError) {
+    ) throws(RecordsError) -> Int {
         var inner = ByteBuffer()
         let base = format == .magic1 ? max(batch.header.baseOffset, startOffset) : 0
-        guard let last = try write(batch, from: startOffset, to: format, relativeTo: base, limit: limit, into: &inner) else { return }
+        guard let last = try write(batch, from: startOffset, to: format, relativeTo: base, limit: limit, into: &inner) else { return 0 }
         var compressed = ByteBuffer()
         try inner.withBytes { (bytes) throws(RecordsError) in
             try codec.compress(bytes, into: &compressed, legacyChecksum: format == .magic0)
@@ -52,6 +58,7 @@ extension MessageSet {
                 offset: last.offset, attributes: attributes, timestamp: max(-1, last.maxTimestamp), key: nil, value: value, format: format,
                 into: &set)
         }
+        return inner.readableBytes
     }
 
     /// - Returns: the last record's absolute offset and the largest timestamp; nil if no record was written.

@@ -36,18 +36,21 @@ public enum MessageSet {
     /// One batch of magic 2 with the messages of a set, in order, at offsets from 0 on, with the codec of the set's first wrapper.
     ///
     /// - Parameter limit: bytes that all the wrappers together may decompress to.
+    /// - Returns: the batch, and about how many bytes its records have without compression.
     /// - Throws: as ``records(in:limit:)``, and `.invalid` for a set without messages.
-    static func upConverted(_ set: ByteBuffer, limit: Int) throws(RecordsError) -> ByteBuffer {
+    static func upConverted(_ set: ByteBuffer, limit: Int) throws(RecordsError) -> (batch: ByteBuffer, recordBytes: Int) {
         var options = RecordBatchBuilder.Options()
         options.codec = try MessageSetReader.codec(of: set)
         var builder = RecordBatchBuilder(options, capacity: set.readableBytes)
         var count: Int32 = 0
+        var recordBytes = 0
         try MessageSetReader.visit(set, limit: limit) { (message, _, timestamp) throws(RecordsError) in
             try builder.append(
                 offsetDelta: count, timestamp: timestamp, key: message.key, value: message.value, headerCount: 0,
                 headerBytes: UnsafeRawBufferPointer(start: nil, count: 0))
             count += 1
+            recordBytes += LegacyMessage.sizeMin + (message.key?.count ?? 0) + (message.value?.count ?? 0)
         }
-        return try builder.finish()
+        return (try builder.finish(), recordBytes)
     }
 }

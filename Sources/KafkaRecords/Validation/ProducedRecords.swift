@@ -22,16 +22,38 @@ public enum ProducedRecords {
     public static func accept(
         _ records: ByteBuffer, version: Int16, policy: TopicRecordPolicy, now: Int64
     ) throws(RecordsError) -> RecordBatch {
+        var allowance = ValidationAllowance.unlimited
+        guard let batch = try accept(records, version: version, policy: policy, now: now, within: &allowance) else {
+            throw .tooLarge(size: records.readableBytes, limit: policy.batchBytesMax)
+        }
+        return batch
+    }
+
+    /// The same, with a bound on the work.
+    /// - Returns: nil if the batch needs more work than is left. It is neither accepted nor rejected then.
+    public static func accept(
+        _ records: ByteBuffer, version: Int16, policy: TopicRecordPolicy, now: Int64, within allowance: inout ValidationAllowance
+    ) throws(RecordsError) -> RecordBatch? {
+        guard allowance.take(records.readableBytes / ValidationAllowance.receivedBytesPerUnit) else { return nil }
         let magic = try magic(of: records)
-        guard magic == 0 || magic == 1 else { return try acceptBatch(records, version: version, policy: policy, now: now) }
+        guard magic == 0 || magic == 1 else {
+            return try stored(checkedBatch(records, version: version, policy: policy), policy: policy, now: now, &allowance)
+        }
         guard version < 3 else {
             throw .misplaced("Produce requests with version \(version) are only allowed to contain record batches with magic version 2")
         }
         guard records.readableBytes <= policy.batchBytesMax else {
             throw .tooLarge(size: records.readableBytes, limit: policy.batchBytesMax)
         }
-        let converted = try MessageSet.upConverted(records, limit: policy.decompressedBytesMax)
-        return try stored(RecordBatch(parsing: converted), policy: policy, now: now)
+        // The conversion decompresses the messages and compresses them again.
+        let cost = 1 + ValidationAllowance.compressionCost
+        guard allowance.take(records.readableBytes) else { return nil }
+        let converted = try allowance.attempt(limit: policy.decompressedBytesMax, cost: cost) { (limit) throws(RecordsError) in
+            try MessageSet.upConverted(records, limit: limit)
+        }
+        guard let converted else { return nil }
+        allowance.spend(cost * converted.recordBytes)
+        return try stored(RecordBatch(parsing: converted.batch), policy: policy, now: now, &allowance)
     }
 
     /// Bytes up to and with the magic number, which stands at the same place in all formats.
@@ -53,9 +75,8 @@ public enum ProducedRecords {
         }
     }
 
-    private static func acceptBatch(
-        _ records: ByteBuffer, version: Int16, policy: TopicRecordPolicy, now: Int64
-    ) throws(RecordsError) -> RecordBatch {
+    /// Checks the header and the checksum.
+    private static func checkedBatch(_ records: ByteBuffer, version: Int16, policy: TopicRecordPolicy) throws(RecordsError) -> RecordBatch {
         let batch: RecordBatch
         do throws(RecordsError) {
             batch = try RecordBatch(parsing: records)
@@ -84,7 +105,7 @@ public enum ProducedRecords {
         guard !header.isIdempotent || header.baseSequence >= 0 else {
             throw .invalid("Invalid sequence number \(header.baseSequence) in record batch with producerId \(header.producerID)")
         }
-        return try stored(batch, policy: policy, now: now)
+        return batch
     }
 
     /// Whether the batch at the beginning of `records`, whatever its header says, matches its checksum. A batch that is cut has none to match.
@@ -99,9 +120,11 @@ public enum ProducedRecords {
     }
 
     /// Looks at every record, and gives the batch the form in which the topic stores it.
-    private static func stored(_ batch: RecordBatch, policy: TopicRecordPolicy, now: Int64) throws(RecordsError) -> RecordBatch {
+    private static func stored(
+        _ batch: RecordBatch, policy: TopicRecordPolicy, now: Int64, _ allowance: inout ValidationAllowance
+    ) throws(RecordsError) -> RecordBatch? {
         let header = batch.header
-        let (payload, isReadByAll) = try unpacked(batch, policy)
+        guard let (payload, isReadByAll) = try unpacked(batch, policy, &allowance) else { return nil }
         let scan = try payload.withBytes { (bytes) throws(RecordsError) in
             try RecordScan(bytes, of: header, rules: RecordScan.Rules(policy, of: header, now: now))
         }
@@ -124,6 +147,7 @@ public enum ProducedRecords {
             return try RecordBatch(parsing: bytes)
         }
 
+        guard allowance.take(payload.readableBytes * ValidationAllowance.compressionCost) else { return nil }
         let rebuilt = try rebuilt(header, records: payload, codec: codec, level: level, type: policy.timestampType, max: maxTimestamp)
         // A client that kept to the limit is not refused for the little that another framing adds.
         let limit = codec == header.codec ? max(policy.batchBytesMax, header.sizeInBytes * 2) : policy.batchBytesMax
@@ -133,17 +157,26 @@ public enum ProducedRecords {
 
     /// Decompresses no more than the batch's records may have, so that one that promises few of them and holds many bytes costs little.
     private static func unpacked(
-        _ batch: RecordBatch, _ policy: TopicRecordPolicy
-    ) throws(RecordsError) -> (records: ByteBuffer, isReadByAll: Bool) {
+        _ batch: RecordBatch, _ policy: TopicRecordPolicy, _ allowance: inout ValidationAllowance
+    ) throws(RecordsError) -> (records: ByteBuffer, isReadByAll: Bool)? {
+        guard batch.header.codec != CompressionCodec.none else { return try batch.unpacked(limit: policy.decompressedBytesMax) }
         // Before each record stands its length, in up to five bytes.
         let ofRecords = Int(batch.header.recordCount) * (policy.decompressedRecordBytesMax + 5)
-        guard batch.header.codec != CompressionCodec.none, ofRecords < policy.decompressedBytesMax else {
-            return try batch.unpacked(limit: policy.decompressedBytesMax)
-        }
+        // A decoder can spend its time on input that yields nothing.
+        guard allowance.take(batch.header.sizeInBytes) else { return nil }
         do throws(RecordsError) {
-            return try batch.unpacked(limit: ofRecords)
-        } catch .tooLarge {
-            throw RecordScan.tooLarge(limit: policy.decompressedRecordBytesMax)
+            let unpacked = try allowance.attempt(limit: min(ofRecords, policy.decompressedBytesMax)) { (limit) throws(RecordsError) in
+                try batch.unpacked(limit: limit)
+            }
+            guard let unpacked else { return nil }
+            allowance.spend(unpacked.records.readableBytes)
+            allowance.decompressedBytes += unpacked.records.readableBytes
+            return unpacked
+        } catch {
+            if case .tooLarge = error, ofRecords < policy.decompressedBytesMax {
+                throw RecordScan.tooLarge(limit: policy.decompressedRecordBytesMax)
+            }
+            throw error
         }
     }
 

@@ -13,6 +13,8 @@ public final class MachineEnvironment: NodeEnvironment {
     public let cleaningLane: any Lane
     public let readLane: any Lane
     public let loginLane: any Lane
+    public let validationLanes: [any Lane]
+    public let largeBatchLane: any Lane
     public let archive: (any ObjectStore)?
     public let archivingLane: any Lane
     public let retrievalLane: any Lane
@@ -40,6 +42,8 @@ public final class MachineEnvironment: NodeEnvironment {
         cleaningLane = ThreadLane(name: "cleaning")
         readLane = ParallelLane(name: "read", threads: 4)
         loginLane = ThreadLane(name: "logins")
+        validationLanes = (0..<cores.coreCount).map { ThreadLane(name: "validate-\($0)") }
+        largeBatchLane = ThreadLane(name: "large-batches")
         self.archive = archive
         // Each waits for the store most of the time.
         archivingLane = archive == nil ? backgroundLane : ParallelLane(name: "archive", threads: 4)

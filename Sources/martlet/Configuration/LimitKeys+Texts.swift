@@ -27,7 +27,8 @@ extension LimitKeys {
         How long a connection that the node closes waits for the client to read the last responses. Then they are dropped.
         """,
         "limits.connections.node-request-bytes-in-flight-max": """
-        Bytes of in-flight requests on all connections of a node. At the limit the node stops reading from every connection.
+        Bytes of in-flight requests on all connections of a node. At the limit the node reads only from clients that hold \
+        little of it.
         """,
         "limits.connections.request-answer-bytes-max": """
         Bytes of one response that returns much data for each requested name: settings, group members, offset metadata or \
@@ -36,9 +37,12 @@ extension LimitKeys {
         "limits.connections.request-bytes-in-flight-max": """
         Bytes of in-flight requests per connection. At the limit the node stops reading from the connection.
         """,
+        "limits.connections.request-decompressed-bytes-max": """
+        Bytes that the batches of one Produce request may decompress to. Further batches are rejected (`MESSAGE_TOO_LARGE`).
+        """,
         "limits.connections.request-work-max": """
         Names that one request may look up: topics, partitions, groups and settings. Further names are rejected \
-        (`POLICY_VIOLATION`).
+        (`POLICY_VIOLATION`). A list of more than twice as many closes the connection.
         """,
         "limits.connections.requests-in-flight-max": """
         In-flight requests per connection. At the limit the node stops reading from the connection.

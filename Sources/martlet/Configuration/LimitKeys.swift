@@ -68,6 +68,7 @@ enum LimitKeys {
         "limits.connections.request-bytes-in-flight-max": .bytes(\.connections.requestBytesInFlightMax),
         "limits.connections.node-request-bytes-in-flight-max": .bytes(\.connections.nodeRequestBytesInFlightMax),
         "limits.connections.request-work-max": .count(\.connections.requestWorkMax),
+        "limits.connections.request-decompressed-bytes-max": .bytes(\.connections.requestDecompressedBytesMax),
         "limits.connections.request-answer-bytes-max": .bytes(\.connections.requestAnswerBytesMax),
         "limits.connections.answer-bytes-max": .bytes(\.connections.answerBytesMax),
         "limits.connections.stalled-frame-max-ms": .duration(\.connections.stalledFrameMax),

@@ -67,7 +67,7 @@ import Testing
         #expect(output.isReading)
     }
 
-    @Test func theNodesBudgetStopsEveryConnectionAndReliefWakesThem() {
+    @Test func theNodesBudgetStopsEveryConnectionOfTheClientAndReliefWakesThem() {
         let fixture = DoorFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
         let (first, firstOutput) = fixture.connect()
         let (second, secondOutput) = fixture.connect()
@@ -104,7 +104,7 @@ import Testing
         let other = CoreDoor(
             core: 1, environment: fixture.environment, limits: fixture.limits, budget: fixture.budget, server: fixture.server)
         let output = ScriptedOutput(highWatermark: 1000)
-        let waiting = other.open(remote: "198.51.100.8:1", listener: ListenerName("PLAINTEXT"), output: output, at: .origin)
+        let waiting = other.open(remote: "198.51.100.7:1", listener: ListenerName("PLAINTEXT"), output: output, at: .origin)
         fixture.connect().connection.received(stream(0..<4, bodyBytes: 300), at: .origin)
         waiting.received(stream(10..<11), at: .origin)
         _ = other.endTurn(at: .origin)

@@ -10,7 +10,7 @@ import Testing
         #expect(fixture.server.opened == [connection.id])
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
         connection.received(ByteBuffer(bytes: [0, 0, 4, 0, 1, 2]), at: .origin)
-        #expect(fixture.budget.bytesUsed > 1024, "the frame begun counts")
+        #expect(fixture.budget.bytesUsed == 2 * (Frames.request(1).readableBytes - 4) + 2, "the incomplete frame counts")
         connection.closedByPeer()
         connection.closedByPeer()
         connection.close(.shutdown)

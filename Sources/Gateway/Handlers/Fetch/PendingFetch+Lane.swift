@@ -30,14 +30,20 @@ extension PendingFetch {
         // Records are read, unpacked and written anew: on a lane, since that takes long.
         let stored = old.map { (answers[$0].records ?? .empty, targets[$0].offset) }
         isReading = true
-        core.offCore { _ in
-            stored.map { FetchConversion.convert($0.0, to: format, from: $0.1) }
-        } done: { [self] results in
+        let collector = Collector<Result<FetchConversion.Outcome, FetchConversionError>>(count: stored.count) { [self] results in
             isReading = false
             guard !isDone else { return }
             var isBehind = false
             for (position, result) in zip(old, results) { if take(result, at: position) { isBehind = true } }
             converted(isBehind: isBehind)
+        }
+        // One job for each partition, so that other clients get their turn in between.
+        for (position, (records, offset)) in stored.enumerated() {
+            core.shared.largeBatchWorker.run(for: request, on: core) {
+                FetchConversion.convert(records, to: format, from: offset)
+            } done: { result, _ in
+                collector.set(position, result)
+            }
         }
     }
 

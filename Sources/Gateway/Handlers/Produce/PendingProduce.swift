@@ -11,6 +11,14 @@ import Storage
 final class PendingProduce {
     private typealias PartitionResponse = ProduceResponse.PartitionProduceResponse
 
+    /// Where a batch goes, and where its outcome is in the response.
+    private struct Target {
+        var group: GroupID
+        var place: (Int, Int)
+        /// -1 unless the log gives the timestamps.
+        var appendTime: Int64
+    }
+
     /// Clients that ask for less (some ask for 0) think of a log that is not synced: they get an answer all the same.
     private static let timeoutMin: Duration = .seconds(1)
 
@@ -25,6 +33,10 @@ final class PendingProduce {
     private var isDone = false
     private var timer: Timers.ID?
     private var nodesNamed: Set<NodeID> = []
+    /// What is left for validation on the core.
+    private var allowance = ValidationAllowance(0)
+    /// The first batch that exceeded the allowance, and all after it.
+    private var deferred: [(batch: WorkerValidation.Batch, target: Target)] = []
 
     init(_ message: ProduceRequest, _ request: Request, _ core: GatewayCore) {
         self.request = request
@@ -63,7 +75,32 @@ final class PendingProduce {
         self.topics = []
         open = 1
         let access = core.access(of: request)
+        let share = request.connection.memory.share
+        allowance = core.allowances.allowance(for: share)
+        let granted = allowance.left
         for (topicIndex, topic) in topics.enumerated() { append(topic, at: topicIndex, access) }
+        core.allowances.charge(granted - allowance.left, to: share)
+        if deferred.isEmpty { awaitOutcomes() } else { validateDeferred() }
+    }
+
+    private func validateDeferred() {
+        let (batches, targets) = (deferred.map(\.batch), deferred.map(\.target))
+        deferred = []
+        let validation = WorkerValidation(batches, of: request, on: core, outlivesConnection: acks == 0) { [self] position, result in
+            append(result, to: targets[position])
+        } done: { [self] validatedCount in
+            let message =
+                "The request's batches decompress to more than \(core.door.limits.requestDecompressedBytesMax) bytes: send fewer at a time"
+            for target in targets[validatedCount...] {
+                settle(target.place.0, target.place.1, ErrorCode.messageTooLarge)
+                response.responses[target.place.0].partitionResponses[target.place.1].errorMessage = message
+            }
+            awaitOutcomes()
+        }
+        validation.start()
+    }
+
+    private func awaitOutcomes() {
         // Held open until every partition has been started, so that one that fails at once does not answer for all.
         open -= 1
         if open == 0 { return finish() }
@@ -93,19 +130,24 @@ final class PendingProduce {
                 settle(topicIndex, partitionIndex, .unknownTopicOrPartition)
                 continue
             }
-            let group = record.partitions[Int(data.index)].group
-            append(data, to: group, policy: policy, now: now, at: (topicIndex, partitionIndex))
+            let target = Target(
+                group: record.partitions[Int(data.index)].group, place: (topicIndex, partitionIndex),
+                appendTime: policy.settings.timestampType == .logAppendTime ? now : -1)
+            let batch = WorkerValidation.Batch(records: data.records?.buffer ?? ByteBuffer(), policy: policy.records, now: now)
+            if deferred.isEmpty, let result = batch.validate(version: request.version, within: &allowance) {
+                append(result, to: target)
+            } else {
+                deferred.append((batch, target))
+            }
         }
     }
 
-    private func append(
-        _ data: ProduceRequest.PartitionProduceData, to group: GroupID, policy: TopicPolicies.Policy, now: Int64, at place: (Int, Int)
-    ) {
+    private func append(_ validated: Result<RecordBatch, RecordsError>, to target: Target) {
+        let (group, place, appendTime) = (target.group, target.place, target.appendTime)
         let batch: RecordBatch
-        do throws(RecordsError) {
-            batch = try ProducedRecords.accept(
-                data.records?.buffer ?? ByteBuffer(), version: request.version, policy: policy.records, now: now)
-        } catch {
+        switch validated {
+        case .success(let accepted): batch = accepted
+        case .failure(let error):
             settle(place.0, place.1, error)
             if error.isOfRecords { tellLogStart(of: group, at: place) }
             return
@@ -115,7 +157,6 @@ final class PendingProduce {
             bytes: batch.bytes, recordCount: header.recordCount, maxTimestamp: header.maxTimestamp, producerID: header.producerID,
             producerEpoch: header.producerEpoch, baseSequence: header.baseSequence,
             isTransactional: header.isTransactional)
-        let appendTime = policy.settings.timestampType == .logAppendTime ? now : -1
         open += 1
         guard header.isTransactional, let transactionalID else {
             return core.onStorage(of: group) { engine, done in

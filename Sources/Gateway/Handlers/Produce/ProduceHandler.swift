@@ -30,7 +30,7 @@ enum ProduceHandler: RequestHandler {
         guard (-1...1).contains(message.acks) else {
             return PendingProduce(message, request, core).fail(.invalidRequiredAcks)
         }
-        guard request.context.take(work: message.topicData.reduce(0) { $0 + $1.partitionData.count }) else {
+        guard request.context.take(work: message.topicData.reduce(0) { $0 + max(1, $1.partitionData.count) }) else {
             return PendingProduce(message, request, core).fail(.policyViolation)
         }
         // Without a transactional id nobody would ever end the transaction of such records.

@@ -22,6 +22,8 @@ enum ListOffsetsHandler: RequestHandler {
         var countMax: Int32
 
         var place: Place { Place(topic: topic, index: index) }
+        /// By timestamp, or for the largest timestamp.
+        var isSearch: Bool { timestamp >= 0 || timestamp == -3 }
     }
 
     private struct Place: Hashable {
@@ -46,7 +48,7 @@ enum ListOffsetsHandler: RequestHandler {
         let version = request.version
         let isolation = message.isolationLevel
         let (items, repeated) = partitions(of: message)
-        core.fanOut(items, for: request, partition: { ($0.topic, $0.index) }) { engine, group, item, done in
+        core.fanOut(items, for: request, partition: { ($0.topic, $0.index) }, isSearch: \.isSearch) { engine, group, item, done in
             look(engine, group, item, committedOnly: isolation == 1, done)
         } done: { (outcomes: [PartitionOutcome<OffsetOutcome>]) in
             var response = ListOffsetsResponse()

@@ -19,9 +19,9 @@ final class DoorFixture {
         door = CoreDoor(core: 0, environment: environment, limits: limits, budget: budget, server: server)
     }
 
-    func connect() -> (connection: Connection, output: ScriptedOutput) {
+    func connect(from address: String = "198.51.100.7") -> (connection: Connection, output: ScriptedOutput) {
         let output = ScriptedOutput(highWatermark: limits.answerBytesMax)
-        let connection = door.open(remote: "198.51.100.7:4242", listener: ListenerName("PLAINTEXT"), output: output, at: now)
+        let connection = door.open(remote: "\(address):4242", listener: ListenerName("PLAINTEXT"), output: output, at: now)
         output.connection = connection
         return (connection, output)
     }

@@ -14,6 +14,10 @@ final class ScriptedEnvironment: NodeEnvironment {
     var journalLane: any Lane { ImmediateLane() }
     var backgroundLane: any Lane { ImmediateLane() }
     var readLane: any Lane { ImmediateLane() }
+    var validationLanes: [any Lane] { [TimedLane(environment: self)] }
+    /// How far the clock advances each time that a validation job reads it.
+    let validationTime = Mutex<Duration>(.zero)
+    private let clockStep = Mutex<Duration>(.zero)
     /// What was logged, oldest first.
     var lines: [String] { logged.withLock { $0 } }
 
@@ -36,8 +40,25 @@ final class ScriptedEnvironment: NodeEnvironment {
 
     private struct ScriptedClock: Environment.Clock {
         let environment: ScriptedEnvironment
-        var now: Instant { environment.time.withLock { $0 } }
+        var now: Instant {
+            let step = environment.clockStep.withLock { $0 }
+            return environment.time.withLock { time in
+                time = time + step
+                return time
+            }
+        }
         var wallTime: WallTime { WallTime(milliseconds: 0) }
+    }
+
+    private struct TimedLane: Lane {
+        let environment: ScriptedEnvironment
+
+        func run(_ job: @escaping @Sendable () -> Void) {
+            let step = environment.validationTime.withLock { $0 }
+            environment.clockStep.withLock { $0 = step }
+            job()
+            environment.clockStep.withLock { $0 = .zero }
+        }
     }
 
     private struct ImmediateLane: Lane {

@@ -1,0 +1,113 @@
+import Environment
+import KafkaProtocol
+import KafkaRecords
+import NIOCore
+
+/// Validates the batches of one Produce request on worker threads, in order, while the connection's later requests wait in its
+/// ``RequestBacklog``. Confined to the connection's core.
+///
+/// Each job does a bounded amount of work. A batch that exceeds a whole job goes to the one thread for large batches, so that it delays no
+/// ordinary batch, and the node decompresses only one such batch at a time.
+final class WorkerValidation {
+    struct Batch: Sendable {
+        var records: ByteBuffer
+        var policy: TopicRecordPolicy
+        /// Milliseconds since the epoch.
+        var now: Int64
+
+        /// - Returns: nil if the batch needs more work than is left.
+        func validate(version: Int16, within allowance: inout ValidationAllowance) -> Result<RecordBatch, RecordsError>? {
+            do throws(RecordsError) {
+                return try ProducedRecords.accept(records, version: version, policy: policy, now: now, within: &allowance).map {
+                    .success($0)
+                }
+            } catch {
+                return .failure(error)
+            }
+        }
+    }
+
+    private struct Progress: Sendable {
+        var results: [Result<RecordBatch, RecordsError>] = []
+        var decompressedBytes = 0
+    }
+
+    /// The work of one job: see `ValidationAllowance`.
+    private static let jobWork = 16 << 20
+    /// Batches in one job, which the core then appends in one turn.
+    private static let jobBatchesMax = 1000
+    /// A request that keeps the worker threads busy for this long is logged.
+    private static let reportedTime = Duration.seconds(1)
+
+    private let batches: [Batch]
+    private let request: Request
+    private let core: GatewayCore
+    private let outlivesConnection: Bool
+    private let backlog: RequestBacklog
+    private let validated: (Int, Result<RecordBatch, RecordsError>) -> Void
+    private let done: (_ validatedCount: Int) -> Void
+    private var position = 0
+    private var decompressedBytes = 0
+    private var time = Duration.zero
+
+    /// - Parameters:
+    ///   - outlivesConnection: whether to go on after the connection has closed. A client that waits for a response sends the request again.
+    ///   - validated: gets each batch's position and result, in order.
+    ///   - done: gets the number of results. The other batches exceed `ConnectionLimits.requestDecompressedBytesMax`, or nobody waits for them.
+    init(
+        _ batches: [Batch], of request: Request, on core: GatewayCore, outlivesConnection: Bool,
+        validated: @escaping (Int, Result<RecordBatch, RecordsError>) -> Void, done: @escaping (_ validatedCount: Int) -> Void
+    ) {
+        self.batches = batches
+        self.request = request
+        self.core = core
+        self.outlivesConnection = outlivesConnection
+        self.validated = validated
+        self.done = done
+        backlog = RequestBacklog.block(after: request, on: core)
+    }
+
+    func start() { runJob(isLarge: false) }
+
+    private func runJob(isLarge: Bool) {
+        let (batches, version) = (batches[position...].prefix(isLarge ? 1 : Self.jobBatchesMax), request.version)
+        let bytesLeft = core.door.limits.requestDecompressedBytesMax - decompressedBytes
+        (isLarge ? core.shared.largeBatchWorker : core.shared.validationWorkers).run(for: request, on: core) {
+            var allowance = isLarge ? ValidationAllowance.unlimited : ValidationAllowance(Self.jobWork)
+            var progress = Progress()
+            for batch in batches {
+                guard progress.decompressedBytes < bytesLeft, let result = batch.validate(version: version, within: &allowance) else {
+                    break
+                }
+                progress.results.append(result)
+                progress.decompressedBytes = allowance.decompressedBytes
+            }
+            return progress
+        } done: { [self] (progress: Progress, took: Duration) in
+            time += took
+            advance(by: progress)
+        }
+    }
+
+    private func advance(by progress: Progress) {
+        decompressedBytes += progress.decompressedBytes
+        for result in progress.results {
+            validated(position, result)
+            position += 1
+        }
+        let isAbandoned = !request.connection.isOpen && !outlivesConnection
+        let isOverLimit = position < batches.count && decompressedBytes >= core.door.limits.requestDecompressedBytesMax
+        guard position == batches.count || isAbandoned || isOverLimit else { return runJob(isLarge: progress.results.isEmpty) }
+        if isOverLimit || time >= Self.reportedTime {
+            let rest = isOverLimit ? "; its further batches exceed limits.connections.request-decompressed-bytes-max" : ""
+            core.door.report(
+                .decompression, of: request.connection,
+                "a Produce request of \(request.body.readableBytes) bytes decompressed to \(decompressedBytes) bytes in \(time.milliseconds) ms\(rest)"
+            )
+        }
+        // Later requests must not be appended after the gap.
+        if isAbandoned { backlog.discard() }
+        done(position)
+        backlog.unblock()
+    }
+}

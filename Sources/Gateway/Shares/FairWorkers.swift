@@ -1,0 +1,73 @@
+import DequeModule
+import Environment
+import Synchronization
+
+/// Worker threads that clients share. The clients that have jobs take turns, one job each, so a client with a long queue delays another
+/// by one job at most. Any thread.
+final class FairWorkers: Sendable {
+    private typealias Job = @Sendable () -> Void
+
+    private struct State {
+        var jobs: [ClientKey: Deque<Job>] = [:]
+        /// The clients that have jobs. The first is next.
+        var turns: Deque<ClientKey> = []
+        var idleLanes: [Int]
+    }
+
+    private struct ClientLane: Lane {
+        let workers: FairWorkers
+        let client: ClientKey
+
+        func run(_ job: @escaping @Sendable () -> Void) { workers.add(job, for: client) }
+    }
+
+    private let lanes: [any Lane]
+    private let state: Mutex<State>
+
+    init(_ lanes: [any Lane]) {
+        self.lanes = lanes
+        state = Mutex(State(idleLanes: Array(lanes.indices)))
+    }
+
+    /// Runs a client's jobs. They start in order, and may run side by side.
+    func lane(for client: ClientKey) -> any Lane { ClientLane(workers: self, client: client) }
+
+    /// Runs work for a request, and counts its time towards the client's `request_percentage`.
+    /// - Parameter done: gets the result on the request's core, and the time that the work took.
+    func run<Value: Sendable>(
+        for request: Request, on core: GatewayCore, _ work: @escaping @Sendable () -> Value, done: @escaping (Value, Duration) -> Void
+    ) {
+        core.offCore(on: lane(for: request.connection.memory.share.key)) { environment in
+            let start = environment.clock.now
+            let value = work()
+            return (value, environment.clock.now - start)
+        } done: { (result: (value: Value, took: Duration)) in
+            core.endQuotas(of: request, since: core.now + (.zero - result.took))
+            done(result.value, result.took)
+        }
+    }
+
+    private func add(_ job: @escaping Job, for client: ClientKey) {
+        let idle = state.withLock { state in
+            if state.jobs[client] == nil { state.turns.append(client) }
+            state.jobs[client, default: []].append(job)
+            return state.idleLanes.popLast()
+        }
+        guard let idle else { return }
+        lanes[idle].run { [self] in
+            while let job = nextJob(for: idle) { job() }
+        }
+    }
+
+    private func nextJob(for lane: Int) -> Job? {
+        state.withLock { state in
+            guard let client = state.turns.popFirst() else {
+                state.idleLanes.append(lane)
+                return nil
+            }
+            let job = state.jobs[client]?.popFirst()
+            if state.jobs[client]?.isEmpty == true { state.jobs[client] = nil } else { state.turns.append(client) }
+            return job
+        }
+    }
+}

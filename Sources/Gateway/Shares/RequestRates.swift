@@ -1,0 +1,30 @@
+import Environment
+import KafkaProtocol
+
+/// Notices a connection that commits offsets or joins a group without pause. Such requests are served; the log names their client.
+struct RequestRates {
+    private static let window = Duration.seconds(10)
+    private static let commitsMax = 2000
+    private static let joinsMax = 30
+
+    private var windowEnd = Instant.origin
+    private var commits = 0
+    private var joins = 0
+
+    /// Counts a request.
+    /// - Returns: what to log, for the one request of a window that reaches a limit.
+    mutating func count(_ apiKey: ApiKey, at now: Instant) -> (offence: Offence, text: String)? {
+        guard apiKey == .offsetCommit || apiKey == .joinGroup else { return nil }
+        if now >= windowEnd { (windowEnd, commits, joins) = (now + Self.window, 0, 0) }
+        if apiKey == .offsetCommit {
+            commits += 1
+            return commits == Self.commitsMax ? (.offsetCommits, Self.text("committed offsets", commits)) : nil
+        }
+        joins += 1
+        return joins == Self.joinsMax ? (.groupJoins, Self.text("joined a group", joins)) : nil
+    }
+
+    private static func text(_ action: String, _ count: Int) -> String {
+        "\(action) \(count) times within \(window.milliseconds / 1000) s; a request_percentage quota limits such a client"
+    }
+}

@@ -1,0 +1,29 @@
+import KafkaRecords
+
+/// How much validation of produced batches each client may have a core do in one turn. Confined to its core.
+struct TurnAllowances {
+    /// About a millisecond of decompression.
+    private static let workPerTurn = 1 << 20
+    /// What every request gets: enough for 64 KiB without compression, and too little to start a decoder.
+    private static let workPerRequest = 4096
+
+    private var turn: UInt64 = 0
+    /// Indexed by the share's number, to keep hashing out of the produce path. Clients that meet in one place share an allowance.
+    private var used = [(turn: UInt64, work: Int)](repeating: (0, 0), count: 256)
+
+    mutating func beginTurn() { turn &+= 1 }
+
+    func allowance(for share: ClientShare) -> ValidationAllowance {
+        ValidationAllowance(max(Self.workPerRequest, Self.workPerTurn - work(of: share)))
+    }
+
+    mutating func charge(_ work: Int, to share: ClientShare) {
+        let total = self.work(of: share) + work
+        used[share.number % used.count] = (turn, total)
+    }
+
+    private func work(of share: ClientShare) -> Int {
+        let entry = used[share.number % used.count]
+        return entry.turn == turn ? entry.work : 0
+    }
+}

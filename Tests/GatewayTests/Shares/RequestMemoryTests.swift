@@ -1,0 +1,157 @@
+import Environment
+import KafkaProtocol
+import NIOCore
+import NodeFixtures
+import Testing
+
+@testable import Gateway
+
+/// A client is charged for the bytes that it has sent, against a share of its own.
+@Suite struct RequestMemoryTests {
+    private static let budget = 1 << 20
+
+    /// A connection that sends a request in pieces, as long as the node reads.
+    private final class Sender {
+        let connection: Connection
+        let output: ScriptedOutput
+        private let fixture: DoorFixture
+        private var rest: ByteBuffer
+
+        init(_ fixture: DoorFixture, from address: String, id: Int32 = 0, bytes: Int) {
+            self.fixture = fixture
+            (connection, output) = fixture.connect(from: address)
+            var frame = Frames.request(id, bodyBytes: 0)
+            frame.writeRepeatingByte(0, count: bytes)
+            frame.setInteger(Int32(frame.readableBytes - 4), at: frame.readerIndex)
+            rest = frame
+        }
+
+        func send(atMost bytes: Int = .max) {
+            var left = bytes
+            while connection.isOpen, output.isReading, min(left, rest.readableBytes) > 0 {
+                guard let piece = rest.readSlice(length: min(left, rest.readableBytes, 10_000)) else { return }
+                left -= piece.readableBytes
+                connection.received(piece, at: fixture.now)
+                fixture.settle()
+            }
+        }
+    }
+
+    private func fixture(responds: Bool = true) -> DoorFixture {
+        var limits = ConnectionLimits()
+        limits.nodeRequestBytesInFlightMax = Self.budget
+        let fixture = DoorFixture(limits)
+        if responds { fixture.server.onServe = { $0.respondNothing() } }
+        return fixture
+    }
+
+    private func advance(_ fixture: DoorFixture, seconds: Int, each: () -> Void = {}) {
+        for _ in 0..<seconds {
+            fixture.now = fixture.now + .seconds(1)
+            each()
+            fixture.settle()
+        }
+    }
+
+    @Test func anAnnouncedLengthCostsNothing() {
+        let fixture = fixture()
+        for _ in 0..<200 { fixture.connect().connection.received(ByteBuffer(integer: Int32(512 << 10)), at: .origin) }
+        #expect(fixture.budget.bytesUsed == 0)
+        Sender(fixture, from: "198.51.100.7", id: 5, bytes: 100_000).send()
+        #expect(fixture.server.requests.map(\.correlationID) == [5])
+    }
+
+    @Test func aClientWithManyIncompleteRequestsLeavesMemoryForOthersAndIsLoggedOnce() {
+        let fixture = fixture()
+        let slow = (0..<20).map { _ in Sender(fixture, from: "203.0.113.1", bytes: 200_000) }
+        for sender in slow { sender.send(atMost: 190_000) }
+        #expect(slow.contains { !$0.output.isReading })
+        #expect(fixture.budget.bytesUsed < Self.budget)
+
+        Sender(fixture, from: "198.51.100.7", id: 5, bytes: 100_000).send()
+        Sender(fixture, from: "203.0.113.1", id: 6, bytes: 5000).send()
+        #expect(fixture.server.requests.map(\.correlationID) == [5, 6], "even the client's own small requests go on")
+
+        advance(fixture, seconds: 80)
+        #expect(slow.allSatisfy { !$0.connection.isOpen })
+        #expect(Set(fixture.server.closed.map(\.reason)) == [.slowFrame, .noFrameMemory, .stalledFrame])
+        #expect(fixture.budget.bytesUsed == 0)
+        #expect(fixture.environment.lines.count { $0.contains("203.0.113.1") && $0.contains("logged once") } == 1)
+    }
+
+    @Test func requestsThatTogetherExceedTheBudgetAllComplete() {
+        let fixture = fixture()
+        let senders = (0..<12).map { Sender(fixture, from: "203.0.113.\($0 % 3)", id: Int32($0), bytes: $0 == 0 ? 2 << 20 : 300_000) }
+        for _ in 0..<1000 where fixture.server.requests.count < senders.count {
+            for sender in senders { sender.send(atMost: 30_000) }
+        }
+        #expect(fixture.server.requests.map(\.correlationID).sorted() == Array(0..<12))
+        #expect(fixture.budget.bytesUsed == 0)
+    }
+
+    @Test func aSlowRequestBeyondItsShareIsClosedOnlyWhenAnotherWaitsForIt() {
+        let fixture = fixture()
+        let slow = Sender(fixture, from: "203.0.113.1", bytes: 1 << 20)
+        slow.send(atMost: 600_000)
+        advance(fixture, seconds: 60) { slow.send(atMost: 1) }
+        #expect(slow.connection.isOpen)
+
+        let large = Sender(fixture, from: "198.51.100.7", id: 5, bytes: 1 << 20)
+        large.send()
+        #expect(!large.output.isReading)
+        advance(fixture, seconds: 17) {
+            slow.send(atMost: 1)
+            large.send()
+        }
+        #expect(fixture.server.closed.map(\.reason) == [.slowFrame])
+        #expect(fixture.server.requests.map(\.correlationID) == [5])
+    }
+
+    @Test func waitingClientsTakeTurnsBeyondTheLimit() {
+        var frames = PartialFrames(bytesMax: 100)
+        let ids = (0..<5).map { ConnectionID(core: 0, serial: UInt64($0)) }
+        let granted = ids.map { frames.hold(100, on: $0, of: .address($0 == ids[4] ? "b" : "a")).mayRead }
+        #expect(granted == [true, false, false, false, false])
+        for (ended, next) in [(0, 1), (1, 4), (4, 2)] {
+            let freesOthers = frames.release(ids[ended])
+            #expect(freesOthers && frames.blocksOthers(ids[next]))
+        }
+    }
+
+    @Test func aClientWhoseRequestsFillTheBudgetStopsOnlyItself() {
+        let fixture = fixture(responds: false)
+        let greedy = (0..<2).map { Sender(fixture, from: "203.0.113.1", id: $0, bytes: 2 << 20) }
+        for sender in greedy { sender.send() }
+        #expect(fixture.server.requests.count == 1 && !greedy[1].output.isReading)
+
+        // The neighbour's own share is 32 KiB. It goes on as its requests get their responses.
+        let neighbours = (5..<8).map { Sender(fixture, from: "198.51.100.7", id: $0, bytes: 20_000) }
+        for sender in neighbours { sender.send() }
+        #expect(fixture.server.requests.map(\.correlationID) == [0, 5, 6])
+        fixture.server.requests[1].respondNothing()
+        fixture.settle()
+        neighbours[2].send()
+        #expect(fixture.server.requests.map(\.correlationID) == [0, 5, 6, 7])
+    }
+
+    @Test func unauthenticatedConnectionsAreOneClientAndAuthenticatedOnesTheirPrincipal() {
+        let listener = ListenerName("SASL_PLAINTEXT")
+        let fixture = GatewayFixture(partitions: 1, logins: [listener: LoginRules([])])
+        let (first, second) = (fixture.connect(through: listener).connection, fixture.connect(through: listener).connection)
+        #expect(first.memory.share.key == .unauthenticated && first.memory.share === second.memory.share)
+        #expect(fixture.connect().connection.memory.share.key == .address("198.51.100.7"))
+        first.principal = Principal(name: "alice")
+        #expect(first.memory.share.key == .principal(Name("User:alice")))
+    }
+
+    @Test func anUnauthenticatedConnectionIsNotReadWhileItWaitsForItsTurn() {
+        let listener = ListenerName("SASL_PLAINTEXT")
+        let fixture = GatewayFixture(partitions: 1, logins: [listener: LoginRules([])])
+        let (connection, output) = fixture.connect(through: listener)
+        connection.received(ByteBuffer(integer: Int32(100_000)), at: .origin)
+        connection.received(ByteBuffer(repeating: 0, count: 1000), at: .origin)
+        #expect(!output.isReading)
+        fixture.settle()
+        #expect(output.isReading && fixture.cores[0].door.budget.bytesUsed == 1000)
+    }
+}
