@@ -45,10 +45,10 @@ import Testing
         return fixture
     }
 
-    private func advance(_ fixture: DoorFixture, seconds: Int, each: () -> Void = {}) {
+    private func advance(_ fixture: DoorFixture, seconds: Int, step: () -> Void = {}) {
         for _ in 0..<seconds {
             fixture.now = fixture.now + .seconds(1)
-            each()
+            step()
             fixture.settle()
         }
     }

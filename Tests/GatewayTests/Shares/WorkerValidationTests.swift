@@ -6,6 +6,7 @@ import KafkaRecords
 import NIOCore
 import NodeFixtures
 import Quotas
+import Simulator
 import Storage
 import Synchronization
 import Testing
@@ -90,8 +91,8 @@ import Testing
         #expect(fixture.cores[0].door.meter.failures.isEmpty)
     }
 
-    @Test(arguments: [(Int16(0), [Int32(0), 1, 2]), (-1, [0])])
-    func aClosedConnectionsRequestsStayChargedAndAreAppendedIfNoResponseWasExpected(acks: Int16, appended: [Int32]) throws {
+    @Test(arguments: [Int16(0), -1])
+    func aClosedConnectionsRequestsStayChargedAndAreAppendedIfNoResponseWasExpected(acks: Int16) throws {
         let fixture = GatewayFixture(partitions: 1)
         let (connection, budget) = (fixture.connect().connection, fixture.cores[0].door.budget)
         let large = try (0..<2).map { try Self.batch(bytes: 10 << 20, sequence: $0) }
@@ -100,7 +101,7 @@ import Testing
         connection.closedByPeer()
         #expect(budget.bytesUsed > 0)
         fixture.settle()
-        #expect(sequences(fixture) == appended)
+        #expect(sequences(fixture) == (acks == 0 ? [0, 1, 2] : [0]))
         #expect(budget.bytesUsed == 0)
     }
 
@@ -130,7 +131,7 @@ import Testing
 
     @Test func clientsTakeTurnsAtAWorker() {
         final class Order: Sendable { let names = Mutex<[String]>([]) }
-        let (lane, order) = (HeldLane(), Order())
+        let (lane, order) = (NodeFixtureEnvironment(disk: SimulatedDisk(seed: 1), now: .origin).reads, Order())
         let workers = FairWorkers([lane])
         lane.hold()
         for name in ["a", "a", "a", "b", "c", "b"] { workers.lane(for: .address(name)).run { order.names.withLock { $0.append(name) } } }
