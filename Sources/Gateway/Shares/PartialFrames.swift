@@ -9,6 +9,8 @@ struct PartialFrames {
     private struct Frame {
         let client: ClientKey
         var bytes = 0
+        /// Those of them that count against other clients too.
+        var sharedBytes = 0
         var isWaiting = false
     }
 
@@ -19,7 +21,7 @@ struct PartialFrames {
     }
 
     private let bytesMax: Int
-    private var bytes = 0
+    private var sharedBytes = 0
     private var frames: [ConnectionID: Frame] = [:]
     private var clients: [ClientKey: Client] = [:]
     /// The clients that have waiting frames. The first gets the overflow next.
@@ -33,7 +35,12 @@ struct PartialFrames {
     mutating func hold(_ held: Int, on id: ConnectionID, of client: ClientKey) -> (mayRead: Bool, freesOthers: Bool) {
         guard overflow != id else { return (true, false) }
         var frame = frames[id] ?? Frame(client: client)
-        bytes += held - frame.bytes
+        // Each connection receives one read before it can be stopped. With many connections, these reads would use up what is left for
+        // others, so beyond its share they count only against the client itself.
+        if hasRoom(frame.client) {
+            sharedBytes += held - frame.sharedBytes
+            frame.sharedBytes = held
+        }
         clients[frame.client, default: Client()].bytes += held - frame.bytes
         frame.bytes = held
         frames[id] = frame
@@ -70,7 +77,7 @@ struct PartialFrames {
     /// Whether other frames wait for this connection's frame to end.
     func blocksOthers(_ id: ConnectionID) -> Bool { overflow == id && !turns.isEmpty }
 
-    private func hasRoom(_ client: ClientKey) -> Bool { (clients[client]?.bytes ?? 0) < bytesMax - bytes }
+    private func hasRoom(_ client: ClientKey) -> Bool { (clients[client]?.bytes ?? 0) < bytesMax - sharedBytes }
 
     private mutating func makeOverflow(_ id: ConnectionID) {
         remove(id)
@@ -80,7 +87,7 @@ struct PartialFrames {
     private mutating func remove(_ id: ConnectionID) {
         stopWaiting(id)
         guard let frame = frames.removeValue(forKey: id) else { return }
-        bytes -= frame.bytes
+        sharedBytes -= frame.sharedBytes
         clients[frame.client]?.bytes -= frame.bytes
         if clients[frame.client]?.bytes == 0 { clients[frame.client] = nil }
     }
