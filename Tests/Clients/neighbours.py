@@ -1,7 +1,7 @@
 """What one misbehaving client costs the others: see scripts/neighbours.
 
 The goals, for each kind of offender: the p99 latency of a producer and of a group member's commits at most triples and stays under 100 ms, /live responds,
-the node's memory stays within its budget, and the log names the offender exactly once.
+the node's memory stays within its budget, and the log names the offender exactly once. Its group may have ten lines about rebalances.
 """
 
 import argparse
@@ -26,6 +26,7 @@ from harness.node import Node
 from harness.waiting import DEADLINE, until
 
 RATIO_MAX, P99_MAX_MS = 3, 100
+GROUP_LINES_MAX = 10
 INTERVAL = 0.01
 """Seconds between two requests of a neighbour."""
 TOPIC = GROUP = "calm"
@@ -101,6 +102,7 @@ class Result:
     beside: dict[str, float]
     peak_mib: int
     lines: list[str]
+    group_lines: list[str]
     steps: int
     live_ms: float
 
@@ -110,6 +112,7 @@ class Result:
         goals["/live took a second or more"] = self.live_ms < 1000
         goals["memory above the budget"] = self.peak_mib <= budget_mib
         goals[f"the log names the offender {len(self.lines)} times"] = len(self.lines) == 1
+        goals[f"the log has {len(self.group_lines)} lines about the offender's group"] = len(self.group_lines) <= GROUP_LINES_MAX
         goals["the offender did not complete a step"] = self.steps > 0
         return [goal for goal, is_met in goals.items() if not is_met]
 
@@ -143,8 +146,8 @@ def run(kind: str, seconds: float, budget_mib: int) -> Result:
         node.check_alive()
         if not offender.is_alive():
             raise RuntimeError("the offender has ended")
-        lines = offenders.lines_about(node.log.read_bytes()[log_start:].decode(errors="replace"))
-        return Result(alone, beside, peak_mib(node), lines, steps.value, live_ms)
+        log = node.log.read_bytes()[log_start:].decode(errors="replace")
+        return Result(alone, beside, peak_mib(node), offenders.lines_about(log), offenders.lines_about_group(log), steps.value, live_ms)
 
 
 def main() -> int:
@@ -168,7 +171,7 @@ def main() -> int:
                 print(f"  {name:8} p99 {alone:.1f} ms alone, {result.beside[name]:.1f} ms beside the offender, ratio {result.beside[name] / alone:.1f}")
             print(f"  memory   peak {result.peak_mib} MiB of {arguments.budget} MiB")
             print(f"  offender {result.steps} steps; /live in {result.live_ms:.0f} ms")
-            for line in result.lines[:5]:
+            for line in result.lines[:5] + result.group_lines[-1:]:
                 print(f"  log      {line[:300]}")
             misses = result.misses(arguments.budget)
         for miss in misses:

@@ -10,6 +10,19 @@ struct RebalanceNewsTests {
             joinMilliseconds: 320, lastToJoin: nil, members: 2)
     }
 
+    @Test func aGroupThatRebalancesWithoutPauseIsNamedOnceAndThenSilent() {
+        var lines: [String] = []
+        let meter = RebalanceMeter { lines.append($0) }
+        for second in 0..<100 as Range<Int64> {
+            for _ in 0..<5 { meter.logRebalance(of: "noisy", fact(second)) }
+            if second % 2 == 0 { meter.logRebalance(of: "calm", fact(second)) }
+        }
+        #expect(lines.count { $0.hasPrefix("group noisy") } == 10 && lines.count { $0.contains("without pause") } == 1)
+        #expect(lines.count { $0.hasPrefix("group calm") } == 50)
+        meter.logRebalance(of: "noisy", fact(700))
+        #expect(lines.last?.hasPrefix("group noisy") == true)
+    }
+
     @Test func eachRebalanceIsALineAndAFloodOfThemAFew() throws {
         var news = RebalanceNews()
         let lines = (0..<50).compactMap { _ in news.line("g", fact(5)) }

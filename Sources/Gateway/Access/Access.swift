@@ -43,7 +43,10 @@ struct Access {
     }
 
     private func refuses(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
-        core.shared.refusals.note(
+        let isTrial = core.shared.refusals.isTrial
+        if !isTrial { request.context.refusedNames.count += 1 }
+        guard request.context.refusedNames.takeRecord() else { return !isTrial }
+        return core.shared.refusals.note(
             Refusal(
                 principal: Name("\(request.context.principal)"), address: request.connection.address, operation: operation, type: type,
                 name: Name(name)), in: core.environment)

@@ -13,7 +13,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     case stalledFrame
     /// A request was read beyond its client's share of memory, and stayed incomplete while other requests waited for it.
     case slowFrame
-    /// An incomplete request waited for its client's share of memory for `ConnectionLimits.stalledFrameMax`.
+    /// An incomplete request waited for its client's share of memory for `ConnectionLimits.stalledFrameMax`, or too many wait already.
     case noFrameMemory
     /// A request has too many elements or too long a string, with the details.
     case oversizedRequest(String)
@@ -41,7 +41,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         case .idle: "idle for too long"
         case .stalledFrame: "a request stayed incomplete for too long"
         case .slowFrame: "a large request arrived too slowly while other requests waited for its memory"
-        case .noFrameMemory: "a request waited too long for memory, because incomplete requests fill the client's share"
+        case .noFrameMemory: "a request got no memory, because incomplete requests fill the client's share"
         case .oversizedRequest(let text): text
         case .frameLength(let length): "a frame of \(length) bytes is not a Kafka request\(Self.guess(length))"
         case .malformedHeader(let text): "malformed request header: \(text)"

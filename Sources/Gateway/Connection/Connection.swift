@@ -36,6 +36,8 @@ public final class Connection {
     /// Set while its requests wait for a worker thread.
     var backlog: RequestBacklog?
     var rates = RequestRates()
+    /// Whether its last Produce request decompressed to more than a core takes in a turn.
+    var producesLargeBatches = false
     public private(set) var counters = ConnectionCounters()
     /// False once it is closed, by whichever side. Answers given after that are dropped.
     public private(set) var isOpen = true
@@ -44,8 +46,7 @@ public final class Connection {
     private let output: any ConnectionOutput
     private var splitter = FrameSplitter()
     private var answers = AnswerQueue()
-    /// Small answers that leave together, behind everything given to the output.
-    private var tail: ByteBuffer?
+    private var tail = ResponseTail()
     private(set) var memory: ConnectionMemory
     let openedAt: Instant
     private(set) var lastReceived: Instant
@@ -110,7 +111,7 @@ public final class Connection {
         door.traffic.bytesIn &+= UInt64(bytes.readableBytes)
         splitter.append(bytes)
         // Paused: they wait, and are cut when there is room.
-        guard !isPaused else { return }
+        guard !isPaused else { return holdLateRead(bytes.readableBytes) }
         guard isNewcomer else { return serveFrames(at: now) }
         // Bytes that wait for a newcomer's turn are not charged yet, so they must stay few.
         if isAwaitingHearing { setReading(false) } else { door.hearSoon(self) }
@@ -201,12 +202,13 @@ extension Connection {
     /// Starts requests while there are whole ones and room for them.
     private func serveFrames(at now: Instant) {
         let limits = door.limits
+        rates.beginBurst()
         while isOpen, finishing == nil {
-            guard hasRoom else { return pause() }
+            guard hasRoom, !rates.isBurstOver else { return pause() }
             switch splitter.next(frameBytesMax: login?.frameBytesMax(limits) ?? limits.frameBytesMax, trustsLength: false) {
             case .needsBytes:
                 memory.holdFrame(received: splitter.bytesReceived, of: splitter.bytesBegun)
-                if !memory.hasRoom { pause() }
+                if memory.isFarOverShare { close(.noFrameMemory) } else if !memory.hasRoom { pause() }
                 return
             case .invalidLength(let length): return close(.frameLength(length))
             case .frame(let frame):
@@ -240,11 +242,6 @@ extension Connection {
 // MARK: - Answers out
 
 extension Connection {
-    /// Answers of at most this many bytes are copied together...
-    private static var copiedBytesMax: Int { 2048 }
-    /// ...into buffers of at most this many: one write of the socket for many answers of a pipelining client.
-    private static var tailBytesMax: Int { 16384 }
-
     /// Lets go what need no longer wait behind the answer that just left.
     private func leaveInOrder() {
         while let (state, bytes) = answers.popReady() {
@@ -265,35 +262,14 @@ extension Connection {
         door.traffic.bytesOut &+= UInt64(answer.count)
         hasUnflushed = true
         for piece in answer.pieces {
-            if case .bytes(let bytes) = piece, bytes.readableBytes <= Self.copiedBytesMax {
-                addToTail(bytes)
+            if case .bytes(let bytes) = piece, bytes.readableBytes <= ResponseTail.copiedBytesMax {
+                if let full = tail.add(bytes) { output.write(.bytes(full)) }
             } else {
                 writeTail()
                 output.write(piece)
             }
         }
         door.flushSoon(self)
-    }
-
-    private func addToTail(_ bytes: ByteBuffer) {
-        guard var joined = tail.take() else {
-            // The only answer of a turn is not copied at all.
-            tail = bytes
-            return
-        }
-        let total = joined.readableBytes + bytes.readableBytes
-        if total > Self.tailBytesMax {
-            output.write(.bytes(joined))
-            tail = bytes
-            return
-        }
-        if joined.writableBytes < bytes.readableBytes {
-            var larger = ByteBufferAllocator().buffer(capacity: max(1024, min(4 * total, Self.tailBytesMax)))
-            larger.writeImmutableBuffer(joined)
-            joined = larger
-        }
-        joined.writeImmutableBuffer(bytes)
-        tail = joined
     }
 
     private func writeTail() {
@@ -319,12 +295,12 @@ extension Connection {
             && (backlog?.acceptsMore ?? true) && memory.hasRoom
     }
 
-    /// Whether a connection that paused may go on: below half of each limit, so that it does not stop and go with every request.
+    /// Whether its own limits let a paused connection go on: below half of each, so that it does not stop and go with every request.
     private var isRelieved: Bool {
         let limits = door.limits
         return restsUntil == nil && !isBeingChecked && isWritable && answers.count <= limits.requestsInFlightMax / 2
             && answers.requestBytes <= limits.requestBytesInFlightMax / 2 && answers.heldBytes <= limits.answerBytesMax / 2
-            && (backlog?.acceptsMore ?? true) && memory.isRelieved()
+            && (backlog?.acceptsMore ?? true)
     }
 
     /// Whether its client has yet to log in.
@@ -344,17 +320,25 @@ extension Connection {
         resumeIfRelieved()
     }
 
+    private func holdLateRead(_ bytes: Int) {
+        memory.holdLateRead(bytes)
+        if memory.isFarOverShare { close(.noFrameMemory) } else { resumeIfRelieved() }
+    }
+
     func resumeIfRelieved() {
         guard isPaused, finishing == nil else { return }
-        // Nobody tells this connection when others release memory; the core will. Ask for that first, so that no release is missed.
-        if !memory.isRelieved() { door.resumeAfterRelief(self) }
+        if !memory.isRelieved() {
+            // Other cores take and release memory at any time. Register first and look again, so that no release is missed.
+            door.resumeAfterRelief(self)
+            guard memory.isRelieved() else { return }
+        }
         if isRelieved { door.resumeSoon(self) }
     }
 
     /// Goes on after a pause, if there still is room. Called by the core, never from within an answer.
     func resume(at now: Instant) {
         guard isOpen, isPaused, finishing == nil else { return }
-        guard isRelieved else { return resumeIfRelieved() }
+        guard isRelieved, memory.isRelieved() else { return resumeIfRelieved() }
         isPaused = false
         // The time in which the node did not read is not the client's stall.
         if splitter.isMidFrame { lastReceived = now }
@@ -371,11 +355,12 @@ extension Connection {
     /// Looks after a connection at which nothing may have happened for a while.
     func inspect(at now: Instant) {
         let limits = door.limits
+        if memory.isQueueMoving() { lastReceived = now }
         let quiet = now - lastReceived
         // Not while it is we who do not read; a client that does not read its answers has only itself to wait for.
         if splitter.isMidFrame, !isPaused || !isWritable, quiet > limits.stalledFrameMax { return close(.stalledFrame) }
         if memory.waitsForFrameMemory, quiet > limits.stalledFrameMax { return close(.noFrameMemory) }
-        if memory.inspectFrame() { return close(.slowFrame) }
+        if memory.inspectFrame(isClientsTurn: !isPaused || !isWritable) { return close(.slowFrame) }
         if isNewcomer, now - openedAt > limits.handshakeMax { return close(.authenticationTimeout) }
         if answers.count == 0 {
             if let idleMax = limits.idleMax, quiet > idleMax, restsUntil == nil { return close(.idle) }
@@ -391,7 +376,7 @@ extension Connection {
         answers.clear()
         countAnswers()
         splitter.clear()
-        tail = nil
+        tail = ResponseTail()
         door.ended(self, reason)
     }
 }

@@ -107,18 +107,19 @@ public final class NodeBudget: Sendable {
     func addPartial(_ bytes: Int) { partial.wrappingAdd(bytes, ordering: .relaxed) }
 
     /// Records an incomplete request of more than ``freeFrameBytes``.
-    /// - Returns: whether its connection may read on.
-    func holdFrame(_ bytes: Int, on id: ConnectionID, of share: ClientShare) -> Bool {
-        let (mayRead, freesOthers) = partialFrames.withLock { $0.hold(bytes, on: id, of: share.key) }
+    func holdFrame(_ bytes: Int, of length: Int, on id: ConnectionID, for share: ClientShare) -> PartialFrames.Verdict {
+        let (verdict, freesOthers) = partialFrames.withLock { $0.hold(bytes, of: length, on: id, for: share.key) }
         if freesOthers { wakeWaiters() }
-        return mayRead
+        return verdict
     }
 
-    func releaseFrame(on id: ConnectionID) {
-        if partialFrames.withLock({ $0.release(id) }) { wakeWaiters() }
+    func releaseFrame(on id: ConnectionID, isComplete: Bool) {
+        if partialFrames.withLock({ $0.release(id, isComplete: isComplete) }) { wakeWaiters() }
     }
 
     func frameBlocksOthers(on id: ConnectionID) -> Bool { partialFrames.withLock { $0.blocksOthers(id) } }
+
+    func frameProgress(around id: ConnectionID) -> Int { partialFrames.withLock { $0.progress(around: id) } }
 
     // MARK: Waiting
 

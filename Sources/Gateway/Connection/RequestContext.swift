@@ -13,6 +13,7 @@ public final class RequestContext {
     var throttle = Duration.zero
     /// Whether the request asked for more work than it may.
     private(set) var hasRefusedWork = false
+    var refusedNames = RefusedNames()
     private let workMax: Int
     private var workLeft: Int
     private var answerBytesLeft: Int
@@ -31,6 +32,7 @@ public final class RequestContext {
     func take(work: Int) -> Bool {
         guard work <= workLeft else {
             hasRefusedWork = true
+            refusedNames.count += work
             return false
         }
         workLeft -= work

@@ -205,6 +205,13 @@ extension GatewayCore: RequestServer {
         let start = request.context.quotas.map { _ in now }
         Router.serve(request, on: self)
         if let start { endQuotas(of: request, since: start) }
+        if let pause = request.context.refusedNames.pause, request.connection.isOpen {
+            door.report(
+                .oversizedRequests, of: request.connection,
+                "\(request.apiKey) has \(request.context.refusedNames.count) refused names; the connection pauses for \(pause.milliseconds) ms"
+            )
+            rest(request.connection, for: pause)
+        }
     }
 
     public func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { Router.versions(of: apiKey) }

@@ -113,7 +113,7 @@ extension GatewayCore {
         self.rest(request.connection, for: rest)
     }
 
-    private func rest(_ connection: Connection, for rest: Duration) {
+    func rest(_ connection: Connection, for rest: Duration) {
         guard rest > .zero else { return }
         let isResting = connection.restsUntil != nil
         connection.rest(until: now + rest)

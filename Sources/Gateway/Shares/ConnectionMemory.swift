@@ -10,8 +10,9 @@ struct ConnectionMemory {
     /// The announced length of its incomplete request, and the bytes received of it.
     private var frameLength = 0
     private var frameBytes = 0
-    /// Whether the incomplete request must not receive more for now.
-    private(set) var waitsForFrameMemory = false
+    private var verdict = PartialFrames.Verdict.read
+    /// ``PartialFrames/progress(around:)`` at the last inspection.
+    private var progress = 0
     /// Whether other frames waited for this one at the last inspection.
     private var wasBlocking = false
 
@@ -31,12 +32,17 @@ struct ConnectionMemory {
         budget.leave(old)
     }
 
+    /// Whether the incomplete request must not receive more for now.
+    var waitsForFrameMemory: Bool { verdict != .read }
+    /// Whether the connection must close, because its client's waiting requests hold too much.
+    var isFarOverShare: Bool { verdict == .close }
+
     /// Whether the connection may read on.
     var hasRoom: Bool { !waitsForFrameMemory && (budget.hasRoom || budget.hasReserve(for: share, length: frameLength)) }
 
     /// Whether a connection that paused may go on.
     mutating func isRelieved() -> Bool {
-        if waitsForFrameMemory { waitsForFrameMemory = !budget.holdFrame(frameBytes, on: id, of: share) }
+        if waitsForFrameMemory { verdict = budget.holdFrame(frameBytes, of: frameLength, on: id, for: share) }
         return !waitsForFrameMemory && (budget.isRelieved || budget.hasReserve(for: share, length: frameLength))
     }
 
@@ -46,21 +52,36 @@ struct ConnectionMemory {
         guard received > frameBytes else { return }
         budget.addPartial(received - frameBytes)
         frameBytes = received
-        if received > budget.freeFrameBytes { waitsForFrameMemory = !budget.holdFrame(received, on: id, of: share) }
+        if received > budget.freeFrameBytes { verdict = budget.holdFrame(received, of: length, on: id, for: share) }
+    }
+
+    /// Charges a read that arrived after the incomplete request had to wait.
+    mutating func holdLateRead(_ bytes: Int) {
+        if waitsForFrameMemory { holdFrame(received: frameBytes + bytes, of: frameLength) }
     }
 
     /// The incomplete request, if there is one, is complete or dropped.
-    mutating func releaseFrame() {
+    mutating func releaseFrame(isComplete: Bool = false) {
         guard frameLength > 0 else { return }
         budget.addPartial(-frameBytes)
-        if frameBytes > budget.freeFrameBytes { budget.releaseFrame(on: id) }
-        (frameLength, frameBytes, waitsForFrameMemory, wasBlocking) = (0, 0, false, false)
+        if frameBytes > budget.freeFrameBytes { budget.releaseFrame(on: id, isComplete: isComplete) }
+        (frameLength, frameBytes, verdict, progress, wasBlocking) = (0, 0, .read, 0, false)
     }
 
     /// Call once for each inspection.
-    /// - Returns: whether other frames have waited for this one at two inspections in a row.
-    mutating func inspectFrame() -> Bool {
-        let isBlocking = frameBytes > budget.freeFrameBytes && budget.frameBlocksOthers(on: id)
+    /// - Returns: whether the frame waits, and its client has completed another since the last call.
+    mutating func isQueueMoving() -> Bool {
+        guard waitsForFrameMemory else { return false }
+        let before = progress
+        progress = budget.frameProgress(around: id)
+        return progress != before
+    }
+
+    /// Call once for each inspection.
+    /// - Parameter isClientsTurn: false while the node itself keeps the client from sending.
+    /// - Returns: whether other clients have waited for this frame at two inspections in a row.
+    mutating func inspectFrame(isClientsTurn: Bool) -> Bool {
+        let isBlocking = isClientsTurn && frameBytes > budget.freeFrameBytes && budget.frameBlocksOthers(on: id)
         defer { wasBlocking = isBlocking }
         return isBlocking && wasBlocking
     }
@@ -69,7 +90,7 @@ struct ConnectionMemory {
     mutating func take(_ bytes: Int) {
         taken += bytes
         budget.take(bytes, for: share)
-        releaseFrame()
+        releaseFrame(isComplete: true)
     }
 
     mutating func give(_ bytes: Int) {

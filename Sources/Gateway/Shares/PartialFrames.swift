@@ -1,23 +1,44 @@
+import DequeModule
 import Environment
 
 /// Decides which incomplete requests of a node may receive more bytes.
 ///
-/// A client may go on while it holds less than what is still free. One client therefore gets half of the memory at most, and something is
-/// always left for the next. Frames that wait could block each other for ever, so one frame of the node, the *overflow*, is read to its end
-/// outside of the limit. The waiting clients take turns at it.
+/// A client's frames are *admitted* oldest first, as far as their announced lengths fit into its share, so that they can be read to their
+/// end. Other clients are affected only by the bytes received of admitted frames: a client may go on while it holds less of these than is
+/// still free. One client therefore gets half of the memory at most, and something is always left for the next.
+///
+/// Frames that wait could block each other for ever, so one frame of the node, the *overflow*, is read to its end outside of the limit. The
+/// waiting clients take turns at it.
 struct PartialFrames {
+    enum Verdict {
+        case read
+        case wait
+        /// The frames that wait for admission hold too much already.
+        case close
+    }
+
     private struct Frame {
         let client: ClientKey
+        /// What admission takes of the client's share.
+        let reserved: Int
         var bytes = 0
         /// Those of them that count against other clients too.
         var sharedBytes = 0
+        var isAdmitted = false
         var isWaiting = false
     }
 
     private struct Client {
-        var bytes = 0
+        var frameCount = 0
+        var reserved = 0
+        var admittedBytes = 0
+        var sharedBytes = 0
+        /// The frames that are not admitted, oldest first, and their bytes. They all wait.
+        var queued: Deque<ConnectionID> = []
+        var queuedBytes = 0
         /// Oldest first.
-        var waiting: [ConnectionID] = []
+        var waiting: Deque<ConnectionID> = []
+        var completed = 0
     }
 
     private let bytesMax: Int
@@ -26,70 +47,123 @@ struct PartialFrames {
     private var clients: [ClientKey: Client] = [:]
     /// The clients that have waiting frames. The first gets the overflow next.
     private var turns: [ClientKey] = []
-    private var overflow: ConnectionID?
+    private var overflow: (id: ConnectionID, client: ClientKey)?
 
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 
+    /// A connection receives a few reads before it can be stopped. This leaves room for those of many well-behaved producers.
+    private var queuedBytesMax: Int { 2 * bytesMax }
+
     /// Records the bytes that a connection has received of its frame.
-    /// - Returns: whether it may read on, and whether a waiting frame now may.
-    mutating func hold(_ held: Int, on id: ConnectionID, of client: ClientKey) -> (mayRead: Bool, freesOthers: Bool) {
-        guard overflow != id else { return (true, false) }
-        var frame = frames[id] ?? Frame(client: client)
-        // Each connection receives one read before it can be stopped. With many connections, these reads would use up what is left for
-        // others, so beyond its share they count only against the client itself.
-        if hasRoom(frame.client) {
-            sharedBytes += held - frame.sharedBytes
-            frame.sharedBytes = held
-        }
-        clients[frame.client, default: Client()].bytes += held - frame.bytes
-        frame.bytes = held
-        frames[id] = frame
-        if hasRoom(frame.client) {
+    /// - Returns: what the connection must do, and whether a waiting frame may now read on.
+    mutating func hold(_ held: Int, of length: Int, on id: ConnectionID, for client: ClientKey) -> (verdict: Verdict, freesOthers: Bool) {
+        guard overflow?.id != id else { return (.read, false) }
+        let frame = frames[id] ?? add(id, length: length, for: client)
+        record(held, of: frame, on: id)
+        if frame.isAdmitted, hasRoom(frame.client) {
             stopWaiting(id)
-            return (true, false)
+            return (.read, false)
         }
         guard overflow != nil else {
-            makeOverflow(id)
-            return (true, turns.contains(where: hasRoom))
+            makeOverflow(id, of: frame.client)
+            return (.read, admitWaiting())
         }
         if !frame.isWaiting {
             frames[id]?.isWaiting = true
             if clients[frame.client]?.waiting.isEmpty == true { turns.append(frame.client) }
             clients[frame.client]?.waiting.append(id)
         }
-        return (false, false)
+        let isExcess = !frame.isAdmitted && held > frame.bytes && (clients[frame.client]?.queuedBytes ?? 0) > queuedBytesMax
+        return (isExcess ? .close : .wait, false)
     }
 
     /// A connection's frame is complete or dropped.
     /// - Returns: whether a waiting frame may now read on.
-    mutating func release(_ id: ConnectionID) -> Bool {
-        guard overflow == id else {
+    mutating func release(_ id: ConnectionID, isComplete: Bool) -> Bool {
+        guard let client = overflow?.id == id ? overflow?.client : frames[id]?.client else { return false }
+        if isComplete { clients[client]?.completed += 1 }
+        guard overflow?.id == id else {
             remove(id)
-            return turns.contains(where: hasRoom)
+            return admitWaiting()
         }
         overflow = nil
-        guard let client = turns.first, let next = clients[client]?.waiting.first else { return false }
+        guard let nextClient = turns.first, let next = clients[nextClient]?.waiting.first else { return false }
         turns.append(turns.removeFirst())
-        makeOverflow(next)
+        makeOverflow(next, of: nextClient)
+        _ = admitWaiting()
         return true
     }
 
-    /// Whether other frames wait for this connection's frame to end.
-    func blocksOthers(_ id: ConnectionID) -> Bool { overflow == id && !turns.isEmpty }
+    /// Whether frames of other clients wait for this connection's frame to end.
+    func blocksOthers(_ id: ConnectionID) -> Bool { overflow?.id == id && turns.contains { $0 != overflow?.client } }
 
-    private func hasRoom(_ client: ClientKey) -> Bool { (clients[client]?.bytes ?? 0) < bytesMax - sharedBytes }
+    /// Changes whenever the client of this connection's frame completes another.
+    func progress(around id: ConnectionID) -> Int { frames[id].flatMap { clients[$0.client]?.completed } ?? 0 }
 
-    private mutating func makeOverflow(_ id: ConnectionID) {
+    private func hasRoom(_ client: ClientKey) -> Bool { (clients[client]?.admittedBytes ?? 0) < bytesMax - sharedBytes }
+
+    private mutating func add(_ id: ConnectionID, length: Int, for client: ClientKey) -> Frame {
+        // One huge frame must not keep the client's other frames waiting.
+        let frame = Frame(client: client, reserved: min(length, bytesMax / 4))
+        frames[id] = frame
+        clients[client, default: Client()].frameCount += 1
+        clients[client]?.queued.append(id)
+        if clients[client]?.queued.count == 1 { admitQueued(of: client) }
+        return frames[id] ?? frame
+    }
+
+    private mutating func record(_ held: Int, of frame: Frame, on id: ConnectionID) {
+        frames[id]?.bytes = held
+        guard frame.isAdmitted else {
+            clients[frame.client]?.queuedBytes += held - frame.bytes
+            return
+        }
+        if hasRoom(frame.client) {
+            sharedBytes += held - frame.sharedBytes
+            clients[frame.client]?.sharedBytes += held - frame.sharedBytes
+            frames[id]?.sharedBytes = held
+        }
+        clients[frame.client]?.admittedBytes += held - frame.bytes
+    }
+
+    private mutating func admitQueued(of key: ClientKey) {
+        guard var client = clients.removeValue(forKey: key) else { return }
+        let share = (bytesMax - (sharedBytes - client.sharedBytes)) / 2
+        while let id = client.queued.first, let frame = frames[id], client.reserved == 0 || client.reserved + frame.reserved <= share {
+            client.queued.removeFirst()
+            client.queuedBytes -= frame.bytes
+            client.admittedBytes += frame.bytes
+            client.reserved += frame.reserved
+            frames[id]?.isAdmitted = true
+        }
+        clients[key] = client
+    }
+
+    /// - Returns: whether a waiting frame may now read on.
+    private mutating func admitWaiting() -> Bool {
+        for key in turns { admitQueued(of: key) }
+        return turns.contains { key in hasRoom(key) && clients[key].map { $0.waiting.count > $0.queued.count } == true }
+    }
+
+    private mutating func makeOverflow(_ id: ConnectionID, of client: ClientKey) {
         remove(id)
-        overflow = id
+        overflow = (id, client)
     }
 
     private mutating func remove(_ id: ConnectionID) {
         stopWaiting(id)
-        guard let frame = frames.removeValue(forKey: id) else { return }
+        guard let frame = frames.removeValue(forKey: id), var client = clients.removeValue(forKey: frame.client) else { return }
         sharedBytes -= frame.sharedBytes
-        clients[frame.client]?.bytes -= frame.bytes
-        if clients[frame.client]?.bytes == 0 { clients[frame.client] = nil }
+        client.sharedBytes -= frame.sharedBytes
+        client.frameCount -= 1
+        if frame.isAdmitted {
+            client.reserved -= frame.reserved
+            client.admittedBytes -= frame.bytes
+        } else if let place = client.queued.firstIndex(of: id) {
+            client.queued.remove(at: place)
+            client.queuedBytes -= frame.bytes
+        }
+        if client.frameCount > 0 { clients[frame.client] = client }
     }
 
     private mutating func stopWaiting(_ id: ConnectionID) {

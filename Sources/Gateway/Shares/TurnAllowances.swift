@@ -3,7 +3,7 @@ import KafkaRecords
 /// How much validation of produced batches each client may have a core do in one turn. Confined to its core.
 struct TurnAllowances {
     /// About a millisecond of decompression.
-    private static let workPerTurn = 1 << 20
+    static let workPerTurn = 1 << 20
     /// What every request gets: enough for 64 KiB without compression, and too little to start a decoder.
     private static let workPerRequest = 4096
 
@@ -13,8 +13,9 @@ struct TurnAllowances {
 
     mutating func beginTurn() { turn &+= 1 }
 
-    func allowance(for share: ClientShare) -> ValidationAllowance {
-        ValidationAllowance(max(Self.workPerRequest, Self.workPerTurn - work(of: share)))
+    /// - Parameter expectsLarge: whether the batches will probably exceed a turn. Decompressing a part of them here would be wasted.
+    func allowance(for share: ClientShare, expectsLarge: Bool) -> ValidationAllowance {
+        ValidationAllowance(max(Self.workPerRequest, expectsLarge ? 0 : Self.workPerTurn - work(of: share)))
     }
 
     mutating func charge(_ work: Int, to share: ClientShare) {

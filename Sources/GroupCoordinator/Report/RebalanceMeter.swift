@@ -9,6 +9,7 @@ public final class RebalanceMeter {
     public private(set) var syncs = DurationHistogram()
 
     private var news = RebalanceNews()
+    private var restless = RestlessGroups()
     private let log: (String) -> Void
 
     /// - Parameter log: is told of each rebalance, in words.
@@ -18,12 +19,18 @@ public final class RebalanceMeter {
         switch change {
         case .generation(let generation):
             joins.note(nanoseconds: Self.nanoseconds(generation.fact.joinMilliseconds))
-            if let line = news.line(group, generation.fact) { log(line) }
+            logRebalance(of: group, generation.fact)
         case .assignment(_, _, let milliseconds): syncs.note(nanoseconds: Self.nanoseconds(milliseconds))
         case .offsets, .membersRemoved, .memberReplaced, .offsetsRemoved, .deleted, .transactionalOffsets, .transactionEnded,
             .latestPendingOffsets:
             break
         }
+    }
+
+    func logRebalance(of group: String, _ fact: RebalanceFact) {
+        let now = fact.begunAt.milliseconds.saturatingAdd(fact.joinMilliseconds)
+        guard !restless.isSilenced(group, at: now), let line = news.line(group, fact) else { return }
+        log(line + restless.noteLine(about: group, at: now))
     }
 
     private static func nanoseconds(_ milliseconds: Int64) -> Int64 { min(max(0, milliseconds), .max / 1_000_000) * 1_000_000 }

@@ -114,6 +114,21 @@ def slow_frames(node: Node) -> Iterator[None]:
             time.sleep(0.05)
 
 
+def many_frames(node: Node) -> Iterator[None]:
+    """1,000 authenticated connections send 100 KiB of a request of 1 MiB each, and nothing more."""
+    with contextlib.ExitStack() as stack:
+        wires = [stack.enter_context(Offender(node)) for _ in range(1000)]
+        yield
+        for wire in wires:
+            with contextlib.suppress(BlockingIOError, ConnectionError):
+                wire.socket.setblocking(False)
+                wire.socket.send(struct.pack(">i", MIB) + bytes(100 << 10))
+            yield
+        while True:
+            time.sleep(0.5)
+            yield
+
+
 def repeat(node: Node, key: int, version: int, body: bytes) -> Iterator[None]:
     """Sends one request again and again, on a new connection whenever the node closes one."""
     while True:
@@ -129,9 +144,23 @@ def long_names(node: Node) -> Iterator[None]:
     return repeat(node, 3, 9, b"\0" + unsigned(2) + compact(b"x" * 20_000_000) + bytes(5))
 
 
+def find_coordinators(node: Node, count: int) -> Iterator[None]:
+    return repeat(node, 10, 4, b"\0\0" + unsigned(count + 1) + compact(b"name") * count + b"\0")
+
+
+def denied_names(node: Node) -> Iterator[None]:
+    """FindCoordinator for 100,000 forbidden groups: the most that are authorized."""
+    return find_coordinators(node, 100_000)
+
+
+def excess_names(node: Node) -> Iterator[None]:
+    """FindCoordinator for 200,000 groups: the most that are decoded."""
+    return find_coordinators(node, 200_000)
+
+
 def many_names(node: Node) -> Iterator[None]:
     """FindCoordinator for 4 million groups."""
-    return repeat(node, 10, 4, b"\0\0" + unsigned(4_000_001) + compact(b"name") * 4_000_000 + b"\0")
+    return find_coordinators(node, 4_000_000)
 
 
 def packed_batches(node: Node) -> Iterator[None]:
@@ -176,8 +205,16 @@ def commits(node: Node) -> Iterator[None]:
 
 KINDS: dict[str, Callable[[Node], Iterator[None]]] = {
     kind.__name__.replace("_", "-"): kind
-    for kind in (announced_frames, slow_frames, long_names, many_names, packed_batches, delegation_tokens, idle_admin, rebalances, commits)
+    for kind in (
+        *(announced_frames, slow_frames, many_frames, long_names, denied_names, excess_names, many_names),
+        *(packed_batches, delegation_tokens, idle_admin, rebalances, commits),
+    )
 }
+
+
+def lines_about_group(log: str) -> list[str]:
+    """The lines of a node's log about rebalances of the offender's group."""
+    return [line for line in log.splitlines() if f"group {GROUP} rebalanced" in line]
 
 
 def lines_about(log: str) -> list[str]:

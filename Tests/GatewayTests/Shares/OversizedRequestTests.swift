@@ -60,6 +60,38 @@ import Testing
         #expect(fixture.shared.refusals.all.isEmpty)
     }
 
+    @Test(arguments: [(100_000, 500), (20_000, 0)])
+    func manyRefusedNamesPauseTheConnectionAndFewAreRecorded(workMax: Int, recorded: Int) throws {
+        var limits = Limits()
+        limits.connections.requestWorkMax = workMax
+        let fixture = GatewayFixture(partitions: 1, limits: limits, authorization: Authorizer.Settings())
+        let client = fixture.connect()
+        let response = try fixture.ask(
+            Self.find(Array(repeating: "g", count: 20_001)), version: 4, on: client, as: FindCoordinatorResponse.self)
+        #expect(response?.coordinators.count { $0.errorCode == (recorded > 0 ? .groupAuthorizationFailed : .policyViolation) } == 20_001)
+        #expect(fixture.shared.refusals.all.reduce(0) { $0 + $1.count.times } == recorded)
+        #expect(fixture.environment.lines.count { $0.contains("20001 refused names") } == 1)
+        #expect(try fixture.ask(Self.find(["g"]), version: 4, on: client, as: FindCoordinatorResponse.self) == nil)
+        fixture.environment.time.withLock { $0 = $0 + .milliseconds(501) }
+        fixture.settle()
+        #expect(try fixture.answers(client.output, version: 4, as: FindCoordinatorResponse.self).count == 1)
+    }
+
+    @Test func aLongBurstOfRequestsIsServedOverSeveralTurns() throws {
+        let fixture = GatewayFixture(partitions: 1)
+        let client = fixture.connect()
+        var writer = WireWriter()
+        var burst = ByteBuffer()
+        for _ in 0..<100 {
+            let frame = try Self.find(["g"]).frame(correlationId: 7, clientId: "tester", version: 4, with: &writer)
+            burst.writeImmutableBuffer(try #require(frame.joined()))
+        }
+        client.connection.received(burst, at: .origin)
+        #expect(client.connection.counters.requests == 16)
+        fixture.settle()
+        #expect(try fixture.answers(client.output, version: 4, as: FindCoordinatorResponse.self).count == 100)
+    }
+
     @Test func theElementsOfAllListsCountTogether() throws {
         let request = OffsetFetchRequest.with { $0.topics = Array(repeating: .with { $0.partitionIndexes = [0, 1, 2] }, count: 3) }
         let bytes = try #require(try request.encode(version: 7).joined())

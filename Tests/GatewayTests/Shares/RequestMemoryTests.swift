@@ -74,7 +74,7 @@ import Testing
 
         advance(fixture, seconds: 80)
         #expect(slow.allSatisfy { !$0.connection.isOpen })
-        #expect(Set(fixture.server.closed.map(\.reason)) == [.slowFrame, .noFrameMemory, .stalledFrame])
+        #expect(Set(fixture.server.closed.map(\.reason)) == [.noFrameMemory, .stalledFrame])
         #expect(fixture.budget.bytesUsed == 0)
         #expect(fixture.environment.lines.count { $0.contains("203.0.113.1") && $0.contains("logged once") } == 1)
     }
@@ -107,14 +107,88 @@ import Testing
         #expect(fixture.server.requests.map(\.correlationID) == [5])
     }
 
+    @Test func manySlowProducersOfOneClientAreReadSideBySideAndAllComplete() {
+        let fixture = fixture()
+        let senders = (0..<30).map { Sender(fixture, from: "203.0.113.1", id: Int32($0), bytes: 50_000) }
+        // Each needs 20 s once it is read, so the last ones wait much longer than a stalled request may.
+        func step() { for sender in senders { sender.send(atMost: 2500) } }
+        advance(fixture, seconds: 22, step: step)
+        #expect(fixture.server.requests.count == 6)
+        advance(fixture, seconds: 90, step: step)
+        #expect(fixture.server.requests.count == 30 && fixture.server.closed.isEmpty)
+    }
+
+    @Test func aRequestThatTheNodeHasPausedIsNotClosedAsSlow() {
+        let fixture = fixture()
+        let paused = Sender(fixture, from: "203.0.113.1", bytes: 1 << 20)
+        paused.send(atMost: 600_000)
+        paused.connection.rest(until: fixture.now + .seconds(25))
+        paused.send(atMost: 1)
+        let large = Sender(fixture, from: "198.51.100.7", id: 5, bytes: 1 << 20)
+        large.send()
+        advance(fixture, seconds: 25)
+        paused.connection.endRest(at: fixture.now)
+        fixture.settle()
+        paused.send()
+        large.send()
+        #expect(fixture.server.requests.map(\.correlationID) == [0, 5])
+    }
+
+    @Test func aClientFarOverItsShareLosesItsNewestConnectionsAndStopsNobodyElse() {
+        let fixture = fixture()
+        let flood = (0..<200).map { _ in Sender(fixture, from: "203.0.113.1", bytes: 30_000) }
+        for sender in flood { sender.send(atMost: 20_000) }
+        #expect(flood.prefix(100).allSatisfy { $0.connection.isOpen } && flood.suffix(50).allSatisfy { !$0.connection.isOpen })
+        #expect(fixture.budget.bytesUsed < Self.budget * 3 / 2)
+        Sender(fixture, from: "198.51.100.7", id: 5, bytes: 100_000).send()
+        #expect(fixture.server.requests.map(\.correlationID) == [5])
+    }
+
+    @Test func readsThatArriveAfterThePauseAreCharged() throws {
+        let fixture = fixture()
+        let senders = (0..<4).map { _ in Sender(fixture, from: "203.0.113.1", bytes: 200_000) }
+        for sender in senders { sender.send(atMost: 20_000) }
+        let (waiting, before) = (try #require(senders.first { !$0.output.isReading }), fixture.budget.bytesUsed)
+        waiting.connection.received(ByteBuffer(repeating: 0, count: 5000), at: fixture.now)
+        #expect(fixture.budget.bytesUsed == before + 5000)
+    }
+
+    @Test func aPausedConnectionIsNeverForgottenWhileAnotherCoreTakesMemory() async {
+        let fixture = fixture()
+        let (connection, budget) = (fixture.connect().connection, fixture.budget)
+        connection.isBeingChecked = true
+        connection.received(Frames.request(1), at: .origin)
+        connection.isBeingChecked = false
+        let otherCore = Task.detached {
+            let share = budget.join(.address("198.51.100.7"))
+            while !Task.isCancelled {
+                for _ in 0..<1000 {
+                    budget.take(Self.budget, for: share)
+                    budget.give(Self.budget, for: share)
+                }
+                await Task.yield()
+            }
+        }
+        var forgotten = 0
+        for _ in 0..<30_000 {
+            (connection.isAwaitingResume, connection.isAwaitingBudget) = (false, false)
+            connection.resumeIfRelieved()
+            if !connection.isAwaitingResume, !connection.isAwaitingBudget { forgotten += 1 }
+        }
+        otherCore.cancel()
+        await otherCore.value
+        #expect(forgotten == 0)
+    }
+
     @Test func waitingClientsTakeTurnsBeyondTheLimit() {
         var frames = PartialFrames(bytesMax: 100)
         let ids = (0..<5).map { ConnectionID(core: 0, serial: UInt64($0)) }
-        let granted = ids.map { frames.hold(100, on: $0, of: .address($0 == ids[4] ? "b" : "a")).mayRead }
-        #expect(granted == [true, false, false, false, false])
+        let granted = ids.map { frames.hold(100, of: 200, on: $0, for: .address($0 == ids[4] ? "b" : "a")).verdict }
+        #expect(granted == [.read, .wait, .wait, .wait, .wait])
         for (ended, next) in [(0, 1), (1, 4), (4, 2)] {
-            let freesOthers = frames.release(ids[ended])
-            #expect(freesOthers && frames.blocksOthers(ids[next]))
+            let freesOthers = frames.release(ids[ended], isComplete: true)
+            let verdict = frames.hold(100, of: 200, on: ids[next], for: .address(next == 4 ? "b" : "a")).verdict
+            #expect(freesOthers && verdict == .read)
         }
     }
 

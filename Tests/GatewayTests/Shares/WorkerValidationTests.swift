@@ -44,6 +44,29 @@ import Testing
         #expect(sequences(fixture) == [0])
     }
 
+    @Test func afterALargeBatchTheNextGoesStraightToAWorker() throws {
+        let fixture = GatewayFixture(partitions: 1)
+        let connection = fixture.connect().connection
+        let leftTheCore = try [100, 2 << 20, 100, 100].map { bytes in
+            try fixture.receive(Self.produce([Self.batch(bytes: bytes)]), version: 9, on: connection)
+            defer { fixture.settle() }
+            return connection.backlog != nil
+        }
+        #expect(leftTheCore == [false, true, true, false] && sequences(fixture).count == 4)
+    }
+
+    @Test(arguments: [(1000, 0), (17 << 20, 1)])
+    func onlyALargeBatchIsConvertedOnTheThreadForLargeBatches(bytes: Int, largeJobs: Int) throws {
+        let fixture = GatewayFixture(partitions: 1)
+        try fixture.put(Self.batch(bytes: bytes, codec: .lz4), in: 0)
+        let fetch = FetchRequest.with { request in
+            request.topics = [.with { ($0.topic, $0.partitions) = (GatewayFixture.topic, [.with { $0.partitionMaxBytes = 1 << 20 }]) }]
+        }
+        let response = try #require(try fixture.ask(fetch, version: 3, on: fixture.connect(), as: FetchResponse.self))
+        let jobs = fixture.environment.largeBatchJobs.load(ordering: .relaxed)
+        #expect(response.recordBytes[0, default: 0] > 0 && jobs == largeJobs)
+    }
+
     @Test func recompressionCountsAsMoreWork() throws {
         let fixture = GatewayFixture(partitions: 1, configs: ["compression.type": "gzip"])
         try fixture.receive(Self.produce([Self.batch(bytes: 200_000, codec: .none)]), version: 9, on: fixture.connect().connection)

@@ -6,12 +6,14 @@ import Storage
 
 struct FetchConversionError: Error {
     var code: ErrorCode
+    /// Whether a batch decompresses to more than the limit.
+    var exceedsLimit = false
 }
 
 /// Records for clients that do not know the format in which they are stored.
 enum FetchConversion {
     /// Bytes that the records of one batch may decompress to.
-    private static let decompressedMax = 128 << 20
+    static let decompressedMax = 128 << 20
 
     struct Outcome: Sendable {
         var records: RecordData
@@ -24,24 +26,26 @@ enum FetchConversion {
     /// - Parameters:
     ///   - format: the message set that the client's version reads.
     ///   - offset: where the client fetches from.
+    ///   - limit: bytes that one batch may decompress to.
     static func convert(
-        _ records: RecordData, to format: MessageSet.Format, from offset: Int64
+        _ records: RecordData, to format: MessageSet.Format, from offset: Int64, limit: Int
     ) -> Result<Outcome, FetchConversionError> {
         do throws(FetchConversionError) {
-            return .success(try converted(try materialised(records), to: format, from: offset))
+            return .success(try converted(try materialised(records), to: format, from: offset, limit: limit))
         } catch {
             return .failure(error)
         }
     }
 
     private static func converted(
-        _ bytes: ByteBuffer, to format: MessageSet.Format, from offset: Int64
+        _ bytes: ByteBuffer, to format: MessageSet.Format, from offset: Int64, limit: Int
     ) throws(FetchConversionError) -> Outcome {
         do throws(RecordsError) {
-            let set = try MessageSet.downConverted(bytes, to: format, from: offset, limit: decompressedMax)
+            let set = try MessageSet.downConverted(bytes, to: format, from: offset, limit: limit)
             let end = set.readableBytes == 0 ? try RecordBatch.all(in: bytes).last?.header.nextOffset : nil
             return Outcome(records: .bytes(set), leftOutEnd: end)
         } catch {
+            if case .tooLarge = error { throw FetchConversionError(code: ErrorCode(error), exceedsLimit: true) }
             throw FetchConversionError(code: ErrorCode(error))
         }
     }

@@ -39,11 +39,21 @@ extension PendingFetch {
         }
         // One job for each partition, so that other clients get their turn in between.
         for (position, (records, offset)) in stored.enumerated() {
-            core.shared.largeBatchWorker.run(for: request, on: core) {
-                FetchConversion.convert(records, to: format, from: offset)
-            } done: { result, _ in
-                collector.set(position, result)
-            }
+            convert(records, to: format, from: offset, isLarge: false) { collector.set(position, $0) }
+        }
+    }
+
+    /// Only a batch that is too large for an ordinary job goes to the one thread for large batches.
+    private func convert(
+        _ records: RecordData, to format: MessageSet.Format, from offset: Int64, isLarge: Bool,
+        done: @escaping (Result<FetchConversion.Outcome, FetchConversionError>) -> Void
+    ) {
+        let limit = isLarge ? FetchConversion.decompressedMax : WorkerValidation.jobWork
+        (isLarge ? core.shared.largeBatchWorker : core.shared.validationWorkers).run(for: request, on: core) {
+            FetchConversion.convert(records, to: format, from: offset, limit: limit)
+        } done: { [self] (result: Result<FetchConversion.Outcome, FetchConversionError>, _: Duration) in
+            guard case .failure(let error) = result, error.exceedsLimit, !isLarge, !isDone else { return done(result) }
+            convert(records, to: format, from: offset, isLarge: true, done: done)
         }
     }
 

@@ -33,7 +33,7 @@ final class WorkerValidation {
     }
 
     /// The work of one job: see `ValidationAllowance`.
-    private static let jobWork = 16 << 20
+    static let jobWork = 16 << 20
     /// Batches in one job, which the core then appends in one turn.
     private static let jobBatchesMax = 1000
     /// A request that keeps the worker threads busy for this long is logged.
@@ -105,6 +105,7 @@ final class WorkerValidation {
                 "a Produce request of \(request.body.readableBytes) bytes decompressed to \(decompressedBytes) bytes in \(time.milliseconds) ms\(rest)"
             )
         }
+        request.connection.producesLargeBatches = decompressedBytes > TurnAllowances.workPerTurn
         // Later requests must not be appended after the gap.
         if isAbandoned { backlog.discard() }
         done(position)

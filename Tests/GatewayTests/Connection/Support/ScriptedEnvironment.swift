@@ -15,6 +15,8 @@ final class ScriptedEnvironment: NodeEnvironment {
     var backgroundLane: any Lane { ImmediateLane() }
     var readLane: any Lane { ImmediateLane() }
     var validationLanes: [any Lane] { [TimedLane(environment: self)] }
+    var largeBatchLane: any Lane { CountingLane(environment: self) }
+    let largeBatchJobs = Atomic<Int>(0)
     /// How far the clock advances each time that a validation job reads it.
     let validationTime = Mutex<Duration>(.zero)
     private let clockStep = Mutex<Duration>(.zero)
@@ -58,6 +60,15 @@ final class ScriptedEnvironment: NodeEnvironment {
             environment.clockStep.withLock { $0 = step }
             job()
             environment.clockStep.withLock { $0 = .zero }
+        }
+    }
+
+    private struct CountingLane: Lane {
+        let environment: ScriptedEnvironment
+
+        func run(_ job: @escaping @Sendable () -> Void) {
+            environment.largeBatchJobs.wrappingAdd(1, ordering: .relaxed)
+            job()
         }
     }
 
