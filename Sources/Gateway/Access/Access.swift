@@ -43,7 +43,10 @@ struct Access {
     }
 
     private func refuses(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
-        core.shared.refusals.note(
+        let isTrial = core.shared.refusals.isTrial
+        if !isTrial { request.context.refusedNames.count += 1 }
+        guard request.context.refusedNames.takeRecord() else { return !isTrial }
+        return core.shared.refusals.note(
             Refusal(
                 principal: Name("\(request.context.principal)"), address: request.connection.address, operation: operation, type: type,
                 name: Name(name)), in: core.environment)
@@ -51,13 +54,14 @@ struct Access {
 }
 
 extension Access {
-    /// Takes out of a list what the client may not do something to.
+    /// Takes out of a list what the client may not do something to. A list that exceeds the request's work limit is left unchecked: the
+    /// handler must call ``RequestContext/take(work:)`` before it acts, and that call fails.
     /// - Parameter name: of the resource that an element is about; nil: none, and it stays.
     /// - Returns: what was taken out.
     func withhold<Element>(
         from list: inout [Element], _ operation: AccessOperation, on type: ResourceType, name: (Element) -> String?
     ) -> [Element] {
-        guard !rights.areAll else { return [] }
+        guard !rights.areAll, !request.context.refusesAll(names: list.count) else { return [] }
         var withheld: [Element] = []
         list.removeAll { element in
             guard let name = name(element), !allows(operation, on: type, name) else { return false }
@@ -71,7 +75,7 @@ extension Access {
     func withheld<Element>(
         from list: inout [Element], _ operation: AccessOperation, resource: (Element) -> (type: Int8, name: String)
     ) -> [(Element, ErrorCode)] {
-        guard !rights.areAll else { return [] }
+        guard !rights.areAll, !request.context.refusesAll(names: list.count) else { return [] }
         var withheld: [(Element, ErrorCode)] = []
         list.removeAll { element in
             let (type, name) = resource(element)

@@ -30,14 +30,30 @@ extension PendingFetch {
         // Records are read, unpacked and written anew: on a lane, since that takes long.
         let stored = old.map { (answers[$0].records ?? .empty, targets[$0].offset) }
         isReading = true
-        core.offCore { _ in
-            stored.map { FetchConversion.convert($0.0, to: format, from: $0.1) }
-        } done: { [self] results in
+        let collector = Collector<Result<FetchConversion.Outcome, FetchConversionError>>(count: stored.count) { [self] results in
             isReading = false
             guard !isDone else { return }
             var isBehind = false
             for (position, result) in zip(old, results) { if take(result, at: position) { isBehind = true } }
             converted(isBehind: isBehind)
+        }
+        // One job for each partition, so that other clients get their turn in between.
+        for (position, (records, offset)) in stored.enumerated() {
+            convert(records, to: format, from: offset, isLarge: false) { collector.set(position, $0) }
+        }
+    }
+
+    /// Only a batch that is too large for an ordinary job goes to the one thread for large batches.
+    private func convert(
+        _ records: RecordData, to format: MessageSet.Format, from offset: Int64, isLarge: Bool,
+        done: @escaping (Result<FetchConversion.Outcome, FetchConversionError>) -> Void
+    ) {
+        let limit = isLarge ? FetchConversion.decompressedMax : WorkerValidation.jobWork
+        (isLarge ? core.shared.largeBatchWorker : core.shared.validationWorkers).run(for: request, on: core) {
+            FetchConversion.convert(records, to: format, from: offset, limit: limit)
+        } done: { [self] (result: Result<FetchConversion.Outcome, FetchConversionError>, _: Duration) in
+            guard case .failure(let error) = result, error.exceedsLimit, !isLarge, !isDone else { return done(result) }
+            convert(records, to: format, from: offset, isLarge: true, done: done)
         }
     }
 

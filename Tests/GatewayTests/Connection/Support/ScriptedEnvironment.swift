@@ -14,6 +14,12 @@ final class ScriptedEnvironment: NodeEnvironment {
     var journalLane: any Lane { ImmediateLane() }
     var backgroundLane: any Lane { ImmediateLane() }
     var readLane: any Lane { ImmediateLane() }
+    var validationLanes: [any Lane] { [TimedLane(environment: self)] }
+    var largeBatchLane: any Lane { CountingLane(environment: self) }
+    let largeBatchJobs = Atomic<Int>(0)
+    /// How far the clock advances each time that a validation job reads it.
+    let validationTime = Mutex<Duration>(.zero)
+    private let clockStep = Mutex<Duration>(.zero)
     /// What was logged, oldest first.
     var lines: [String] { logged.withLock { $0 } }
 
@@ -36,8 +42,34 @@ final class ScriptedEnvironment: NodeEnvironment {
 
     private struct ScriptedClock: Environment.Clock {
         let environment: ScriptedEnvironment
-        var now: Instant { environment.time.withLock { $0 } }
+        var now: Instant {
+            let step = environment.clockStep.withLock { $0 }
+            return environment.time.withLock { time in
+                time = time + step
+                return time
+            }
+        }
         var wallTime: WallTime { WallTime(milliseconds: 0) }
+    }
+
+    private struct TimedLane: Lane {
+        let environment: ScriptedEnvironment
+
+        func run(_ job: @escaping @Sendable () -> Void) {
+            let step = environment.validationTime.withLock { $0 }
+            environment.clockStep.withLock { $0 = step }
+            job()
+            environment.clockStep.withLock { $0 = .zero }
+        }
+    }
+
+    private struct CountingLane: Lane {
+        let environment: ScriptedEnvironment
+
+        func run(_ job: @escaping @Sendable () -> Void) {
+            environment.largeBatchJobs.wrappingAdd(1, ordering: .relaxed)
+            job()
+        }
     }
 
     private struct ImmediateLane: Lane {
