@@ -7,7 +7,13 @@ import KafkaProtocol
 public struct TopicTable: Sendable {
     private var records = TreeDictionary<String, TopicRecord>()
 
+    /// The sum of ``largeBytes(of:)`` over all topics.
+    private(set) var largeConfigBytes = 0
+
     init() {}
+
+    /// Bytes of a topic's setting values beyond the first KiB, which is more than a topic usually has.
+    static func largeBytes(of configs: [String: String]?) -> Int { max(0, (configs?.values.reduce(0) { $0 + $1.utf8.count } ?? 0) - 1024) }
 
     public var count: Int { records.count }
     public var isEmpty: Bool { records.isEmpty }
@@ -21,8 +27,15 @@ public struct TopicTable: Sendable {
             guard let record = records[name], record.name.hasSameBytes(as: name) else { return nil }
             return record
         }
-        set { records[name] = newValue }
+        set {
+            largeConfigBytes += Self.largeBytes(of: newValue?.configs) - Self.largeBytes(of: records[name]?.configs)
+            records[name] = newValue
+        }
     }
 
-    mutating func remove(_ name: String) -> TopicRecord? { records.removeValue(forKey: name) }
+    mutating func remove(_ name: String) -> TopicRecord? {
+        let removed = records.removeValue(forKey: name)
+        largeConfigBytes -= Self.largeBytes(of: removed?.configs)
+        return removed
+    }
 }

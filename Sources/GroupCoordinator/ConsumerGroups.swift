@@ -22,6 +22,7 @@ public final class ConsumerGroups: CoordinatorLogic {
     /// Nil: this node does not lead, or nothing is copied.
     var uncopied: UncopiedGroups?
     let limits: GroupLimits
+    let memory: GroupMemory
     let mutant: Mutant?
     var random: SeededRandom
     /// Groups with members, joins or pending ids. What clients see is this, and the image for the rest.
@@ -39,8 +40,10 @@ public final class ConsumerGroups: CoordinatorLogic {
 
     /// - Parameter meter: of the core.
     public init(
-        settings: GroupSettings, limits: GroupLimits, random: SeededRandom, mutant: Mutant? = nil, meter: RebalanceMeter = RebalanceMeter()
+        settings: GroupSettings, limits: GroupLimits, random: SeededRandom, mutant: Mutant? = nil, meter: RebalanceMeter = RebalanceMeter(),
+        memory: ShardMemory<GroupFootprint> = ShardMemory()
     ) {
+        self.memory = GroupMemory(shard: memory)
         self.settings = settings
         self.limits = limits
         self.random = random
@@ -53,6 +56,7 @@ public final class ConsumerGroups: CoordinatorLogic {
         let record = GroupRecord(group: group, change)
         if uncopied != nil { noteUncopied(change, of: group) }
         image.replay(record)
+        memory.replayed(change, of: group, in: image)
         switch change {
         case .deleted: tallies[group] = nil
         // Names no group.
@@ -68,6 +72,7 @@ public final class ConsumerGroups: CoordinatorLogic {
 
     public func lead(_ image: GroupsImage, at now: Instant) {
         self.image = image
+        memory.count(image)
         adoptMembers(at: now)
         if mutant == .offsetsNotRebuilt { self.image.forgetOffsets() }
         startUpkeep(at: now)
@@ -78,6 +83,7 @@ public final class ConsumerGroups: CoordinatorLogic {
         failParked(error)
         failEarlyOffsets(error)
         image = GroupsImage()
+        memory.count(image)
         upkeep = OffsetUpkeep()
         uncopied = nil
         tallies = [:]

@@ -8,6 +8,8 @@ public struct GroupClient: Sendable {
     public var host: String
     /// Whether its software is known to take heartbeats that are held open, and to keep to one connection.
     public var isProven: Bool
+    /// Who is charged for the memory of its groups; nil if that is not known.
+    public var user: String?
 
     public init(connection: ConnectionID, clientID: String, host: String, isProven: Bool = false) {
         self.connection = connection

@@ -15,7 +15,8 @@ extension NodeCore {
         _ group: GroupID, _ first: Configuration, _ settings: TransactionSettings, isNewcomer: Bool
     ) throws(StartError) {
         let checkpoint = try checkpoint(of: group, TransactionShard.self)
-        let logic = Transactions(settings: settings, mutant: node.configuration.mutant)
+        let logic = Transactions(
+            settings: settings, mutant: node.configuration.mutant, memory: .limited(for: "a transactional id", by: gateway.shared))
         let shard = TransactionShard(
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), environment: node.environment,
             mutant: node.configuration.mutant)

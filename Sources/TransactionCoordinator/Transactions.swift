@@ -64,6 +64,7 @@ public final class Transactions: CoordinatorLogic {
     public private(set) var tally = TransactionTally()
     /// Ids that were not used for long, and are to be forgotten.
     var idle: [String] = []
+    let memory: ShardMemory<TransactionFootprint>
     let mutant: Mutant?
 
     struct OpenOutcome {
@@ -78,7 +79,8 @@ public final class Transactions: CoordinatorLogic {
         var isInherited = false
     }
 
-    public init(settings: TransactionSettings, mutant: Mutant? = nil) {
+    public init(settings: TransactionSettings, mutant: Mutant? = nil, memory: ShardMemory<TransactionFootprint> = ShardMemory()) {
+        self.memory = memory
         self.settings = settings
         self.mutant = mutant
     }
@@ -88,6 +90,7 @@ public final class Transactions: CoordinatorLogic {
         if case .ending(let commits, _, _, _, _) = change { tally.note(commits: commits) }
         let record = TransactionRecord(name, at: decision.wallTime, change)
         image.replay(record)
+        memory.update(name) { $0 = TransactionFootprint(name, image.transactions[name]) }
         decision.log(record)
     }
 
@@ -98,6 +101,7 @@ public final class Transactions: CoordinatorLogic {
         self.image = image
         expiryAt = now + settings.expiryInterval
         for (name, transaction) in image.transactions.inOrder {
+            memory.update(name) { $0 = TransactionFootprint(name, transaction) }
             if transaction.phase == .ongoing {
                 watch(name, for: .zero, at: now)
                 deadlines[name]?.isInherited = true
@@ -120,6 +124,7 @@ public final class Transactions: CoordinatorLogic {
         waiting = NameTable()
         for one in unanswered { one.fail(error) }
         image = TransactionsImage()
+        memory.removeAll()
         tally = TransactionTally()
         open = NameTable()
         next = NameTable()

@@ -94,6 +94,30 @@ struct UserOperationTests {
         #expect(image.tokens.isEmpty)
     }
 
+    @Test func aTokenIsLimitedInSize() {
+        func refusal(_ renewers: [String]) -> OperationError.Kind? {
+            var token = Self.token("a")
+            token.renewers = renewers.map { Name($0) }
+            return Self.image().createToken(token).value?.kind
+        }
+        #expect(refusal(Array(repeating: "User:yarn", count: 100)) == nil)
+        #expect(refusal(Array(repeating: "User:yarn", count: 101)) == .limitExceeded)
+        #expect(refusal([String(repeating: "r", count: 4096)]) == .limitExceeded)
+    }
+
+    @Test func oneUserCannotTakeAllTokens() {
+        var image = Self.image()
+        for number in 1..<MetadataImage.tokensMax / 2 { image.replay(.setToken(id: "\(number)", Self.token("\(number)"))) }
+        for command in image.createToken(Self.token("last")).commands { image.replay(command) }
+        #expect(image.tokens.count == 5000)
+        var token = Self.token("more")
+        token.owner = Name("User:another")
+        #expect(image.createToken(token).value?.kind == .limitExceeded)
+        token.requester = Name("User:bob")
+        #expect(image.createToken(token).value == nil)
+        #expect(image.createToken(Self.token("later", issued: 101)).value == nil, "expired tokens do not count")
+    }
+
     /// Nodes of an earlier release could not read them.
     @Test func nothingIsStoredBeforeEveryNodeKnowsIt() {
         let image = Self.image(at: FeatureLevel.rules - 1)

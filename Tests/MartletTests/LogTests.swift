@@ -15,6 +15,8 @@ struct LogTests {
     @Test func aMessageIsOneLineWhateverItHolds() {
         let text = LineLogHandler.line(.text, time: "T", level: "info", message: "a\nb", metadata: [("k", "v")])
         #expect(text == "T info a\\nb k=v")
+        let long = LineLogHandler.line(.text, time: "T", level: "info", message: String(repeating: "x", count: 40_000), metadata: [])
+        #expect(long.utf8.count < 8300 && long.hasSuffix("x... (40000 bytes)"))
         let hostile = LineLogHandler.line(.text, time: "T", level: "info", message: "a\r\n\u{1B}[2J\u{9B}\u{202E}é\u{2028}", metadata: [])
         #expect(hostile == "T info a\\r\\n\\u001b[2J\\u009b\\u202eé\\u2028")
         let json = LineLogHandler.line(.json, time: "T", level: "info", message: "a\n\"b\"\u{1}\\", metadata: [])

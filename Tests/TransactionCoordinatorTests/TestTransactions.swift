@@ -26,8 +26,8 @@ final class TestTransactions {
     var wallOrigin: Int64 = 1_700_000_000_000
 
     /// - Parameter level: the cluster's.
-    init(level: Int16 = TransactionRecord.carryingLevels.lowerBound, mutant: Mutant? = nil) {
-        logic = Transactions(settings: TransactionSettings(), mutant: mutant)
+    init(level: Int16 = TransactionRecord.carryingLevels.lowerBound, mutant: Mutant? = nil, bytesMax: Int = .max) {
+        logic = Transactions(settings: TransactionSettings(), mutant: mutant, memory: ShardMemory(bytesMax: bytesMax))
         self.level = level
         begin()
     }
@@ -81,7 +81,7 @@ final class TestTransactions {
     /// Another node takes over, with what a checkpoint holds.
     func changeLeader() {
         logic.resign(.outcomeUnknown)
-        logic = Transactions(settings: logic.settings, mutant: logic.mutant)
+        logic = Transactions(settings: logic.settings, mutant: logic.mutant, memory: logic.memory)
         var writer = EntryWriter(featureLevel: level)
         committed.encode(into: &writer)
         var reader = EntryReader(writer.buffer)
@@ -109,7 +109,7 @@ final class TestTransactions {
 
     private final class Box<Value> { var value: Value? }
 
-    private func ask<Value>(_ operation: (Transactions, @escaping Reply<Value>, inout Decision<TransactionRecord>) -> Void) -> Value? {
+    func ask<Value>(_ operation: (Transactions, @escaping Reply<Value>, inout Decision<TransactionRecord>) -> Void) -> Value? {
         let box = Box<Value>()
         perform { logic, decision in
             operation(

@@ -9,7 +9,8 @@ extension MetricsText {
     mutating func writeGroups(_ survey: Survey, seriesMax: Int) -> Int {
         let groups = survey.groups
         begin(.groupCount)
-        for state in GroupState.allCases { add(groups.count { $0.state == state }, state.rawValue) }
+        let all = groups + survey.groupsWithLongNames
+        for state in GroupState.allCases { add(all.count { $0.state == state }, state.rawValue) }
         let told = groups.prefix(seriesMax)
         // All families of groups begin with this label.
         begin(.groupMembers)
@@ -30,7 +31,7 @@ extension MetricsText {
         for (group, labels) in zip(told, labels) { if let tally = group.tally { add(tally.offsetsCommitted, labels) } }
         writeOffsets(told, survey, seriesMax: seriesMax)
         writeRebalances(survey)
-        return groups.count - told.count + max(0, told.reduce(0) { $0 + $1.offsets.count } - seriesMax)
+        return all.count - told.count + max(0, told.reduce(0) { $0 + $1.offsets.count } - seriesMax)
     }
 
     /// A topic of a group: what its lines have in common, and where its partitions stand in ``Lags``.

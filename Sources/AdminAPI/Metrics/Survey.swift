@@ -5,6 +5,8 @@ import Storage
 
 /// All that a page of metrics is made of, gathered from the cores and from other nodes.
 struct Survey: Sendable {
+    private static let groupNameBytesMax = 512
+
     let node: Node
     let version: String
     let isReady: Bool
@@ -12,6 +14,8 @@ struct Survey: Sendable {
     let cores: [CoreReport]
     /// Consumer groups that are coordinated here, in order of name.
     let groups: [GroupFigures]
+    /// Groups that get no series of their own, because each series would repeat a very long name.
+    let groupsWithLongNames: [GroupFigures]
     /// Taken after the committed offsets that stand in ``groups``.
     var partitions: [GroupID: PartitionReport] = [:]
     /// Later still.
@@ -23,7 +27,9 @@ struct Survey: Sendable {
         self.isReady = isReady
         image = node.gateway.metadata.current
         self.cores = cores
-        groups = GroupFigures.all(cores)
+        let all = GroupFigures.all(cores)
+        groups = all.filter { $0.name.utf8.count <= Self.groupNameBytesMax }
+        groupsWithLongNames = all.filter { $0.name.utf8.count > Self.groupNameBytesMax }
         lags = Lags(of: groups, image, max: seriesMax)
     }
 

@@ -33,6 +33,7 @@ extension MetadataImage {
             configs[operation.name] = value
         }
         if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
+        try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
         let names = Set(configs.keys).union(table.current.keys).sorted()
         let changes = names.filter { configs[$0] != table.current[$0] }.map { ConfigChange(name: $0, value: configs[$0]) }
@@ -118,11 +119,7 @@ private struct ConfigTable {
         }
         if let problem = fixed(definition) { throw OperationError(.invalidRequest, problem) }
         guard let value = operation.value else { throw OperationError(.invalidRequest, "Null value not supported for: \(operation.name)") }
-        guard value.utf8.count <= limits.configValueBytesMax else {
-            throw OperationError(
-                .invalidConfig,
-                "the value of \(operation.name) has \(value.utf8.count) bytes; the limit is \(limits.configValueBytesMax)")
-        }
+        try MetadataImage.checkSize(ofConfig: operation.name, value, limits)
         guard operation.verb != .set else { return try normalized(definition, value) }
         guard definition.kind == .list else {
             throw OperationError(
@@ -134,6 +131,7 @@ private struct ConfigTable {
         if operation.verb == .append {
             var known = Set(list)
             for element in elements where known.insert(element).inserted { list.append(element) }
+            try MetadataImage.checkSize(ofConfig: operation.name, list.joined(separator: ","), limits)
         } else {
             list.removeAll(where: Set(elements).contains)
         }

@@ -46,7 +46,8 @@ extension MetadataImage {
             throw tooMany(replicas.count, limits)
         }
         partitionsLeft -= replicas.count
-        let configs = try configs(of: topic, defaults)
+        let configs = try configs(of: topic, defaults, limits)
+        try checkSize(of: configs, for: .topic(topic.name), current: [:], limits)
         let partitions = replicas.enumerated().map { PartitionRecord(group: group(after: $0.offset), replicas: $0.element) }
         return TopicRecord(name: topic.name, id: topic.id, partitions: partitions, configs: configs)
     }
@@ -145,7 +146,8 @@ extension MetadataImage {
 
     // MARK: - Settings
 
-    private func configs(of topic: NewTopic, _ defaults: TopicDefaults) throws(OperationError) -> [String: String] {
+    private func configs(of topic: NewTopic, _ defaults: TopicDefaults, _ limits: MetadataLimits) throws(OperationError) -> [String: String]
+    {
         var configs: [String: String] = [:]
         for change in topic.configs {
             guard let value = change.value else {
@@ -153,6 +155,7 @@ extension MetadataImage {
                     .invalidConfig, "Null value not supported for topic configs: omit \(change.name) to use its default")
             }
             guard configs[change.name] == nil else { throw OperationError(.invalidRequest, "\(change.name) is set twice") }
+            try Self.checkSize(ofConfig: change.name, value, limits)
             configs[change.name] = try Self.valid { () throws(ConfigProblem) in try TopicConfigs.normalized(change.name, value) }
         }
         let problem =

@@ -33,26 +33,37 @@ public struct DelegationToken: Sendable {
 }
 
 extension MetadataImage {
-    /// Tokens that a cluster may have. Few enough to be looked through.
+    /// Tokens that a cluster may have. Few enough to be looked through. Requesters divide them by `FairShare`.
     public static let tokensMax = 10_000
     /// Bytes of the names in a token.
-    private static let tokenNamesBytesMax = 65_536
+    private static let tokenNamesBytesMax = 4096
+    private static let tokenRenewersMax = 100
 
     /// Decides on a new token. Those that have expired go.
     /// - Returns: why it was refused; nil if it was not.
     public func createToken(_ token: DelegationToken) -> MetadataDecision<OperationError?> {
         do throws(OperationError) {
             try require(FeatureLevel.tokens, toStore: "tokens")
+            guard token.renewers.count <= Self.tokenRenewersMax else {
+                throw OperationError(.limitExceeded, "a delegation token may have at most \(Self.tokenRenewersMax) renewers")
+            }
             let names = [token.owner, token.requester] + token.renewers
             guard names.reduce(0, { $0 + $1.text.utf8.count }) <= Self.tokenNamesBytesMax else {
                 throw OperationError(
                     .limitExceeded, "the principal names in a delegation token may have at most \(Self.tokenNamesBytesMax) bytes in total")
             }
-            let expired = tokens.inOrder.filter { $0.value.expires < token.issued }.map(\.name)
-            guard tokens.count - expired.count < Self.tokensMax else {
-                throw OperationError(.limitExceeded, "the limit of \(Self.tokensMax) delegation tokens is reached")
+            var (expired, own): ([String], Int) = ([], 0)
+            for other in tokens.unordered {
+                if other.expires < token.issued { expired.append(other.id) } else if other.requester == token.requester { own += 1 }
             }
-            return MetadataDecision(expired.map { .setToken(id: $0, nil) } + [.setToken(id: token.id, token)], nil)
+            let total = tokens.count - expired.count
+            guard FairShare.allows(own: own + 1, total: total + 1, limit: Self.tokensMax) else {
+                throw OperationError(
+                    .limitExceeded,
+                    "the limit of delegation tokens is reached: the user has requested \(own), and the cluster has \(total) of \(Self.tokensMax)"
+                )
+            }
+            return MetadataDecision(expired.sorted().map { .setToken(id: $0, nil) } + [.setToken(id: token.id, token)], nil)
         } catch {
             return MetadataDecision([], error)
         }

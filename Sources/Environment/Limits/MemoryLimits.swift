@@ -3,6 +3,10 @@ public struct MemoryLimits: Sendable {
     /// Total bytes of records in memory. Each kind of use has its own share. When a share is full, data that can be read from disk again is
     /// evicted, oldest first. Other data waits at its source: the client or the other node.
     public var bytesMax = 1 << 30
+    /// Bytes that one coordinator shard keeps for its consumer groups and their offsets, or for its transactional ids. One user may have
+    /// half. Requests that need more are rejected. A node lowers it to twice `limits.memory.bytes-max` divided by the number of shards, but
+    /// not below 4 MiB.
+    public var shardBytesMax = 256 << 20
 
     /// Requests of clients that are not answered yet. At the limit nothing more is read from clients.
     public var requests: Int { bytesMax / 8 * 3 }
@@ -27,5 +31,6 @@ extension Limits {
         connections.nodeAnswerBytesMax = min(connections.nodeAnswerBytesMax, memory.answers)
         peers.queuedBytesMax = min(peers.queuedBytesMax, memory.peers)
         recordLog.nodeTailBytesMax = min(recordLog.nodeTailBytesMax, memory.tails)
+        memory.shardBytesMax = min(memory.shardBytesMax, max(4 << 20, min(memory.bytesMax, .max / 2) / max(1, groups.shards) * 2))
     }
 }

@@ -19,6 +19,10 @@ public struct MetadataLimits: Sendable {
     public var autoCreatedPerRequestMax = 1000
     /// Bytes of one setting's value. A longer one is refused (`INVALID_CONFIG`).
     public var configValueBytesMax = 32 << 10
+    /// Bytes of the setting values of all topics, not counting the first KiB of each topic. More are rejected (`POLICY_VIOLATION`).
+    public var largeTopicConfigBytesMax = 64 << 20
+    /// Bytes of the name and the setting values of one consumer group with settings of its own. More are rejected (`POLICY_VIOLATION`).
+    public var groupConfigBytesMax = 4 << 10
     /// Consumer groups with settings of their own. At the limit those of further groups are refused (`POLICY_VIOLATION`).
     public var configuredGroupsMax = 10_000
     /// Partitions in one answer of DescribeTopicPartitions (Kafka: `max.request.partition.size.limit`); the rest comes by its cursor.

@@ -37,6 +37,8 @@ public final class GatewayShared: Sendable {
     public let quotas: QuotaMeter
     private let metadataHeard = Mutex<Instant?>(nil)
     let fetchSessions: FetchSessions
+    public let limitRejections = LimitRejections()
+    let autoCreationLog = LogLimiter()
     let mutant: Mutant?
 
     public init(

@@ -50,6 +50,12 @@ extension GatewayShared {
                     "it rejects new consumer groups: a coordinator shard has reached its limit of \(limits.groups.groupsMax)",
                     remedy: "delete unused groups, or raise `limits.groups.groups-max`"))
         }
+        if let subject = limitRejections.recent(at: environment.clock.now) {
+            problems.append(
+                .init(
+                    .limitReached, "a limit has rejected a request for \(subject) in the last minute",
+                    remedy: "search the node's log for `rejected a request`, which names the user and the limit"))
+        }
         // Every node has the same metadata, so one of them reports its limits.
         if leaders.leader(of: .metadata)?.node == node { problems += metadataLimits(image) }
         return problems

@@ -52,7 +52,13 @@ struct Deadlines {
 
     /// Something armed went: its entry will mean nothing.
     mutating func forget(_ armedAt: Instant?) {
-        guard armedAt != nil else { return }
+        if armedAt != nil { noteDead() }
+    }
+
+    /// A pending member id was removed before its deadline.
+    mutating func forgetPending() { noteDead() }
+
+    private mutating func noteDead() {
         dead += 1
         guard dead > 64, dead > queue.count / 2 else { return }
         queue.removeAll { deadline, target in !Self.isLive(target, at: deadline) }

@@ -12,7 +12,10 @@ final class LiveGroup {
     private(set) var supporters = NameTable<Int>()
     /// Bytes of all members' protocols.
     private(set) var metadataBytes = 0
-    var pending = NameTable<PendingMember>()
+    private(set) var pending = NameTable<PendingMember>()
+    /// The estimated memory of the members and the pending ids.
+    private(set) var footprint = 0 { didSet { resized?(footprint) } }
+    var resized: ((Int) -> Void)?
     /// Pending ids that a join phase still waits for.
     var awaited: Set<String> = []
 
@@ -73,6 +76,7 @@ final class LiveGroup {
         inOrder.insert(member, at: position(of: member))
         if let instance = member.info.instanceID { instances[instance] = member.id }
         count(member.info.protocols, by: 1)
+        footprint += member.info.footprint
         if member.join != nil { joined += 1 }
     }
 
@@ -83,6 +87,7 @@ final class LiveGroup {
         inOrder.remove(at: position(of: member))
         if let instance = member.info.instanceID, instances[instance] == member.id { instances[instance] = nil }
         count(member.info.protocols, by: -1)
+        footprint -= member.info.footprint
         if member.join != nil { joined -= 1 }
         setAwaitsSync(false, of: member)
         member.isGone = true
@@ -103,7 +108,9 @@ final class LiveGroup {
 
     func setProtocols(_ protocols: [MemberProtocol], of member: LiveMember) {
         count(member.info.protocols, by: -1)
+        let former = member.info.footprint
         member.info.protocols = protocols
+        if member.info.footprint != former { footprint += member.info.footprint - former }
         count(protocols, by: 1)
     }
 
@@ -125,7 +132,14 @@ final class LiveGroup {
         unsynced += awaits ? 1 : -1
     }
 
+    func addPending(_ member: PendingMember, id: String) {
+        pending[id] = member
+        awaited.insert(id)
+        footprint += member.footprint(id: id)
+    }
+
     func removePending(_ id: String) {
+        footprint -= pending[id]?.footprint(id: id) ?? 0
         pending[id] = nil
         awaited.remove(id)
     }

@@ -13,7 +13,10 @@ extension ConsumerGroups {
         }
         let isKnown = alive != nil || image.groups[group] != nil
         if let alive {
-            for id in alive.pending.names { alive.removePending(id) }
+            for id in alive.pending.names {
+                alive.removePending(id)
+                deadlines.forgetPending()
+            }
             forgetIfIdle(alive)
         }
         if image.groups[group] != nil { log(.deleted, of: group, in: &decision) }

@@ -38,6 +38,7 @@ extension ConsumerGroups {
             joinWithoutID(join, group, &decision)
         } else if group.pending[join.memberID] != nil {
             group.removePending(join.memberID)
+            deadlines.forgetPending()
             addMember(id: join.memberID, join, to: group, &decision)
         } else if let error = memberRefusal(join.memberID, instance: request.groupInstanceId, in: group) {
             decision.answer(reply, .failed(error, member: join.memberID))
@@ -69,9 +70,8 @@ extension ConsumerGroups {
         let id = makeMemberID(join.client.clientID)
         let session = Duration.milliseconds(Int64(join.request.sessionTimeoutMs))
         let awaitedUntil = decision.now + min(session, limits.pendingAwaitMax)
-        group.pending[id] = PendingMember(
-            clientID: join.client.clientID, connection: join.client.connection, expiresAt: decision.now + session)
-        group.awaited.insert(id)
+        group.addPending(
+            PendingMember(clientID: join.client.clientID, connection: join.client.connection, expiresAt: decision.now + session), id: id)
         keep(group)
         deadlines.arm(pending: id, of: group, at: awaitedUntil)
         decision.answer(join.reply, .failed(.memberIdRequired, member: id))
@@ -153,11 +153,13 @@ extension ConsumerGroups {
         if live[group.name] == nil {
             group.generation = image.groups[group.name]?.generation ?? 0
             live[group.name] = group
+            memory.watch(group)
         }
     }
 
-    /// Kafka's form: the instance or client id, and a UUID.
+    /// Kafka's form: the instance or client id, and a UUID. A very long name is shortened, so that the id fits a string of the protocol.
     func makeMemberID(_ name: String) -> String {
+        let name = name.prefix(bytesMax: 1024)
         let high = (random.next() & 0xFFFF_FFFF_FFFF_0FFF) | 0x0000_0000_0000_4000
         let low = (random.next() & 0x3FFF_FFFF_FFFF_FFFF) | 0x8000_0000_0000_0000
         func hex(_ bits: UInt64, _ digits: Int) -> String {

@@ -28,7 +28,21 @@ extension ConsumerGroups {
         }
         let former = member?.info.protocols.reduce(0) { $0 + $1.metadata.count } ?? 0
         if group.metadataBytes - former + join.metadataBytes > limits.groupMetadataBytesMax { return .groupMaxSizeReached }
-        return group.supports(type: join.request.protocolType, join.protocols) ? nil : .inconsistentGroupProtocol
+        guard group.supports(type: join.request.protocolType, join.protocols) else { return .inconsistentGroupProtocol }
+        return memory.admits(growth(of: group, by: join), for: group.name, by: join.client) ? nil : .groupMaxSizeReached
+    }
+
+    /// The memory that the join adds to the group. A known member that changes nothing adds none.
+    private func growth(of group: LiveGroup, by join: JoinAttempt) -> Int {
+        if let member = group.members[join.memberID] {
+            return MemberImage.footprint(names: 0, join.protocols) - MemberImage.footprint(names: 0, member.info.protocols)
+        }
+        let (clientID, instance) = (join.client.clientID, join.request.groupInstanceId)
+        // A member id is one of these names, a dash and a UUID.
+        let names = (instance ?? clientID).utf8.count + 37 + clientID.utf8.count + (instance?.utf8.count ?? 0)
+        let replaced = instance.flatMap { group.instances[$0] }.flatMap { group.members[$0]?.info.footprint }
+        let type = group.members.isEmpty ? join.request.protocolType.utf8.count : 0
+        return MemberImage.footprint(names: names, join.protocols) + type - (replaced ?? 0)
     }
 
     /// Whether the id (and instance) names a member: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, or nil.

@@ -54,6 +54,7 @@ extension ConsumerGroups {
             member = named
         } else if group.pending[identity.memberId] != nil {
             group.removePending(identity.memberId)
+            deadlines.forgetPending()
             return .none
         } else {
             if let error = memberRefusal(identity.memberId, instance: identity.groupInstanceId, in: group) { return error }

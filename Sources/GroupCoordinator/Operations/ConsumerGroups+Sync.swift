@@ -24,6 +24,8 @@ extension ConsumerGroups {
         member.touch(from: client, for: .joining, at: decision.now)
         switch group.phase {
         case .empty, .preparing: decision.answer(reply, .failed(.rebalanceInProgress))
+        case .completing where member.id == group.leader && !hasRoom(for: request, from: client):
+            decision.answer(reply, .failed(.policyViolation))
         case .completing(let syncing):
             group.setAwaitsSync(false, of: member)
             // The same member asks twice: the older request is answered first, so that none is left open.
@@ -47,6 +49,11 @@ extension ConsumerGroups {
         if let name = request.protocolName, name != group.protocolName { return .inconsistentGroupProtocol }
         let bytes = request.assignments.reduce(0) { $0 + $1.assignment.readableBytes }
         return bytes <= limits.groupMetadataBytesMax ? nil : .invalidRequest
+    }
+
+    private func hasRoom(for request: SyncGroupRequest, from client: GroupClient) -> Bool {
+        let bytes = request.assignments.reduce(0) { $0 + $1.assignment.readableBytes }
+        return memory.admits(bytes - (memory.shard[request.groupId]?.assignments ?? 0), for: request.groupId, by: client)
     }
 
     private func assign(

@@ -45,6 +45,7 @@ extension ConsumerGroups {
             adopted.phase = .stable(LivePhase.Syncing(since: now, deadline: deadline))
         }
         live[name] = adopted
+        memory.watch(adopted)
         deadlines.armPhase(of: adopted)
     }
 

@@ -4,6 +4,7 @@ import Environment
 /// others.
 struct RebalanceNews {
     private static let linesPerSecond = 10
+    private static let nameBytesMax = 256
 
     private var second: Int64 = 0
     private var told = 0
@@ -20,9 +21,12 @@ struct RebalanceNews {
         told += 1
         defer { untold = 0 }
         // The words are those of `martlet groups explain --output json`, which tells the whole story.
-        let cause = fact.causes.first.map { " after \($0.kind)\($0.member.isEmpty ? "" : " \($0.member)")" } ?? ""
+        let cause = fact.causes.first.map {
+            " after \($0.kind)\($0.member.isEmpty ? "" : " \($0.member.prefix(bytesMax: Self.nameBytesMax))")"
+        }
+        let group = group.prefix(bytesMax: Self.nameBytesMax)
         let others = untold > 0 ? "; \(untold) earlier rebalances were not logged" : ""
         return
-            "group \(group) rebalanced\(cause): generation \(fact.generation), \(fact.members) members, \(fact.joinMilliseconds) ms\(others)"
+            "group \(group) rebalanced\(cause ?? ""): generation \(fact.generation), \(fact.members) members, \(fact.joinMilliseconds) ms\(others)"
     }
 }

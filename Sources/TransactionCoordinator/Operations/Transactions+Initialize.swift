@@ -7,16 +7,21 @@ public typealias ProducerAnswer = Result<ProducerIdentity, ErrorCode>
 extension Transactions {
     /// InitProducerId with a transactional id: whoever used it before is fenced, and what it had open is aborted.
     ///
-    /// - Parameter expected: whom the client takes itself for, if it goes on after an error (KIP-360).
+    /// - Parameters:
+    ///   - expected: whom the client takes itself for, if it goes on after an error (KIP-360).
+    ///   - user: who is charged for the memory of a new id.
     public func initialize(
-        _ name: String, timeoutMilliseconds: Int32, as expected: ProducerIdentity?, reply: @escaping Reply<ProducerAnswer>,
-        _ decision: inout Decision<TransactionRecord>
+        _ name: String, timeoutMilliseconds: Int32, as expected: ProducerIdentity?, by user: String? = nil,
+        reply: @escaping Reply<ProducerAnswer>, _ decision: inout Decision<TransactionRecord>
     ) {
         guard !name.isEmpty else { return decision.answer(reply, .failure(.invalidRequest)) }
         guard timeoutMilliseconds > 0, timeoutMilliseconds <= settings.timeoutMillisecondsMax else {
             return decision.answer(reply, .failure(.invalidTransactionTimeout))
         }
         guard let known = image.transactions[name] else {
+            guard memory.admits(TransactionFootprint(name, participants: 0).bytes, for: name, by: user) else {
+                return decision.answer(reply, .failure(.policyViolation))
+            }
             return begin(name, after: nil, former: expected, timeoutMilliseconds, reply, &decision)
         }
         // Of one that it may have begun itself nobody knows yet: it would have said so.

@@ -34,6 +34,8 @@ extension Transactions {
                 transactions.join(name, producer, participants, reply: reply, &decision)
             }
         }
+        let growth = TransactionFootprint(name, participants: present.count + new.count).bytes - TransactionFootprint(name, known).bytes
+        guard memory.admits(growth, for: name, by: nil) else { return decision.answer(reply, .failure(.policyViolation)) }
         begin(name, known, at: decision)
         if !carried.isEmpty {
             next[name, default: NextTransaction(participants: [], startedAt: decision.wallTime)].participants.formUnion(carried)

@@ -172,11 +172,20 @@ extension LimitKeys {
         Total bytes of records in memory. Each kind of use has its own share. When a share is full, data that can be read from \
         disk again is evicted, oldest first. Other data waits at its source: the client or the other node.
         """,
+        "limits.memory.shard-bytes-max": """
+        Bytes that one coordinator shard keeps for its consumer groups and their offsets, or for its transactional ids. One user \
+        may have half. Requests that need more are rejected. A node lowers it to twice `limits.memory.bytes-max` divided by the \
+        number of shards, but not below 4 MiB.
+        """,
         "limits.metadata.absence-max-ms": """
         How long a node may be down before it is no longer advertised to clients (Kafka: `broker.session.timeout.ms`).
         """,
         "limits.metadata.auto-created-per-request-max": """
         Topics that one Metadata request may create automatically. Further topics are reported as unknown.
+        """,
+        "limits.metadata.large-topic-config-bytes-max": """
+        Bytes of the setting values of all topics, not counting the first KiB of each topic. More are rejected \
+        (`POLICY_VIOLATION`).
         """,
         "limits.metadata.leader-wait-max-ms": """
         The longest that a request waits for the partitions that it created to have leaders, regardless of its own timeout. Then \

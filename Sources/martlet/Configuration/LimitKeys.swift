@@ -11,6 +11,7 @@ enum LimitKeys {
 
     static let all: [String: Place] = [
         memory: .bytes(\.memory.bytesMax),
+        "limits.memory.shard-bytes-max": .bytes(\.memory.shardBytesMax),
         "limits.journal.segment-bytes": .bytes64(\.journal.segmentBytes),
         "limits.journal.total-bytes-max": .bytes64(\.journal.totalBytesMax),
         "limits.journal.uncheckpointed-bytes-max": .bytes64(\.journal.uncheckpointedBytesMax),
@@ -43,6 +44,7 @@ enum LimitKeys {
         "limits.metadata.absence-max-ms": .duration(\.metadata.absenceMax),
         "limits.metadata.silence-max-ms": .duration(\.metadata.silenceMax),
         "limits.metadata.auto-created-per-request-max": .count(\.metadata.autoCreatedPerRequestMax),
+        "limits.metadata.large-topic-config-bytes-max": .bytes(\.metadata.largeTopicConfigBytesMax),
         "limits.groups.shards": .count(\.groups.shards),
         "limits.groups.join-quiet-ms": .duration(\.groups.joinQuiet),
         "limits.groups.join-wait-max-ms": .duration(\.groups.joinWaitMax),

@@ -46,8 +46,13 @@ struct LineLogHandler: LogHandler {
         }
     }
 
+    /// A longer message is shortened. Messages contain names that clients choose.
+    private static let messageBytesMax = 8 << 10
+
     /// The line without its end.
     static func line(_ format: LogFormat, time: String, level: String, message: String, metadata: [(String, String)]) -> String {
+        let kept = message.prefix(bytesMax: messageBytesMax)
+        let message = kept.utf8.count == message.utf8.count ? message : "\(kept)... (\(message.utf8.count) bytes)"
         switch format {
         case .text:
             let extra = metadata.map { " \($0.0)=\($0.1)" }.joined()

@@ -101,6 +101,16 @@ struct FetchSessionTests {
         #expect(resume(3) == .fetchSessionIdNotFound)
     }
 
+    @Test func aSessionKeepsNoNameThatIsTooLongForATopic() throws {
+        let sessions = sessions()
+        var long = target(0)
+        long.key.topic = String(repeating: "x", count: 250)
+        #expect(sessions.open([long], usesTopicIDs: false, at: .origin) == nil)
+        let id = try #require(sessions.open([target(0)], usesTopicIDs: false, at: .origin)).id
+        let adding = incremental(id, epoch: 1) { $0.topics = [.with { ($0.topic, $0.partitions) = (long.key.topic, [.init()]) }] }
+        #expect(throws: ErrorCode.fetchSessionIdNotFound) { try sessions.resume(adding, usesTopicIDs: false, at: .origin).get() }
+    }
+
     @Test func aSessionOfNothingEnds() throws {
         let sessions = sessions()
         let id = try #require(sessions.open([target(0)], usesTopicIDs: false, at: .origin)).id

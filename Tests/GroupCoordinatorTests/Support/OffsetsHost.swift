@@ -19,6 +19,7 @@ final class OffsetsHost {
     private(set) var confirmsLeadership = false
     /// The cluster's feature level.
     var featureLevel: Int16 = 1
+    private var checksMemory: Bool { mutant == nil && log.count < 200 }
     private var wallOrigin: Int64 = 1_790_000_000_000
     /// Steps after which the images differed: a fault that tests look for.
     private(set) var differences = 0
@@ -52,7 +53,20 @@ final class OffsetsHost {
         }
         // Bytes are compared only where something changed: the images are equal else.
         if committed != groups.image || (!decision.records.isEmpty && committed.encoded != groups.image.encoded) { differences += 1 }
+        if checksMemory, !decision.records.isEmpty { expectCountedOffsets() }
         for answer in decision.answers { answer() }
+    }
+
+    /// What was counted step by step must be what a new leader counts.
+    private func expectCountedOffsets() {
+        let fresh = GroupMemory(shard: ShardMemory())
+        fresh.count(groups.image)
+        for name in Set(log.map(\.group)) {
+            let (counted, expected) = (groups.memory.shard[name] ?? GroupFootprint(), fresh.shard[name] ?? GroupFootprint())
+            #expect(counted.offsets == expected.offsets && counted.history == expected.history, "group \(name)")
+            // A plain commit removes pending offsets, which stay counted until their transaction ends.
+            #expect(counted.pendingOffsets >= expected.pendingOffsets && (counted.pendingOffsets == 0) == (expected.pendingOffsets == 0))
+        }
     }
 
     func advance(_ duration: Duration) throws {

@@ -20,21 +20,25 @@ final class TestCoordinator {
     /// Checks that cost too much for large groups.
     var comparesImages = true
     private let limits: GroupLimits
+    private let bytesMax: Int
     private let mutant: Mutant?
     private var random: SeededRandom
 
-    init(limits: GroupLimits = GroupLimits(), mutant: Mutant? = nil, seed: UInt64 = 1) {
+    init(limits: GroupLimits = GroupLimits(), mutant: Mutant? = nil, seed: UInt64 = 1, bytesMax: Int = .max) {
+        self.bytesMax = bytesMax
         self.limits = limits
         self.mutant = mutant
         random = SeededRandom(seed: seed)
-        logic = Self.makeLogic(limits, &random, mutant)
+        logic = Self.makeLogic(limits, &random, mutant, bytesMax)
         logic.lead(committed, at: now)
     }
 
-    private static func makeLogic(_ limits: GroupLimits, _ random: inout SeededRandom, _ mutant: Mutant?) -> ConsumerGroups {
+    private static func makeLogic(_ limits: GroupLimits, _ random: inout SeededRandom, _ mutant: Mutant?, _ bytesMax: Int) -> ConsumerGroups
+    {
         var settings = GroupSettings()
         settings.sessionTimeoutMilliseconds = 1000...1_800_000
-        return ConsumerGroups(settings: settings, limits: limits, random: random.fork(), mutant: mutant)
+        return ConsumerGroups(
+            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: ShardMemory(bytesMax: bytesMax))
     }
 
     var wallTime: WallTime { WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000) }
@@ -48,7 +52,15 @@ final class TestCoordinator {
             log.append(record)
         }
         if comparesImages { #expect(committed == logic.image, "the pending image is what the log says") }
+        if comparesImages, !decision.records.isEmpty { expectCountedMembers() }
         for answer in decision.answers { answer() }
+    }
+
+    private func expectCountedMembers() {
+        for (name, group) in logic.live {
+            let pending = group.pending.reduce(0) { $0 + $1.value.footprint(id: $1.name) }
+            #expect(logic.memory.shard[name]?.liveMembers == group.inOrder.reduce(pending) { $0 + $1.info.footprint })
+        }
     }
 
     /// Time passes, and what is due is decided when it is due.
@@ -65,7 +77,7 @@ final class TestCoordinator {
     /// - Parameter isSilent: the former leader has fallen silent, and its clients have not heard of it.
     func changeLeader(isSilent: Bool = false) {
         logic.resign(.outcomeUnknown)
-        logic = Self.makeLogic(limits, &random, mutant)
+        logic = Self.makeLogic(limits, &random, mutant, bytesMax)
         logic.hasSilentPeer = { isSilent }
         logic.lead(committed, at: now)
     }

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Environment
 import KafkaMessages
 import KafkaProtocol
 
@@ -8,6 +9,9 @@ import KafkaProtocol
 /// - v4: as v3.
 enum ApiVersionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+
+    /// Bytes of the software's name, and of its version, that a connection keeps.
+    private static let softwareBytesMax = 256
 
     static func admit(_ message: inout ApiVersionsRequest, for access: Access) -> Admission<ApiVersionsResponse> {
         .served
@@ -20,7 +24,9 @@ enum ApiVersionsHandler: RequestHandler {
                 response.errorCode = .invalidRequest
                 return request.respond(response)
             }
-            request.connection.clientSoftware = ClientSoftware(name: message.clientSoftwareName, version: message.clientSoftwareVersion)
+            request.connection.clientSoftware = ClientSoftware(
+                name: message.clientSoftwareName.prefix(bytesMax: softwareBytesMax),
+                version: message.clientSoftwareVersion.prefix(bytesMax: softwareBytesMax))
         }
         response.apiKeys = served
         if request.version >= 3 { tellFeatures(in: &response, core.metadata) }

@@ -14,6 +14,9 @@ final class FetchSessions: Sendable {
     /// client begins anew.
     private static let partitionsMax = 500_000
 
+    /// No topic has a longer name. A fetch that names one gets no session, which would keep the name.
+    private static let topicBytesMax = 249
+
     private struct State {
         var sessions: [Int32: FetchSession] = [:]
         var partitionCount = 0
@@ -38,7 +41,8 @@ final class FetchSessions: Sendable {
 
     /// Makes a session; nil if there is no room.
     func open(_ targets: [FetchTarget], usesTopicIDs: Bool, at now: Instant) -> FetchSession? {
-        state.withLock { state in
+        guard targets.allSatisfy({ $0.key.topic.utf8.count <= Self.topicBytesMax }) else { return nil }
+        return state.withLock { state in
             if state.sessions.count >= sessionsMax || state.partitionCount + targets.count > Self.partitionsMax {
                 let idlest = state.sessions.values.min { ($0.lastUsed, $0.id) < ($1.lastUsed, $1.id) }
                 guard let idlest, now - idlest.lastUsed >= Self.idleMax else { return nil }
@@ -66,7 +70,8 @@ final class FetchSessions: Sendable {
             session.lastUsed = now
             // A session of nothing ends.
             state.set(session.id, session.partitions.isEmpty ? nil : session)
-            guard state.partitionCount <= Self.partitionsMax else {
+            guard state.partitionCount <= Self.partitionsMax, message.topics.allSatisfy({ $0.topic.utf8.count <= Self.topicBytesMax })
+            else {
                 state.set(session.id, nil)
                 return .failure(.fetchSessionIdNotFound)
             }

@@ -20,6 +20,10 @@ final class GroupSession {
         var member: Member
     }
 
+    /// Bytes of the group id and the member id of a member that is remembered. One with longer names keeps its whole session timeout when
+    /// the connection closes.
+    static let memberBytesMax = 2048
+
     private(set) var client: GroupClient
     private var software: ClientSoftware?
     /// Those spoken for, the latest last; bounded.
@@ -32,6 +36,9 @@ final class GroupSession {
             connection: connection.id, clientID: clientID ?? "", host: "/" + Self.address(connection.remote),
             isProven: ProvenClients.contain(software, clientID: clientID))
     }
+
+    /// A connection's principal does not change once it has sent a group request.
+    func charge(to user: String) { client.user = user }
 
     func note(clientID: String?, _ software: ClientSoftware?) {
         guard client.clientID != clientID ?? "" || self.software != software else { return }
@@ -63,6 +70,9 @@ final class GroupSession {
 }
 
 extension Request {
+    /// Who is charged for what a coordinator keeps for this request. Unauthenticated clients are told apart by their address.
+    var memoryOwner: String { context.principal == .anonymous ? "\(context.principal) at \(connection.address)" : "\(context.principal)" }
+
     /// The connection's, made when it is first asked for.
     var groupSession: GroupSession {
         if let session = connection.groupSession {
@@ -70,6 +80,7 @@ extension Request {
             return session
         }
         let session = GroupSession(connection, clientID: clientID)
+        session.charge(to: memoryOwner)
         connection.groupSession = session
         return session
     }
@@ -78,7 +89,7 @@ extension Request {
     func groupClient(for member: String, of group: String, on core: GatewayCore) -> GroupClient {
         let session = groupSession
         // Offsets are also committed by who is no member; only a join without an id stands for one to be.
-        if !member.isEmpty || apiKey == .joinGroup {
+        if !member.isEmpty || apiKey == .joinGroup, group.utf8.count + member.utf8.count <= GroupSession.memberBytesMax {
             if session.members.isEmpty { core.disconnects.speaking += 1 }
             session.spoke(for: member, of: group, max: core.shared.limits.groups.membersPerConnectionMax)
         }

@@ -55,7 +55,11 @@ enum CreateDelegationTokenHandler: RequestHandler {
             } done: { result in
                 switch result {
                 case .failure(let error): refuse(ErrorCode(error))
-                case .success(let refusal?): refuse(ErrorCode(refusal.kind))
+                case .success(let refusal?):
+                    if refusal.kind == .limitExceeded, let reason = refusal.message {
+                        core.shared.limitRejections.note("a delegation token", reason: "\(requester): \(reason)", in: core.environment)
+                    }
+                    refuse(ErrorCode(refusal.kind))
                 case .success(nil):
                     request.respond(
                         response(owner, requester) {

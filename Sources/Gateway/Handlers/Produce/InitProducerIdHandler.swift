@@ -40,8 +40,10 @@ enum InitProducerIdHandler: RequestHandler {
         guard !name.isEmpty else { return fail(request, .invalidRequest) }
         if let refusal = core.metadata.transactionRefusal(core.shared.mutant) { return fail(request, refusal) }
         let expected = message.producerId == -1 ? nil : ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
+        let user = request.memoryOwner
         core.onProducer(of: name, for: request, onFullDisk: false) { transactions, reply, decision in
-            transactions.initialize(name, timeoutMilliseconds: message.transactionTimeoutMs, as: expected, reply: reply, &decision)
+            transactions.initialize(
+                name, timeoutMilliseconds: message.transactionTimeoutMs, as: expected, by: user, reply: reply, &decision)
         } done: { result in
             switch result {
             case .success(.success(let producer)): answer(request, producer)

@@ -45,7 +45,17 @@ extension ConsumerGroups {
             }
             response.topics.append(answer)
         }
-        if !changes.isEmpty { log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision) }
+        let growth = (image.groups[request.groupId]?.offsets ?? OffsetTable()).growth(by: changes)
+        if let growth, !memory.admits(growth, for: request.groupId, by: client) {
+            for topic in response.topics.indices {
+                for place in response.topics[topic].partitions.indices where response.topics[topic].partitions[place].errorCode.isNone {
+                    response.topics[topic].partitions[place].errorCode = .invalidCommitOffsetSize
+                }
+            }
+        } else if !changes.isEmpty {
+            log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
+            if growth != nil { memory.countOffsets(of: request.groupId, in: image) }
+        }
         decision.answer(reply, response)
     }
 

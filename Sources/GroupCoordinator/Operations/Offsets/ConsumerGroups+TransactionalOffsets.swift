@@ -31,7 +31,7 @@ extension ConsumerGroups {
                     groups.commit(request, in: transaction, from: client, reply: reply, &decision)
                 })
         }
-        let refusal = refusal(of: request, in: transaction, from: client, &decision)
+        let refusal = refusal(of: request, in: transaction, from: client, &decision) ?? limitRefusal(of: request, from: client)
         var changes: [GroupRecord.OffsetChange] = []
         var response = TxnOffsetCommitResponse()
         response.topics = request.topics.map { topic in
@@ -55,6 +55,7 @@ extension ConsumerGroups {
         if !changes.isEmpty {
             if mutant == .offsetsCountEarly { log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision) }
             log(.transactionalOffsets(changes, in: transaction, at: decision.wallTime), of: request.groupId, in: &decision)
+            memory.countPendingOffsets(of: request.groupId, in: image)
             let overlapping = image.transactional.overlapping(changes, in: request.groupId)
             if !overlapping.isEmpty, decision.featureLevel >= GroupRecord.offsetOrderLevel {
                 log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
@@ -77,12 +78,31 @@ extension ConsumerGroups {
         return refusal == .rebalanceInProgress ? nil : refusal
     }
 
+    /// Pending offsets need room of their own, and keep it if the transaction commits.
+    private func limitRefusal(of request: TxnOffsetCommitRequest, from client: GroupClient) -> ErrorCode? {
+        if image.groups.count >= limits.groupsMax, image.groups[request.groupId] == nil { return .coordinatorNotAvailable }
+        let growth = request.topics.reduce(GroupFootprint.pendingTableBytes(of: request.groupId)) { sum, topic in
+            topic.partitions.reduce(sum + OffsetTable.topicBytes(topic.name)) { sum, partition in
+                let bytes = isTooLong(partition.committedMetadata) ? 0 : partition.committedMetadata?.utf8.count ?? 0
+                return sum + OffsetTable.offsetBytes + bytes
+            }
+        }
+        return memory.admits(growth, for: request.groupId, by: client) ? nil : .invalidCommitOffsetSize
+    }
+
     /// A transaction has its outcome, of which all groups of the shard are told at once. Told again, it changes nothing.
     public func endTransaction(
         _ transaction: GroupTransaction, commits: Bool, reply: @escaping Reply<Void>, _ decision: inout Decision<GroupRecord>
     ) {
         if !image.transactional.hasEnded(transaction) {
+            let groups = image.transactional.groups(of: transaction.producerID).map { name in
+                let changes = image.transactional.offsets[name]?[transaction.producerID]?.changes ?? []
+                return (name: name, resizes: image.groups[name].map { $0.offsets.growth(by: changes) != nil } ?? true)
+            }
             log(.transactionEnded(transaction, commits: commits, at: decision.wallTime), of: "", in: &decision)
+            for (name, resizes) in groups {
+                if resizes { memory.countOffsets(of: name, in: image) } else { memory.countPendingOffsets(of: name, in: image) }
+            }
         }
         decision.answer(reply, ())
         for early in earlyOffsets.removeValue(forKey: transaction.producerID) ?? [] { early.commit(self, &decision) }

@@ -1,0 +1,24 @@
+public import Environment
+import Synchronization
+
+/// Tells the operator why a limit has rejected requests whose responses have only an error code: in the log, and in the health verdict. Any thread.
+public final class LimitRejections: Sendable {
+    /// How long a rejection stays in the health verdict.
+    private static let reported: Duration = .seconds(60)
+
+    private let log = LogLimiter()
+    private let latest = Mutex<(subject: String, at: Instant)?>(nil)
+
+    /// - Parameters:
+    ///   - subject: what the request was for, such as "a consumer group".
+    ///   - reason: may contain names that clients choose, so it goes only to the log.
+    public func note(_ subject: String, reason: String, in environment: any NodeEnvironment) {
+        latest.withLock { $0 = (subject, environment.clock.now) }
+        log.log(.warning, "rejected a request for \(subject): \(reason)", in: environment)
+    }
+
+    /// The subject of the latest rejection, if that was recent.
+    func recent(at now: Instant) -> String? {
+        latest.withLock { $0 }.flatMap { now - $0.at < Self.reported ? $0.subject : nil }
+    }
+}
