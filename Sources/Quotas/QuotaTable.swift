@@ -24,17 +24,14 @@ public struct QuotaTable: Sendable {
     /// What counts for a client: the first that is set, a user's before those of client ids, names before defaults, as in Kafka.
     public func limit(_ quota: Quota, user: Name, clientID: Name) -> QuotaLimit? {
         let (user, clientID) = (QuotaEntity.Part.named(user), QuotaEntity.Part.named(clientID))
-        for owner in [user, .default] {
-            for program in [clientID, .default] {
-                if let value = values[QuotaEntity(user: owner, clientID: program)]?[quota] {
-                    return QuotaLimit(quota, value, of: QuotaEntity(user: user, clientID: clientID))
-                }
-            }
-            if let value = values[QuotaEntity(user: owner)]?[quota] { return QuotaLimit(quota, value, of: QuotaEntity(user: user)) }
+        func find(_ source: QuotaEntity) -> QuotaLimit? {
+            guard let value = values[source]?[quota] else { return nil }
+            let payer = QuotaEntity(user: source.user == nil ? nil : user, clientID: source.clientID == nil ? nil : clientID)
+            return QuotaLimit(quota, value, of: payer, setFor: source)
         }
-        for program in [clientID, .default] {
-            if let value = values[QuotaEntity(clientID: program)]?[quota] {
-                return QuotaLimit(quota, value, of: QuotaEntity(clientID: clientID))
+        for owner in [user, .default, nil] as [QuotaEntity.Part?] {
+            for program in [clientID, .default, nil] as [QuotaEntity.Part?] where owner != nil || program != nil {
+                if let limit = find(QuotaEntity(user: owner, clientID: program)) { return limit }
             }
         }
         return nil
@@ -44,7 +41,8 @@ public struct QuotaTable: Sendable {
     public func limit(_ quota: Quota, address: Name) -> QuotaLimit? {
         let address = QuotaEntity.Part.named(address)
         for part in [address, .default] {
-            if let value = values[QuotaEntity(address: part)]?[quota] { return QuotaLimit(quota, value, of: QuotaEntity(address: address)) }
+            let source = QuotaEntity(address: part)
+            if let value = values[source]?[quota] { return QuotaLimit(quota, value, of: QuotaEntity(address: address), setFor: source) }
         }
         return nil
     }

@@ -51,6 +51,37 @@ struct QuotaMeterTests {
         #expect(meter.rests.map(\.time) == [.seconds(4)] && meter.rests.first?.entity.user == .named(Name("alice")))
     }
 
+    @Test func aRaisedQuotaShortensTheDebtAndALoweredOneDoesNotLengthenIt() {
+        let meter = QuotaMeter()
+        #expect(meter.charge(501_000, to: Self.limit(100), at: .origin) == .seconds(5000))
+        #expect(meter.owed(to: Self.limit(100_000), at: .origin) == .seconds(5))
+        #expect(meter.owed(to: Self.limit(1), at: .origin) == .seconds(5))
+    }
+
+    @Test func removingAQuotaCancelsOnlyItsDebts() throws {
+        let (meter, alice, others) = (QuotaMeter(), QuotaEntity(user: .named(Name("alice"))), QuotaEntity(user: .default))
+        var table = QuotaTable()
+        (table[alice], table[others]) = ([.producedBytes: 100], [.producedBytes: 100])
+        let limits = ["alice", "bob"].compactMap { table.limit(.producedBytes, user: Name($0), clientID: Name("c")) }
+        for limit in limits { _ = meter.charge(2000, to: limit, at: .origin) }
+        table[alice] = [:]
+        meter.adopt(table, version: 1, at: .origin)
+        #expect(limits.map { meter.owed(to: $0, at: .origin) } == [.zero, .seconds(10)])
+    }
+
+    @Test func aFullMeterStillThrottlesAndKeepsUsersApart() throws {
+        let meter = QuotaMeter(accountsMax: 10)
+        var table = QuotaTable()
+        table[QuotaEntity(user: .default, clientID: .default)] = [.producedBytes: 100]
+        func charge(_ amount: Double, _ user: String, _ clientID: String) throws -> Duration {
+            meter.charge(amount, to: try #require(table.limit(.producedBytes, user: Name(user), clientID: Name(clientID))), at: .origin)
+        }
+        for number in 0..<100 { #expect(try charge(2000, "mallory", "\(number)" + String(repeating: "x", count: 30_000)) > .zero) }
+        #expect(meter.payerCount == 11)
+        #expect(meter.rests.allSatisfy { $0.entity.clientID?.name?.text.utf8.count ?? 0 <= 256 })
+        #expect(try charge(10, "alice", "c") == .zero)
+    }
+
     /// Names are the clients': a node must not remember all of them.
     @Test func whoHasSavedAllIsForgotten() {
         let meter = QuotaMeter()

@@ -3,6 +3,7 @@ public import ClusterMetadata
 public import Environment
 public import GroupCoordinator
 public import KafkaProtocol
+import Quotas
 public import Replication
 public import Storage
 public import TransactionCoordinator
@@ -55,7 +56,10 @@ public final class GatewayCore {
 
     /// The newest published metadata.
     public var metadata: MetadataImage {
-        if shared.metadata.version != cachedImage.version { cachedImage = shared.metadata.current }
+        if shared.metadata.version != cachedImage.version {
+            cachedImage = shared.metadata.current
+            shared.quotas.adopt(cachedImage.quotas, version: cachedImage.quotasVersion, at: now)
+        }
         return cachedImage
     }
 

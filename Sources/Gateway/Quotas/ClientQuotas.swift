@@ -5,6 +5,8 @@ import Quotas
 struct ClientQuotas {
     let version: UInt64
     let clientID: String
+    /// The connection's last fetch was throttled, so the first one after the throttle time is served.
+    var isNextToFetch = false
     private let limits: [Quota: QuotaLimit]
 
     init(_ table: QuotaTable, version: UInt64, user: String, clientID: String) {

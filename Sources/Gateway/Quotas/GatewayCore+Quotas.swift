@@ -38,52 +38,25 @@ extension GatewayCore {
         guard let limit = request.context.quotas?[.fetchedBytes] else { return true }
         let bytes = answers.reduce(0) { $0 + ($1.records?.count ?? 0) }
         guard bytes > 0 else { return true }
+        let connection = request.connection
+        // Without turns, consumers with small batches would use up the quota before enough is saved for a large batch.
+        if connection.quotas?.isNextToFetch == true, connection.restsUntil == nil {
+            connection.quotas?.isNextToFetch = false
+            _ = shared.quotas.charge(Double(bytes), to: limit, at: now)
+            return true
+        }
         // A batch larger than all that can be saved goes out, too, and is paid for afterwards.
         let needed = min(limit.time(for: Double(bytes)), shared.quotas.saved)
         guard let wait = shared.quotas.take(Double(bytes), of: limit, ifSaved: needed, at: now) else { return true }
+        connection.quotas?.isNextToFetch = true
         throttle(request, for: wait)
         return false
-    }
-
-    /// Notes partitions that a request makes or deletes, whatever its client's quota.
-    func charge(changes: Int, of request: Request) {
-        guard let limit = request.context.quotas?[.partitionChanges] else { return }
-        throttle(request, for: shared.quotas.charge(Double(changes), to: limit, at: now))
-    }
-
-    /// Takes out of a request what is beyond its client's quota of changes to partitions. Clients that do not know the error for it are served, and rest.
-    /// - Parameters:
-    ///   - version: from which on clients know it.
-    ///   - changes: the partitions that an element makes or deletes.
-    ///   - add: tells the client.
-    func withholdChanges<Element, Answer: ResponseMessage>(
-        from list: inout [Element], of request: Request, since version: Int16, changes: (Element) -> Int,
-        add: @escaping (inout Answer, [Element]) -> Void
-    ) {
-        guard let limit = request.context.quotas?[.partitionChanges] else { return }
-        var withheld: [Element] = []
-        list.removeAll { element in
-            let count = max(0, changes(element))
-            guard request.version >= version else {
-                charge(changes: count, of: request)
-                return false
-            }
-            // The last that begins within the quota may end beyond it.
-            guard let wait = shared.quotas.take(Double(count), of: limit, ifSaved: .zero, at: now) else { return false }
-            throttle(request, for: wait)
-            withheld.append(element)
-            return true
-        }
-        if !withheld.isEmpty { request.context.additions.append(AdditionToAnswer<Answer> { add(&$0, withheld) }) }
     }
 
     /// Lets a new connection wait for its turn if its address opens too many.
     /// - Returns: false if so many wait that it is better closed.
     func takeConnection(_ connection: Connection) -> Bool {
-        let quotas = metadata.quotas
-        guard !quotas.isEmpty, let address = QuotaEntity.Part.named(Name(connection.address)).asAddress?.name,
-            let limit = quotas.limit(.connections, address: address)
-        else { return true }
+        guard let limit = connectionRate(of: connection) else { return true }
         guard shared.quotas.take(1, of: limit, ifSaved: .zero - shared.quotas.saved, at: now) == nil else { return false }
         rest(connection, for: shared.quotas.owed(to: limit, at: now))
         return true
@@ -91,6 +64,19 @@ extension GatewayCore {
 
     /// For the time that requests take, one second at most, as in Kafka.
     private static let restForTimeMax = Duration.seconds(1)
+
+    /// The longest throttle time in a response. The Java client sends nothing for the reported time, even after it reconnects, so it would not
+    /// notice a raised quota. The connection itself stays throttled for the whole time.
+    private static let reportedThrottleMax = Duration.seconds(30)
+
+    /// How often a throttled connection is checked for changed quotas.
+    private static let restCheckInterval = Duration.seconds(1)
+
+    private func connectionRate(of connection: Connection) -> QuotaLimit? {
+        let quotas = metadata.quotas
+        guard !quotas.isEmpty, let address = QuotaEntity.Part.named(Name(connection.address)).asAddress?.name else { return nil }
+        return quotas.limit(.connections, address: address)
+    }
 
     private func quotas(of request: Request) -> ClientQuotas? {
         let (metadata, connection) = (metadata, request.connection)
@@ -107,26 +93,39 @@ extension GatewayCore {
         return quotas.isEmpty ? nil : quotas
     }
 
-    private func throttle(_ request: Request, for rest: Duration) {
+    /// Reports a throttle time in the response, and stops reading from the connection.
+    func throttle(_ request: Request, for rest: Duration) {
         guard rest > .zero else { return }
-        request.context.throttle = max(request.context.throttle, rest)
-        self.rest(request.connection, for: rest)
+        request.context.throttle = max(request.context.throttle, min(rest, Self.reportedThrottleMax))
+        self.rest(request.connection, for: rest, version: request.context.quotas?.version)
     }
 
-    private func rest(_ connection: Connection, for rest: Duration) {
+    /// - Parameter version: of the quotas that the time was computed by; nil: the current ones.
+    private func rest(_ connection: Connection, for rest: Duration, version: UInt64? = nil) {
         guard rest > .zero else { return }
         let isResting = connection.restsUntil != nil
         connection.rest(until: now + rest)
-        if !isResting { awaitRest(of: connection) }
+        if !isResting { awaitRest(of: connection, version: version ?? metadata.quotasVersion) }
     }
 
-    /// Looks every minute at the latest: a rest may be long, and its connection gone.
-    private func awaitRest(of connection: Connection) {
+    private func awaitRest(of connection: Connection, version: UInt64) {
         guard let end = connection.restsUntil else { return }
-        _ = setTimer(at: min(end, now + .seconds(60))) { [weak connection, unowned self] in
+        _ = setTimer(at: min(end, now + Self.restCheckInterval)) { [weak connection, unowned self] in
             guard let connection, connection.isOpen else { return }
+            let current = metadata.quotasVersion
+            if current != version { connection.shortenRest(to: now + debt(of: connection)) }
             connection.endRest(at: now)
-            awaitRest(of: connection)
+            awaitRest(of: connection, version: current)
+        }
+    }
+
+    /// The longest time that the connection's client owes by the current quotas.
+    private func debt(of connection: Connection) -> Duration {
+        let (table, user, clientID) = (metadata.quotas, Name(connection.principal.name), Name(connection.latestClientID ?? ""))
+        return Quota.allCases.reduce(.zero) { longest, quota in
+            let limit = quota == .connections ? connectionRate(of: connection) : table.limit(quota, user: user, clientID: clientID)
+            let owed = limit.map { shared.quotas.owed(to: $0, at: now) } ?? .zero
+            return max(longest, quota == .requestTime ? min(owed, Self.restForTimeMax) : owed)
         }
     }
 }

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import KafkaRecords
 import NIOCore
 import Quotas
 import Testing
@@ -62,20 +63,52 @@ import Testing
         #expect(try fixture.answers(client.output, version: 11).map(\.recordBytes) == [[0: 170]])
     }
 
-    @Test func whoChangesTooManyPartitionsIsRefusedOrRests() throws {
-        let fixture = Self.fixture([.partitionChanges: 1])
-        func create(_ count: Int32, version: Int16) throws -> CreateTopicsResponse {
-            let request = CreateTopicsRequest.with {
-                $0.topics = [.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("new", count, 1) }]
+    @Test func consumersWithLargeAndSmallBatchesShareOneQuota() throws {
+        let fixture = Self.fixture([.fetchedBytes: 2000])
+        var builder = RecordBatchBuilder()
+        try builder.append(key: nil, value: ByteBuffer(repeating: 0x78, count: 9000), timestamp: 1000)
+        try fixture.put(try builder.finish(), in: 0)
+        try fixture.put(GatewayFixture.batch(at: 0), in: 1)
+        let clients = [fixture.connect(), fixture.connect()]
+        var (bytes, isWaiting) = ([0, 0], [false, false])
+        // Each reads its partition's batch again as soon as it has a response, for 100 s.
+        for _ in 0..<500 {
+            for index in [1, 0] {
+                while true {
+                    if !isWaiting[index] {
+                        try fixture.send(GatewayFixture.fetch([Int32(index): 0]), version: 11, on: clients[index].connection)
+                    }
+                    let response = try fixture.nextAnswer(clients[index].output, version: 11, as: FetchResponse.self)
+                    isWaiting[index] = response == nil
+                    guard let response else { break }
+                    bytes[index] += response.recordBytes[Int32(index)] ?? 0
+                }
             }
-            return try #require(try fixture.ask(request, version: version, on: fixture.connect(), as: CreateTopicsResponse.self))
+            fixture.advance(by: .milliseconds(200))
         }
-        // There is no controller here: what is let through fails otherwise.
-        #expect(try create(12, version: 7).topics.map(\.errorCode) != [.throttlingQuotaExceeded])
-        let refused = try create(1, version: 7)
-        #expect(refused.topics.map(\.errorCode) == [.throttlingQuotaExceeded] && refused.throttleTimeMs == 2000)
-        let served = try create(1, version: 5)
-        #expect(served.topics.map(\.errorCode) != [.throttlingQuotaExceeded] && served.throttleTimeMs == 3000)
+        #expect(bytes.allSatisfy { $0 > 60_000 }, "\(bytes)")
+        #expect((200_000...235_000).contains(bytes[0] + bytes[1]), "\(bytes)")
+    }
+
+    @Test(arguments: [100_000_000, nil] as [Double?]) func aRaisedOrRemovedQuotaReleasesThrottledConnections(rate: Double?) throws {
+        let fixture = Self.fixture([.producedBytes: 100])
+        func change(_ entity: QuotaEntity, to rate: Double?) {
+            var image = fixture.shared.metadata.current
+            image.replay(.setQuotas(entity, [.producedBytes: rate]))
+            fixture.shared.metadata.publish(image)
+        }
+        let client = fixture.connect()
+        let first = try fixture.ask(Self.produce(bytes: 500_000), version: 9, on: client, as: ProduceResponse.self)
+        #expect(first?.throttleTimeMs == 30_000, "the client must come back to notice a change")
+        try fixture.send(Self.produce(bytes: 10), version: 9, on: client.connection)
+        change(QuotaEntity(clientID: .named(Name("another"))), to: 100_000_000)
+        fixture.advance(by: .seconds(100))
+        #expect(try fixture.answers(client.output, version: 9, as: ProduceResponse.self).isEmpty)
+        change(Self.tester, to: rate)
+        fixture.advance(by: .seconds(1))
+        fixture.advance(by: .milliseconds(10))
+        #expect(try fixture.answers(client.output, version: 9, as: ProduceResponse.self).map(\.throttleTimeMs) == [0])
+        #expect(try fixture.ask(Self.produce(bytes: 10), version: 9, on: fixture.connect(), as: ProduceResponse.self)?.throttleTimeMs == 0)
     }
 
     @Test func tooManyConnectionsOfAnAddressWaitForTheirTurn() throws {

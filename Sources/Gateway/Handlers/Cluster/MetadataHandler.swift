@@ -41,7 +41,6 @@ enum MetadataHandler: RequestHandler {
             asked.removeAll { $0.topicId.isZero && refused.contains($0.name ?? "") }
         }
         if !withheld.isEmpty { request.context.additions.append(AdditionToAnswer { add(withheld, to: &$0) }) }
-        if makesTopics { core.charge(changes: missing.count * core.defaultPartitions, of: request) }
         let shown = asked
         guard makesTopics, !missing.isEmpty else {
             // Others may be making them just now, or electing.
@@ -49,7 +48,7 @@ enum MetadataHandler: RequestHandler {
                 respond(shown, failures: [:], message, request, core)
             }
         }
-        core.autoCreate(missing) { failures in respond(shown, failures: failures, message, request, core) }
+        core.autoCreate(missing, for: request) { failures in respond(shown, failures: failures, message, request, core) }
     }
 
     private static func add(_ withheld: [MetadataRequest.MetadataRequestTopic], to response: inout MetadataResponse) {

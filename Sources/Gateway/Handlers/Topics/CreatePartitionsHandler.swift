@@ -18,24 +18,23 @@ enum CreatePartitionsHandler: RequestHandler {
     }
 
     static func handle(_ message: CreatePartitionsRequest, _ request: Request, on core: GatewayCore) {
-        var message = message
-        core.withholdChanges(from: &message.topics, of: request, since: 3) { topic in
-            Int(topic.count) - (core.metadata.topics[topic.name]?.partitions.count ?? Int(topic.count))
-        } add: { (answer: inout CreatePartitionsResponse, withheld) in
-            answer.results += withheld.map { result($0.name, .throttlingQuotaExceeded, nil) }
-        }
         guard request.context.take(work: message.topics.count) else {
             return request.respond(
                 CreatePartitionsResponse.with { $0.results = message.topics.map { Self.result($0.name, .policyViolation, nil) } })
         }
         let times = Dictionary(message.topics.map { ($0.name, 1) }, uniquingKeysWith: +)
         let repeated = times.filter { $0.value > 1 }.keys.sorted()
-        let wanted = message.topics.filter { times[$0.name] == 1 }.map { topic in
+        var wanted = message.topics.filter { times[$0.name] == 1 }.map { topic in
             PartitionIncrease(
                 topic: topic.name, count: topic.count, assignments: topic.assignments.map { $0.map { $0.brokerIds.map { NodeID($0) } } })
         }
         let (limits, validateOnly) = (core.shared.limits.metadata, message.validateOnly)
-        core.onController({ image in image.createPartitions(wanted, limits: limits, validateOnly: validateOnly) }) { result in
+        let charge = MutationCharge(request, on: core, strictSince: 3, validateOnly: validateOnly)
+        let throttled = charge.reserve(&wanted) { core.metadata.partitionsCreated(by: $0, limits: limits) }
+        core.onController { [wanted] image in
+            image.createPartitions(wanted, limits: limits, validateOnly: validateOnly)
+        } done: { [wanted] result in
+            charge.settle(result) { $0.count }
             var response = CreatePartitionsResponse()
             var groups: [GroupID] = []
             switch result {
@@ -54,6 +53,7 @@ enum CreatePartitionsHandler: RequestHandler {
             response.results += repeated.map {
                 Self.result($0, .invalidRequest, "Duplicate topic name: the request names '\($0)' more than once")
             }
+            response.results += throttled.map { Self.result($0.topic, .throttlingQuotaExceeded, nil) }
             guard !validateOnly else { return request.respond(response) }
             core.whenLed(groups, within: core.leaderWait(message.timeoutMs)) { request.respond(response) }
         }

@@ -23,23 +23,22 @@ enum CreateTopicsHandler: RequestHandler {
     }
 
     static func handle(_ message: CreateTopicsRequest, _ request: Request, on core: GatewayCore) {
-        var message = message
-        core.withholdChanges(from: &message.topics, of: request, since: 6) { topic in
-            guard topic.assignments.isEmpty else { return topic.assignments.count }
-            return topic.numPartitions < 0 ? core.defaultPartitions : Int(topic.numPartitions)
-        } add: { (answer: inout CreateTopicsResponse, withheld) in
-            answer.topics += withheld.map { failure($0.name, .throttlingQuotaExceeded, nil) }
-        }
         let names = message.topics.map(\.name)
         // Each is as much work as ten that are only looked up.
         guard request.context.take(work: 10 * names.count) else {
             return request.respond(CreateTopicsResponse.with { $0.topics = names.map { failure($0, .policyViolation, nil) } })
         }
         let counts = Dictionary(names.map { ($0, 1) }, uniquingKeysWith: +)
-        let wanted = message.topics.filter { counts[$0.name] == 1 }.map { NewTopic($0, id: core.newTopicID()) }
+        var wanted = message.topics.filter { counts[$0.name] == 1 }.map { NewTopic($0, id: core.newTopicID()) }
         let repeated = Set(names.filter { counts[$0] != 1 }).sorted()
         let (validateOnly, access) = (message.validateOnly, core.access(of: request))
-        core.createTopics(wanted, validateOnly: validateOnly) { result in
+        let charge = MutationCharge(request, on: core, strictSince: 6, validateOnly: validateOnly)
+        let defaults = core.topicDefaults
+        let throttled = charge.reserve(&wanted) {
+            core.metadata.partitionsCreated(by: $0, defaults: defaults, limits: core.shared.limits.metadata)
+        }
+        core.createTopics(wanted, validateOnly: validateOnly) { [wanted] result in
+            charge.settle(result) { $0.partitions.count }
             var response = CreateTopicsResponse()
             var groups: [GroupID] = []
             switch result {
@@ -59,6 +58,7 @@ enum CreateTopicsHandler: RequestHandler {
             response.topics += repeated.map {
                 failure($0, .invalidRequest, "Duplicate topic name: the request names '\($0)' more than once")
             }
+            response.topics += throttled.map { failure($0.name, .throttlingQuotaExceeded, nil) }
             guard !validateOnly else { return request.respond(response) }
             core.whenLed(groups, within: core.leaderWait(message.timeoutMs)) { request.respond(response) }
         }

@@ -38,7 +38,7 @@ enum DeleteTopicsHandler: RequestHandler {
     }
 
     static func handle(_ message: DeleteTopicsRequest, _ request: Request, on core: GatewayCore) {
-        var asked =
+        let asked =
             request.version >= 6
             ? message.topics
             : message.topicNames.map { name in
@@ -49,17 +49,17 @@ enum DeleteTopicsHandler: RequestHandler {
             let code: ErrorCode = request.version >= 3 ? .topicDeletionDisabled : .invalidRequest
             return respond(asked.map { failure($0, OperationError(.deletionDisabled), code) }, request)
         }
-        core.withholdChanges(from: &asked, of: request, since: 5) { topic in
-            let record = topic.name.map { core.metadata.topics[$0] } ?? core.metadata.topic(id: topic.topicId)
-            return record?.partitions.count ?? 0
-        } add: { (answer: inout DeleteTopicsResponse, withheld) in
-            answer.responses += withheld.map { failure($0, OperationError(.limitExceeded), .throttlingQuotaExceeded) }
-        }
         guard request.context.take(work: asked.count) else {
             return respond(asked.map { failure($0, OperationError(.limitExceeded), .policyViolation) }, request)
         }
-        let (selectors, refused) = select(asked, in: core.metadata)
-        core.onController({ image in image.deleteTopics(selectors) }) { result in
+        var (selectors, refused) = select(asked, in: core.metadata)
+        let charge = MutationCharge(request, on: core, strictSince: 5)
+        let throttled = charge.reserve(&selectors) { core.metadata.topic($0)?.partitions.count ?? 0 }
+        refused += throttled.map { failure($0, nil, .throttlingQuotaExceeded) }
+        core.onController { [selectors] image in
+            image.deleteTopics(selectors)
+        } done: { [selectors, refused] result in
+            charge.settle(result) { $0.partitions.count }
             switch result {
             case .failure(let error): respond(selectors.map { failure($0, nil, ErrorCode(error)) } + refused, request)
             case .success(let outcomes):

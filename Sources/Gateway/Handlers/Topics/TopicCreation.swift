@@ -17,8 +17,10 @@ extension GatewayCore {
             }, done: done)
     }
 
-    /// Of topics that do not say how many they want.
-    var defaultPartitions: Int { Int(metadata.topicDefaults(node: shared.node, staticConfigs: shared.staticConfigs).partitions) }
+    /// What a new topic gets if it specifies nothing.
+    var topicDefaults: TopicDefaults {
+        metadata.topicDefaults(node: shared.node, staticConfigs: shared.staticConfigs, hasArchive: environment.archive != nil)
+    }
 
     /// It tells since when there is the topic: offsets that were committed before belong to an earlier one of the name.
     func newTopicID() -> KafkaUUID {
@@ -33,22 +35,26 @@ extension GatewayCore {
     /// wait was long enough. Those that cannot be made stay unknown; `done` gets why.
     ///
     /// Of many that ask at once the controller lets the first make the topic; the others find it there.
-    func autoCreate(_ names: [String], done: @escaping ([String: OperationError]) -> Void) {
+    func autoCreate(_ names: [String], for request: Request, done: @escaping ([String: OperationError]) -> Void) {
         let wanted = names.map { NewTopic(name: $0, id: newTopicID()) }
+        let charge = MutationCharge(request, on: self, strictSince: .max)
         createTopics(wanted) { [weak self] result in
             guard let self else { return }
+            charge.settle(result) { $0.partitions.count }
             var failures: [String: OperationError] = [:]
             var made: [String] = []
             switch result {
             case .failure(let error):
-                environment.log(.warning, "topics \(names.joined(separator: ", ")) could not be created: \(error)")
+                shared.autoCreationLog.log(
+                    .warning, "topics \(names.joined(separator: ", ")) could not be created: \(error)", in: environment)
             case .success(let outcomes):
                 for (topic, outcome) in zip(wanted, outcomes) {
                     switch outcome {
                     case .success: made.append(topic.name)
                     case .failure(let error) where error.kind == .topicExists: made.append(topic.name)
                     case .failure(let error):
-                        environment.log(.warning, "topic \(topic.name) could not be created: \(error.message ?? "\(error.kind)")")
+                        shared.autoCreationLog.log(
+                            .warning, "topic \(topic.name) could not be created: \(error.message ?? "\(error.kind)")", in: environment)
                         failures[topic.name] = error
                     }
                 }
