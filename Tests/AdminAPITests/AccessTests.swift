@@ -29,6 +29,19 @@ import Testing
         #expect(!admits(AdminAccess(takesCertificates: true), "Bearer secret"))
     }
 
+    @Test func onlyNamesThatNoWebSiteCanHaveAreAccepted() {
+        let (local, open) = (AdminHosts(names: ["B1.example.com"], metricsAreOpen: false), AdminHosts(names: [], metricsAreOpen: true))
+        let known = [
+            "", "localhost", "martlet-1", "10.0.0.1", "::1", "::ffff:10.0.0.1", "b1.example.com.", "m-0.m.kafka.svc.cluster.local",
+        ]
+        for host in known + ["m.kafka.svc", "host.docker.internal"] { #expect(local.admits(host, to: .status), "\(host)") }
+        for host in ["other.test", "localhost.other.test", "10.0.0.1.other.test", "b1.example.com.other.test", "other.test."] {
+            let pages: [AdminPage?] = [.live, .ready, .metrics, .status, .connections, .logLevel, nil]
+            #expect(pages.filter { local.admits(host, to: $0) } == [.live, .ready], "\(host)")
+            #expect(pages.filter { open.admits(host, to: $0) } == [.live, .ready, .metrics], "\(host)")
+        }
+    }
+
     @Test func onlyHealthIsForEverybody() async throws {
         let node = try TestNode(access: AdminAccess(token: { "secret" }))
         #expect(await node.ask("/live").status == 200)

@@ -98,7 +98,6 @@ import Testing
     @Test func whoBringsNoWholeRequestOrTakesNoAnswerIsClosed() async throws {
         try await withServer {
             $0.limits.idleMax = .seconds(1)
-            $0.limits.connectionsMax = 1
         } _: { port in
             let silent = try await RawClient.connect(port)
             #expect(try await silent.receivedToTheEnd() == "")
@@ -110,31 +109,32 @@ import Testing
             let count = 50_000
             do {
                 try await deaf.send(String(repeating: "GET /nothing HTTP/1.1\r\n\r\n", count: count))
-                // Only one at a time is served, so the first must have been closed, however slow the machine is.
-                let next = try await RawClient.connect(port)
-                try await next.send("GET /live HTTP/1.1\r\n\r\n")
-                _ = try await next.received("starting")
-                try await next.close()
-                try await deaf.read()
+                // It never reads. The node closes with requests unread, which resets the connection.
             } catch is ChannelError {
-                // It was closed while it sent, or before it read.
+                // It was closed while it sent.
             }
             #expect(try await deaf.receivedToTheEnd().ranges(of: "HTTP/1.1 404").count < count)
         }
     }
 
-    @Test func connectionsBeyondTheLimitWaitForOthersToEnd() async throws {
+    @Test(arguments: ["", "GET /live HT", "GET /live HTTP/1.1\r\n\r\n", "PUT /log-level HTTP/1.1\r\nContent-Length: 9\r\n\r\nd"])
+    func idleAndSlowConnectionsGiveWayToProbes(sent: String) async throws {
         try await withServer {
-            $0.limits.connectionsMax = 1
+            $0.limits.connectionsMax = 3
+            $0.limits.idleMax = .seconds(3600)
         } _: { port in
-            let first = try await RawClient.connect(port)
-            try await first.send("GET /live HTTP/1.1\r\n\r\n")
-            _ = try await first.received("starting")
-            let second = try await RawClient.connect(port)
-            try await second.send("GET /live HTTP/1.1\r\n\r\n")
-            try await first.close()
-            _ = try await second.received("starting")
-            try await second.close()
+            var idle: [RawClient] = []
+            for _ in 0..<3 {
+                let client = try await RawClient.connect(port)
+                if !sent.isEmpty { try await client.send(sent) }
+                if sent.hasSuffix("\n") { _ = try await client.received("starting") }
+                idle.append(client)
+            }
+            let probe = try await RawClient.connect(port)
+            try await probe.send("GET /live HTTP/1.1\r\n\r\nGET /ready HTTP/1.1\r\n\r\n")
+            #expect(try await probe.received("not ready").hasPrefix("HTTP/1.1 200"))
+            _ = try await idle[0].receivedToTheEnd()
+            #expect(idle[1].isOpen && idle[2].isOpen)
         }
     }
 

@@ -87,11 +87,9 @@ extension ConsoleRequest {
             guard let value = String(pair.dropFirst(key.count + 1)).replacing("+", with: " ").removingPercentEncoding else { return nil }
             if !value.isEmpty { query[String(key)] = value }
         }
-        let dialled = request.headers.first(name: "Host") ?? ""
-        let host = dialled.hasPrefix("[") ? dialled.dropFirst().prefix { $0 != "]" } : dialled.prefix { $0 != ":" }
         self.init(
             name: name, query: query, body: request.method == .POST ? request.body : nil, wantsEvents: request.accepts("text/event-stream"),
-            host: host.lowercased(), authorization: request.authorization, session: request.headers.first(name: "Martlet-Session"),
+            host: request.host, authorization: request.authorization, session: request.headers.first(name: "Martlet-Session"),
             hasCertificate: request.hasCertificate)
     }
 }

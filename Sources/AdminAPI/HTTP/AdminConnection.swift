@@ -99,6 +99,7 @@ final class AdminConnection: ChannelDuplexHandler {
     private func answerNext(_ context: ChannelHandlerContext) {
         guard !isAnswering, !isEnding, let next = waiting.popFirst() else { return }
         isAnswering = true
+        desk.slots.value.note(.working, of: context.channel)
         deadline?.cancel()
         switch next {
         case .request(let request, let head):
@@ -116,6 +117,7 @@ final class AdminConnection: ChannelDuplexHandler {
     private func send(_ response: AdminResponse, to request: HTTPRequestHead, _ context: ChannelHandlerContext) {
         consoleAnswer = nil
         guard context.channel.isActive else { return }
+        desk.slots.value.note(.waiting, of: context.channel)
         // Whoever does not take an answer is closed, too.
         close(context, in: desk.limits.idleMax)
         var head = HTTPResponseHead(version: request.version, status: response.status, headers: response.headers)
@@ -140,6 +142,7 @@ final class AdminConnection: ChannelDuplexHandler {
             return send(.text(.serviceUnavailable, cause), to: request, context)
         }
         desk.streams.value += 1
+        desk.slots.value.note(.streaming, of: context.channel)
         context.channel.closeFuture.whenComplete { [desk] _ in desk.streams.value -= 1 }
         isEnding = true
         var head = head

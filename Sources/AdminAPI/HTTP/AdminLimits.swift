@@ -1,6 +1,6 @@
 /// Limits of the admin HTTP.
 public struct AdminLimits: Sendable {
-    /// Connections at a time. At the limit new ones wait until others end.
+    /// Connections at a time. At the limit a new one displaces the least active one.
     public var connectionsMax = 64
     /// Bytes of a request's target, and of each of its headers. A longer one is answered with 400, and the connection closed.
     public var headerBytesMax = 8 << 10

@@ -1,37 +1,34 @@
 import NIOCore
 
-/// Accepts admin connections up to a limit: at it new ones wait until others end. Confined to the listener's loop, on which the connections live, too.
-final class AdminListener: ChannelDuplexHandler {
+/// Accepts every admin connection, so that probes always get through. At the limit it closes another one (``AdminSlots/evict()``). Confined to
+/// the listener's loop, on which the connections live, too.
+final class AdminListener: ChannelInboundHandler {
     typealias InboundIn = any Channel
     typealias InboundOut = any Channel
-    typealias OutboundIn = Never
 
     private let connectionsMax: Int
-    private var connections: [ObjectIdentifier: any Channel] = [:]
-    private var isReadHeldBack = false
+    private let slots: NIOLoopBoundBox<AdminSlots>
 
-    init(connectionsMax: Int) { self.connectionsMax = connectionsMax }
-
-    func read(context: ChannelHandlerContext) {
-        if connections.count < connectionsMax { context.read() } else { isReadHeldBack = true }
+    init(connectionsMax: Int, slots: NIOLoopBoundBox<AdminSlots>) {
+        self.connectionsMax = connectionsMax
+        self.slots = slots
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let connection = unwrapInboundIn(data)
-        connections[ObjectIdentifier(connection)] = connection
-        connection.closeFuture.assumeIsolated().whenComplete { _ in
-            self.connections[ObjectIdentifier(connection)] = nil
-            guard self.isReadHeldBack else { return }
-            self.isReadHeldBack = false
-            context.read()
+        if slots.value.count >= connectionsMax, let evicted = slots.value.evict() {
+            evicted.pipeline.fireUserInboundEventTriggered(AdminEviction.Event())
         }
+        slots.value.add(connection)
+        connection.closeFuture.whenComplete { [slots] _ in slots.value.remove(connection) }
         context.fireChannelRead(data)
     }
 
     /// Closes the connections: those that are being answered after their answer.
     /// - Returns: kept when all are closed.
     func closeConnections(on loop: any EventLoop) -> EventLoopFuture<Void> {
-        for connection in connections.values { connection.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent()) }
-        return .andAllComplete(connections.values.map(\.closeFuture), on: loop)
+        let connections = slots.value.channels
+        for connection in connections { connection.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent()) }
+        return .andAllComplete(connections.map(\.closeFuture), on: loop)
     }
 }

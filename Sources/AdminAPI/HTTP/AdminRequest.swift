@@ -18,6 +18,12 @@ struct AdminRequest: Sendable {
 
     var isForConsole: Bool { path.hasPrefix(AdminPage.console) }
 
+    /// The name in the Host header, in lower case, without port and brackets.
+    var host: String {
+        let dialled = headers.first(name: "Host") ?? ""
+        return (dialled.hasPrefix("[") ? dialled.dropFirst().prefix { $0 != "]" } : dialled.prefix { $0 != ":" }).lowercased()
+    }
+
     init(_ method: HTTPMethod, _ target: String, isLocal: Bool, hasCertificate: Bool = false) {
         self.method = method
         self.isLocal = isLocal

@@ -19,6 +19,8 @@ public final class AdminServer: Sendable {
         /// Changed by PUT /log-level.
         public var logLevel: LogThreshold
         public var access = AdminAccess()
+        /// Nil: requests may name any host.
+        public var hosts: AdminHosts?
         /// Makes what puts TLS on connections, given the loops that they live on; nil: nothing does.
         public var secure: (@Sendable (any EventLoopGroup) throws -> Secure)?
         /// Nil: the web console is switched off.
@@ -64,11 +66,11 @@ public final class AdminServer: Sendable {
         let loop = threads.next()
         let desk = AdminDesk(configuration, loop: loop)
         let listener = try await loop.submit {
-            NIOLoopBound(AdminListener(connectionsMax: configuration.limits.connectionsMax), eventLoop: loop)
+            NIOLoopBound(AdminListener(connectionsMax: configuration.limits.connectionsMax, slots: desk.slots), eventLoop: loop)
         }.get()
         let bootstrap = ServerBootstrap(group: threads)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            // More would come in beyond the limit.
+            // Open connections are read between two accepts, so a burst of new ones does not evict a request that has arrived.
             .serverChannelOption(.maxMessagesPerRead, value: 1)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
@@ -79,6 +81,7 @@ public final class AdminServer: Sendable {
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(AdminEviction())
                     guard let secure else { return try serve(channel, desk, hasCertificate: false) }
                     try secure(channel) { try serve(channel, desk, hasCertificate: $0) }
                 }

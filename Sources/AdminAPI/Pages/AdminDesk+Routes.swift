@@ -26,6 +26,10 @@ extension AdminDesk {
 
     private func respond(to request: AdminRequest, _ page: AdminPage?, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
         if leadsToConsole(request) { return reply(.toConsole) }
+        guard hosts?.admits(request.host, to: page) ?? true else {
+            return reply(
+                .text(.forbidden, "this node is not known as \(request.host): use its address or its advertised name, or set admin.token"))
+        }
         guard page?.isForEverybody == true || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
         else {
             var refusal = AdminResponse.text(

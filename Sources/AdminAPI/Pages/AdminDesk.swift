@@ -28,11 +28,13 @@ final class AdminDesk: Sendable {
     let limits: AdminLimits
     let logLevel: LogThreshold
     let access: AdminAccess
+    let hosts: AdminHosts?
     let reported: MetricRegistry
     let scrapes: NIOLoopBoundBox<Scrapes>
     let console: (any ConsoleBackend)?
     /// How many connections are being sent events.
     let streams: NIOLoopBoundBox<Int>
+    let slots: NIOLoopBoundBox<AdminSlots>
     private let state = Mutex(Stage.starting)
 
     init(_ configuration: AdminServer.Configuration, loop: any EventLoop) {
@@ -40,10 +42,12 @@ final class AdminDesk: Sendable {
         limits = configuration.limits
         logLevel = configuration.logLevel
         access = configuration.access
+        hosts = configuration.hosts
         reported = configuration.reported
         console = configuration.console
         self.loop = loop
         streams = NIOLoopBoundBox.makeBoxSendingValue(0, eventLoop: loop)
+        slots = NIOLoopBoundBox.makeBoxSendingValue(AdminSlots(), eventLoop: loop)
         scrapes = NIOLoopBoundBox.makeBoxSendingValue(Scrapes(), eventLoop: loop)
     }
 

@@ -6,6 +6,8 @@ struct AdminOptions {
     var token: String?
     /// Where the token was read, and may change.
     var tokenFile: String?
+    /// `admin.security=open`
+    var isOpen = false
 }
 
 extension ListenerSettings {
@@ -19,6 +21,7 @@ extension ListenerSettings {
         if let security, security.value.lowercased() != "open" {
             throw ConfigurationError(security, allowed: "open, or unset")
         }
+        options.isOpen = security != nil
         guard let setting = settings[OwnKey.adminListen.rawValue] else { return options }
         let found = try ListenAddress.list(setting, portNeeded: true)
         guard found.count == 1, ["PLAINTEXT", "SSL"].contains(found[0].name ?? "PLAINTEXT") else {

@@ -1,5 +1,6 @@
 import AdminAPI
 import Environment
+import Foundation
 import Platform
 
 extension ServeOptions {
@@ -18,6 +19,11 @@ extension ServeOptions {
             }
         }
         if let tls { configuration.secure = { tls.secure($0) } }
+        if admin.token == nil, admin.tls == nil {
+            let hostName = ProcessInfo.processInfo.hostName
+            let names = [admin.listen.host, hostName] + listeners.map { $0.advertisedAddress(hostName: hostName).address.host }
+            configuration.hosts = AdminHosts(names: names, metricsAreOpen: admin.isOpen)
+        }
         return configuration
     }
 }

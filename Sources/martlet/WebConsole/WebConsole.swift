@@ -48,6 +48,7 @@ actor WebConsole {
         var viewer: Viewer
         /// The admin token that it was begun with: it ends when that is replaced.
         var authorization: String?
+        var validity: LoginValidity
         var end: ContinuousClock.Instant
     }
 
@@ -149,7 +150,11 @@ actor WebConsole {
     }
 
     private func session(of request: ConsoleRequest) -> Session? {
-        guard let id = request.session, let session = sessions[id], session.end > .now else { return nil }
+        guard let node, let id = request.session, let session = sessions[id] else { return nil }
+        guard session.end > .now, session.validity.holds(node.gateway.metadata.current) else {
+            sessions[id] = nil
+            return nil
+        }
         if let token = session.authorization { return access.admits(authorization: token, hasCertificate: false) ? session : nil }
         return access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) ? session : nil
     }
@@ -182,12 +187,13 @@ actor WebConsole {
 
     /// - Returns: the id of the session.
     func logIn(_ credentials: Credentials, _ request: ConsoleRequest) async throws -> String {
-        let door = try serving(request).door
+        let (node, door) = try serving(request)
         let token = access.token == nil ? nil : credentials.token.map { "Bearer \($0)" }
         guard access.admits(authorization: token ?? request.authorization, hasCertificate: token == nil && request.hasCertificate) else {
             throw ConsoleProblem(.needsLogin, access.token == nil ? "this port requires a client certificate" : "the admin token is wrong")
         }
         let viewer: Viewer
+        var validity = LoginValidity.untilRestart
         if let anonymous {
             guard token != nil else {
                 throw ConsoleProblem(.needsLogin, "this console has no user logins: log in with the token in admin.token")
@@ -195,12 +201,13 @@ actor WebConsole {
             viewer = anonymous
         } else {
             viewer = Viewer(door, login: try login(credentials))
+            validity = LoginValidity(viewer.login, node.gateway.metadata.current)
             _ = try await viewer.change { try await $0.cluster() }
         }
         sessions = sessions.filter { $0.value.end > .now }
         if sessions.count >= Self.sessionsMax, let oldest = sessions.min(by: { $0.value.end < $1.value.end }) { sessions[oldest.key] = nil }
         let id = Data((0..<32).map { _ in UInt8.random(in: 0...255) }).base64EncodedString()
-        sessions[id] = Session(viewer: viewer, authorization: token, end: .now + Self.sessionAgeMax)
+        sessions[id] = Session(viewer: viewer, authorization: token, validity: validity, end: .now + Self.sessionAgeMax)
         return id
     }
 

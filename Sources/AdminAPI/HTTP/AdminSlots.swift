@@ -1,0 +1,64 @@
+import NIOCore
+
+/// The open admin connections, and which of them gives way when there are too many. Confined to the admin loop.
+struct AdminSlots {
+    /// In the order in which connections give way.
+    enum Activity: Comparable {
+        /// The node waits for the client: for a TLS handshake, for a request, or to read a response.
+        case waiting
+        /// The client waits for the node.
+        case working
+        /// A live page of the console. `AdminLimits.streamsMax` leaves room for other connections.
+        case streaming
+    }
+
+    private struct Slot {
+        var channel: any Channel
+        var address: String
+        var activity = Activity.waiting
+        /// Higher for a more recent change of activity.
+        var serial: UInt64
+    }
+
+    private var slots: [ObjectIdentifier: Slot] = [:]
+    private var serial: UInt64 = 0
+
+    var count: Int { slots.count }
+    var channels: [any Channel] { slots.values.map(\.channel) }
+
+    mutating func add(_ channel: any Channel) {
+        serial += 1
+        slots[ObjectIdentifier(channel)] = Slot(channel: channel, address: channel.remoteAddress?.ipAddress ?? "", serial: serial)
+    }
+
+    mutating func remove(_ channel: any Channel) { slots[ObjectIdentifier(channel)] = nil }
+
+    mutating func note(_ activity: Activity, of channel: any Channel) {
+        serial += 1
+        slots[ObjectIdentifier(channel)]?.activity = activity
+        slots[ObjectIdentifier(channel)]?.serial = serial
+    }
+
+    /// Removes the connection that has been inactive longest, among those of the address that has the most. A client that opens many
+    /// connections therefore displaces its own, and not a probe that has yet to send its request.
+    mutating func evict() -> (any Channel)? {
+        let others = slots.values.filter { $0.activity != .streaming }
+        let candidates = others.isEmpty ? Array(slots.values) : others
+        let counts = Dictionary(candidates.map { ($0.address, 1) }, uniquingKeysWith: +)
+        func rank(_ slot: Slot) -> (Int, Activity, UInt64) { (-counts[slot.address, default: 0], slot.activity, slot.serial) }
+        guard let channel = candidates.min(by: { rank($0) < rank($1) })?.channel else { return nil }
+        remove(channel)
+        return channel
+    }
+}
+
+/// Closes an evicted connection. It is the first handler of the pipeline, because a close through TLS would wait for the client.
+final class AdminEviction: ChannelInboundHandler {
+    typealias InboundIn = NIOAny
+
+    struct Event: Sendable {}
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if event is Event { context.close(promise: nil) } else { context.fireUserInboundEventTriggered(event) }
+    }
+}
