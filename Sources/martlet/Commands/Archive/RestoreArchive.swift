@@ -65,7 +65,12 @@ struct RestoreArchive: AsyncParsableCommand {
             guard error.code == .topicAlreadyExists else { throw error }
             isNew = false
         }
-        let made = try await client.waitForTopic(topic.name)
+        let made: ClusterView.Topic
+        do throws(KafkaClientError) {
+            made = try await client.waitForTopic(topic.name)
+        } catch {
+            throw isNew ? KafkaClientError.invalid("\(topic.name) was created, but its restore cannot be checked: \(error)") : error
+        }
         if !isNew {
             let origin = try await client.topicConfigs(topic.name).first { $0.name == "archive.origin" }?.value.flatMap {
                 ArchiveOrigin($0)

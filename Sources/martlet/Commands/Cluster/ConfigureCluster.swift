@@ -47,10 +47,16 @@ struct ConfigureCluster: AsyncParsableCommand {
         try await cluster.withClient { client in
             let changes = settings.map(\.change) + deleted.map { ConfigChange(key: $0, value: nil) }
             if !changes.isEmpty { try await client.alterNodeConfigs(node, changes, at: node.map { .node($0) } ?? .controller) }
-            let lines = try await client.nodeConfigs(node).filter {
-                $0.configSource == (node == nil ? ConfigSource.allNodes : ConfigSource.node)
+            let lines: [Line]
+            do throws(KafkaClientError) {
+                let source = node == nil ? ConfigSource.allNodes : ConfigSource.node
+                lines = try await client.nodeConfigs(node).filter { $0.configSource == source }.map {
+                    Line(setting: $0.name, value: $0.value)
+                }
+            } catch {
+                guard !changes.isEmpty else { throw error }
+                return Console.note("the settings of \(whose) were changed, but cannot be listed: \(error)")
             }
-            .map { Line(setting: $0.name, value: $0.value) }
             switch output {
             case .json: try Console.json(lines)
             case .table where lines.isEmpty: Console.line("nothing is set for \(whose): the startup settings apply")

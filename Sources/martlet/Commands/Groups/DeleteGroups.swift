@@ -55,7 +55,9 @@ struct DeleteGroups: AsyncParsableCommand {
                     }
                     try await client.deleteGroup(group.id)
                 } catch {
-                    guard ifExists, error.code == .groupIdNotFound else { throw error }
+                    guard ifExists, error.code == .groupIdNotFound else {
+                        throw removed == 0 ? error : KafkaClientError.invalid("\(error). Already changed: \(removed) members were removed")
+                    }
                     wasThere = false
                 }
                 switch output {

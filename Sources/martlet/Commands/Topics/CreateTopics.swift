@@ -46,16 +46,26 @@ struct CreateTopics: AsyncParsableCommand {
                 var isNew = true
                 do throws(KafkaClientError) {
                     try await client.createTopics([topic], validateOnly: validateOnly)
-                    if !validateOnly { _ = try await client.waitForTopic(name) }
                 } catch {
                     guard ifNotExists, error.code == .topicAlreadyExists else { throw error }
                     isNew = false
                 }
+                if isNew, !validateOnly { try await awaitLeaders(of: name, client) }
                 switch output {
                 case .json: try Console.json(Line(topic: name, created: isNew && !validateOnly))
                 case .table: Console.line(validateOnly ? "\(name) can be created" : isNew ? "\(name) created" : "\(name) already exists")
                 }
             }
+        }
+    }
+
+    private func awaitLeaders(of name: String, _ client: KafkaClient) async throws {
+        do throws(KafkaClientError) {
+            _ = try await client.waitForTopic(name)
+        } catch {
+            // Create does not imply Describe. The node has already waited for the leaders before it responded.
+            guard error.code != .topicAuthorizationFailed else { return }
+            throw KafkaClientError.invalid("\(name) was created, but is not ready yet: \(error)")
         }
     }
 
