@@ -40,6 +40,8 @@ public final class GatewayShared: Sendable {
     let fetchSessions: FetchSessions
     let validationWorkers: FairWorkers
     let largeBatchWorker: FairWorkers
+    public let limitRejections = LimitRejections()
+    let autoCreationLog = LogLimiter()
     let mutant: Mutant?
 
     public init(
