@@ -22,6 +22,8 @@ public struct HealthFacts: Sendable {
         public var contact: Contact
         /// What the node says about itself; nil if it was not asked, or did not say.
         public var report: NodeReport?
+        /// How its registered security settings differ from the cluster's. These come from the metadata, so any node can report them.
+        public var securityProblems: [NodeReport.Problem] = []
 
         public init(_ id: NodeID, state: State = .active, contact: Contact = .notTried, report: NodeReport? = nil) {
             self.id = id

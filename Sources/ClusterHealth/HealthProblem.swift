@@ -29,6 +29,10 @@ public struct HealthProblem: Sendable, Equatable {
         public static let certificateEnds = Kind("certificate_ends")
         public static let notCompacted = Kind("not_compacted")
         public static let notArchived = Kind("not_archived")
+        public static let servesNoClient = Kind("serves_no_client")
+        public static let listenerMissing = Kind("listener_missing")
+        public static let securityDiffers = Kind("security_differs")
+        public static let anonymousSuperUser = Kind("anonymous_super_user")
 
         /// Whether the node's disk is full, slow or damaged. The cluster cannot rely on such a node while another is stopped.
         public var isDiskProblem: Bool {
@@ -40,7 +44,7 @@ public struct HealthProblem: Sendable, Equatable {
             [
                 noController, noCoordinator, noLeader, noMajority, underReplicated, tooFewVoters, nodeDown, nodeUnknown, nodesApart,
                 staleMetadata, advertisedWrongly, nodeDrained, nodeLeaving, moveStuck, diskFull, limitReached, certificateEnds,
-                notCompacted, notArchived,
+                notCompacted, notArchived, servesNoClient, listenerMissing, securityDiffers, anonymousSuperUser,
             ] + NodeProblem.Kind.allCases.map { Kind($0.rawValue) }
     }
 

@@ -15,6 +15,7 @@ struct NodeRules {
         problems += facts.nodes.compactMap(links)
         problems += facts.nodes.compactMap(state)
         for node in facts.nodes {
+            problems += node.securityProblems.map { reported($0, by: node.id) }
             guard let report = node.report else { continue }
             problems += report.problems.map { reported($0, by: node.id) }
             problems += upkeep(report, of: node.id)
@@ -35,6 +36,8 @@ struct NodeRules {
             return HealthProblem(.nodeDown, .degraded, node: id, "node \(id) is down, or cut off from the other nodes", remedy: remedy)
         }
         if down.contains(id) { return HealthProblem(.nodeDown, .degraded, node: id, "node \(id) is down: \(reason)", remedy: remedy) }
+        // The node rejects clients on purpose, or uses another protocol, and its security problem says so.
+        if node.securityProblems.contains(where: { $0.kind == .servesNoClient || $0.kind == .listenerMissing }) { return nil }
         guard facts.hasController else {
             return HealthProblem(
                 .nodeDown, .degraded, node: id, "node \(id) is running, but does not accept clients: \(reason)",
@@ -85,7 +88,7 @@ struct NodeRules {
 
     private func reported(_ problem: NodeReport.Problem, by node: NodeID) -> HealthProblem {
         var severity = HealthProblem.Severity.degraded
-        if problem.kind == .limitReached { severity = .warning }
+        if [.limitReached, .listenerMissing, .securityDiffers, .anonymousSuperUser].contains(problem.kind) { severity = .warning }
         if problem.kind == .diskFull { severity = .unavailable }
         return HealthProblem(problem.kind, severity, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
     }

@@ -17,7 +17,7 @@ public enum FeatureLevel {
     /// - 8: partitions have a part in the archive.
     /// - 9: that part can be compacted.
     /// - 10: pending transactional offsets keep the order in which they were written; partitions evict producers by offset; the
-    ///   carrying over of level 7 ends.
+    ///   carrying over of level 7 ends; nodes register their security settings.
     public static let known: ClosedRange<Int16> = 1...10
     /// The one that transactions come with.
     public static let transactions: Int16 = 3
@@ -33,6 +33,8 @@ public enum FeatureLevel {
     public static let archive: Int16 = 8
     /// The one from which on it takes compacted topics.
     public static let compactedArchive: Int16 = 9
+    /// From this level on, nodes register their listeners and security settings.
+    public static let nodeSecurity: Int16 = 10
     /// That a new cluster begins with.
     public static let first: Int16 = 1
 }

@@ -13,10 +13,15 @@ extension MetadataImage {
                 directories[node.id, default: []].append(DirectoryRecord(directory: node.directory, since: nextGroup))
             }
             nodes[node.id] = node
+        case .registerSecurity(let node, let settings):
+            replayRegistration(of: settings, on: node)
+            rulesVersion = version
         case .raiseFeatureLevel(let level): featureLevel = max(featureLevel, level)
         case .unregisterNode(let id):
             // Its settings stay: that it was to leave keeps it from coming back by itself.
             nodes[id] = nil
+            security.unregister(id, memberCount: nodes.count)
+            rulesVersion = version
         case .placeShards(let placement):
             guard shards == nil || shards?.count == placement.count else { return }
             noteLeft(shards, for: placement, mutant)

@@ -27,8 +27,10 @@ public struct MetadataImage: Sendable {
     public internal(set) var tokens = NameTable<DelegationToken>()
     /// Who may do what.
     public internal(set) var rules = AccessRules()
-    /// The ``version`` that brought the newest change of them.
+    /// The ``version`` that brought the newest change of them, or of what the cluster allows without an ACL.
     public internal(set) var rulesVersion: UInt64 = 0
+    /// The nodes' security settings, and what the cluster demands of them. Since ``FeatureLevel/nodeSecurity``.
+    public internal(set) var security = ClusterSecurity()
     /// How much of something a client may use up in a second.
     public internal(set) var quotas = QuotaTable()
     /// The ``version`` that brought the newest change of them.

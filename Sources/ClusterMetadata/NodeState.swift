@@ -21,10 +21,12 @@ extension MetadataImage {
 
     /// Who shall lead a coordinator shard when all is well: each node its share.
     public func preferredLeader(of shard: GroupID) -> NodeID? {
-        let replicas = (shards?.replicas ?? []).filter { state(of: $0) == .active }
+        let replicas = leaderCandidates(among: shards?.replicas ?? [])
         return replicas.isEmpty ? nil : replicas[Int(shard.rawValue % UInt64(replicas.count))]
     }
 
     /// Who shall lead of these, the first being preferred: nil if none may.
-    public func leader(among replicas: [NodeID]) -> NodeID? { replicas.first { state(of: $0) == .active } }
+    public func leader(among replicas: [NodeID]) -> NodeID? {
+        replicas.first { leaderRank(of: $0) == .suited } ?? leaderCandidates(among: replicas).first
+    }
 }

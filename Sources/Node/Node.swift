@@ -44,6 +44,7 @@ public final class Node: Sendable {
         var coresOpened = 0
         var isRegistered = false
         var hasCaughtUp = false
+        var hasSeenUser = false
         /// Cores of which something waits for space on the disk.
         var coresWithoutSpace: Set<Int> = []
     }
@@ -88,6 +89,7 @@ public final class Node: Sendable {
             node: configuration.id, environment: environment, limits: configuration.limits, metadata: MetadataCell(),
             leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) }, nodes: nodes, members: members,
             staticConfigs: configuration.settings, logins: configuration.logins, authorization: configuration.authorization,
+            security: configuration.security,
             health: NodeHealth(release: configuration.release, problems: problems), mutant: configuration.mutant)
         budget = NodeBudget(bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         do throws(ImageCheckpointError) {
@@ -135,6 +137,16 @@ public final class Node: Sendable {
 
     /// Whether since its start this node has had all of the metadata: what it hears now is news.
     var hasCaughtUp: Bool { progress.withLock { $0.hasCaughtUp } }
+
+    /// Whether the first user is still to be created. Once the cluster has had a user, deleting it does not bring the first user back.
+    var awaitsFirstUser: Bool {
+        guard configuration.firstUser != nil else { return false }
+        let hasUser = !gateway.metadata.current.users.isEmpty
+        return progress.withLock { progress in
+            if hasUser { progress.hasSeenUser = true }
+            return !progress.hasSeenUser
+        }
+    }
 
     func noteCaughtUp() {
         let isNews = progress.withLock { progress in
@@ -193,6 +205,7 @@ public final class Node: Sendable {
         }
         guard isOpen else { return "the data on disk is being loaded" }
         let image = gateway.metadata.current
+        if let shortfall = gateway.securityShortfall { return shortfall.refusal }
         guard isRegistered, image.shards != nil, image.nodes[configuration.id] == record else {
             if let lost = gateway.recovery.lostMajority { return lost.text }
             if image.wasRemoved(configuration.id) {
@@ -203,11 +216,14 @@ public final class Node: Sendable {
         }
         // By the metadata of its former life it might let in whom the cluster has shut out since. Without rules it is better to serve than to wait for a
         // majority that may not come.
-        guard hasCaughtUp || configuration.mutant == .staleACLsServed || configuration.authorization == nil && (isFull || !needsLeaders)
-        else {
+        let isGuarded =
+            configuration.authorization != nil || configuration.security.map { image.mayHaveShortfall($0, on: configuration.id) } ?? false
+        guard hasCaughtUp || configuration.mutant == .staleACLsServed || !isGuarded && (isFull || !needsLeaders) else {
             if let lost = gateway.recovery.lostMajority { return lost.text }
             return "this node has not received the latest ACLs and settings yet: a majority of the metadata quorum must be available"
         }
+        // Clients treat a failed authentication as fatal.
+        if awaitsFirstUser { return "the first user has not been created yet: that needs feature level \(FeatureLevel.users) on all nodes" }
         if isFull || !needsLeaders { return nil }
         let groups = image.groups(on: configuration.id)
         let open = zip(groups, gateway.leaders.leaders(of: groups)).filter { $1 == nil }.map(\.0)

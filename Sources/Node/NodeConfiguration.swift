@@ -17,6 +17,10 @@ public struct NodeConfiguration: Sendable {
     public var logins: [ListenerName: LoginRules] = [:]
     /// Who may do everything, and the like; nil: everybody may.
     public var authorization: Authorizer.Settings?
+    /// The listeners and security settings that the node registers; nil: it registers none, and is not compared with the other nodes.
+    public var security: NodeSecurity?
+    /// Created if the cluster has no SCRAM user.
+    public var firstUser: FirstUser?
     public var limits = Limits()
     /// The version of the program, which `martlet cluster status` shows.
     public var release = ""

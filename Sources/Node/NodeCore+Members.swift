@@ -36,11 +36,20 @@ extension NodeCore {
         }
         // A drained node does not wait for a preferred leader whose disk is slow.
         let isActive = image.state(of: node.configuration.id) == .active
+        let servesAllClients = image.servesAllClients(node.configuration.id)
         func leader(_ preferred: NodeID?, _ replicas: [NodeID]) -> NodeID? {
+            // A node that some clients cannot use does not wait for a preferred leader that is down.
+            guard servesAllClients else {
+                let living = node.nodes.living
+                let candidates = ((preferred.map { [$0] } ?? []) + replicas).filter(living.contains)
+                return image.betterLeader(than: node.configuration.id, among: candidates) ?? preferred
+            }
             guard let preferred, !isActive else { return preferred }
-            return SlowDiskAvoidance(replication).firstCandidate(among: [preferred] + replicas.filter { image.state(of: $0) == .active })
+            return SlowDiskAvoidance(replication).firstCandidate(among: [preferred] + image.leaderCandidates(among: replicas))
         }
-        if isHome { steer(.metadata, toward: metadataMembers(image)) }
+        // Admin clients must reach the controller.
+        let controller = servesAllClients ? nil : leader(nil, image.shards?.replicas ?? [])
+        if isHome { steer(.metadata, toward: metadataMembers(image, leader: controller)) }
         for shards in image.coordinators {
             for group in shards.groups where owns(group) {
                 steer(group, toward: members(shards.replicas, leader: leader(image.preferredLeader(of: group), shards.replicas), image))
@@ -95,10 +104,11 @@ extension NodeCore {
     }
 
     /// Those that vote in the coordinator shards vote here too; everybody else learns.
-    private func metadataMembers(_ image: MetadataImage) -> WantedMembers? {
+    private func metadataMembers(_ image: MetadataImage, leader: NodeID?) -> WantedMembers? {
         guard let shards = image.shards, let wanted = members(shards.replicas, leader: nil, image) else { return nil }
         let others = image.nodesInOrder.compactMap { image.voter(on: $0.id) } + node.acquaintances
-        return WantedMembers(voters: wanted.voters, learners: others.filter { !wanted.voters.contains($0) && $0 != node.identity.voter })
+        return WantedMembers(
+            voters: wanted.voters, learners: others.filter { !wanted.voters.contains($0) && $0 != node.identity.voter }, leader: leader)
     }
 
     /// Hands over what this core leads, since the node is about to stop.

@@ -80,7 +80,7 @@ extension NodeCore {
                 next.replay(.raiseFeatureLevel(level))
             }
             if let placement = next.nextTransactionShards { commands.append(.placeTransactionShards(placement)) }
-            return MetadataDecision(commands, ())
+            return MetadataDecision(commands + Registration(of: node).commands(for: next), ())
         } done: { result in
             guard case .success = result else { return }
             node.noteRegistered()
@@ -153,7 +153,8 @@ extension NodeCore {
             firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
         partition.replica = replica
         selfRepair.segments.watch(partition)
-        let first = SlowDiskAvoidance(replication).firstCandidate(among: record.replicas)
+        let usable = record.replicas.filter { image.servesAllClients($0) }
+        let first = SlowDiskAvoidance(replication).firstCandidate(among: usable.isEmpty ? record.replicas : usable)
         if first == node.configuration.id, !opened.log.isDamaged { replica.campaign() }
     }
 

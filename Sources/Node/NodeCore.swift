@@ -38,6 +38,7 @@ public final class NodeCore: CoreBody {
     var steeredPresence = 0
     var syncNews = SyncNews()
     private var healthWatch = HealthWatch()
+    private var securityLog: SecurityLog
     /// The node is about to stop, and leads nothing any more if it can.
     var isResigning = false
     /// The controller has been asked to know this node as it is.
@@ -51,6 +52,7 @@ public final class NodeCore: CoreBody {
     init(_ index: Int, of node: Node) throws(StartError) {
         self.index = index
         self.node = node
+        securityLog = SecurityLog(node.metadataCheckpoint?.image)
         rebalances = RebalanceMeter { [environment = node.environment] in environment.log(.info, $0) }
         upkeep = UpkeepSchedule(retentionInterval: node.configuration.limits.recordLog.retentionInterval, at: node.environment.clock.now)
         nextSteering = node.environment.clock.now
@@ -138,6 +140,7 @@ public final class NodeCore: CoreBody {
             nextSteering = now
             if isHome { learnAddresses(image) }
         }
+        if isHome, delta.nodesChanged || delta.brokersConfigured { securityLog.look(at: image, on: node) }
         for group in delta.removed where owns(group) {
             discardArchive(of: group)
             engine.remove(group)

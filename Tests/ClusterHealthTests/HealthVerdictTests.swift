@@ -40,6 +40,15 @@ struct HealthVerdictTests {
         #expect(verdict(nodes: 5) { $0.partitions = [partition([1, 2, 3, 4])] }.isWell)
     }
 
+    @Test func aNodeThatRejectsClientsOnPurposeIsNotReportedAsAdvertisedWrongly() {
+        let excluded = verdict {
+            $0.nodes[2] = .init(NodeID(3), contact: .failed(reason: "refused"))
+            $0.nodes[2].securityProblems = [.init(.servesNoClient, "it serves no client", remedy: "restart it")]
+            $0.nodes[1].securityProblems = [.init(.listenerMissing, "it lacks a listener", remedy: "add it")]
+        }
+        #expect(summary(excluded) == ["listener_missing warning 2", "serves_no_client degraded 3"])
+    }
+
     @Test func aDrainedNodeIsNotWellButKeepsNoScriptWaiting() {
         let drained = verdict { $0.nodes[1].state = .drained }
         #expect(summary(drained) == ["node_drained warning 2"])

@@ -81,6 +81,7 @@ struct SettingsDocumentTests {
         case .atStart: ""
         case .live: "yes"
         case .ofNode: "dynamic only, per node"
+        case .ofCluster: "dynamic only, for the whole cluster"
         }
     }
 

@@ -1,7 +1,9 @@
 import CConsoleFiles
 import Foundation
+import Gateway
 import NIOCore
 import NIOHTTP1
+import Node
 
 // The HTTP of the web console: its files, and what keeps other sites away from its API.
 
@@ -38,6 +40,7 @@ extension AdminDesk {
         guard methods.contains(request.method) else { return guarded(.takesOnly(methods)) }
         guard isCall else { return guarded(Self.file(name.isEmpty ? "index.html" : String(name))) }
         if let refusal = refusal(ofCall: request) { return guarded(refusal) }
+        if let shortfall = stage.running?.node.gateway.securityShortfall { return guarded(.text(.serviceUnavailable, shortfall.refusal)) }
         guard let call = ConsoleRequest(String(name.dropFirst("api/".count)), request) else {
             return guarded(.text(.badRequest, "the query has percent escapes that are not valid UTF-8"))
         }

@@ -1,6 +1,8 @@
+import Gateway
 import Metrics
 import NIOCore
 import NIOHTTP1
+import Node
 
 // Leads each request to its page.
 
@@ -38,6 +40,10 @@ extension AdminDesk {
             return reply(.text(.notFound, "\(asked): there is no such page; the pages are:\n\(AdminPage.list)"))
         }
         guard page.methods.contains(request.method) else { return reply(.takesOnly(page.methods)) }
+        // Probes, metrics and the status remain, so that an operator can see what is wrong.
+        if page == .group || page == .connections, let shortfall = stage.running?.node.gateway.securityShortfall {
+            return reply(.text(.serviceUnavailable, shortfall.refusal))
+        }
         switch page {
         case .overview: reply(.text(.ok, AdminPage.list))
         case .live: checkLife(reply)

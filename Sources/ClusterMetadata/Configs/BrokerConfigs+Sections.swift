@@ -127,6 +127,15 @@ extension BrokerConfigs {
             "delegation.token.expiry.time.ms", .long, "86400000", .atLeast(1), "How long a delegation token is valid unless it is renewed."),
     ]
 
+    private static var securityDowngrade: ConfigDefinition {
+        var definition = ConfigDefinition(
+            ClusterSecurity.downgradeSetting, .boolean, "false", .any, .honoured, .ofCluster,
+            "Whether nodes serve clients although they do not enforce the cluster's ACLs, or have a listener with a weaker protocol. Set it before the rolling restart that turns ACLs off. The cluster resets it when all nodes agree again."
+        )
+        definition.isToldOnlyWhenSet = true
+        return definition
+    }
+
     private static let rights: [ConfigDefinition] = [
         start(
             "authorizer.class.name", .string, "",
@@ -137,6 +146,7 @@ extension BrokerConfigs {
         start(
             "authorizer.trial", .boolean, "false", .any,
             "Whether authorization runs as a dry run: nothing is denied, and martlet acls refused lists what would be denied."),
+        securityDowngrade,
         start(
             "quota.window.num", .int, "11", .within(1, 3600),
             "The number of quota windows. An idle client may burst up to (quota.window.num - 1) * quota.window.size.seconds seconds of its quota."

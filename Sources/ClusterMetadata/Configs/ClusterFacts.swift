@@ -19,6 +19,14 @@ extension MetadataImage {
         ]
     }
 
+    /// The settings that a node was started with and that have no definition here: Martlet's own, and those of single listeners. An empty
+    /// value stands for a secret.
+    public static func undefinedSettings(in staticConfigs: [String: String]) -> [ConfigValue] {
+        staticConfigs.filter { BrokerConfigs.definition($0.key) == nil }.sorted { $0.key < $1.key }.map { name, value in
+            fact(name, value.isEmpty ? .password : .string, value, "A setting that this node was started with.")
+        }
+    }
+
     private static func fact(_ name: String, _ kind: ConfigKind, _ value: String, _ documentation: String) -> ConfigValue {
         ConfigValue(
             definition: ConfigDefinition(name, kind, nil, .any, .honoured, .atStart, documentation), value: value, source: .static,

@@ -15,6 +15,8 @@ public struct ConfigDefinition: Sendable {
         case dynamic
         /// While the node runs, and for one node alone; it has no place in the file.
         case ofNode
+        /// While the nodes run, and only for all of them together; it has no place in the file.
+        case ofCluster
         /// Only in the file or on the command line, at the next start.
         case atStart
     }

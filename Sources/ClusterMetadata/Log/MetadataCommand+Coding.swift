@@ -13,7 +13,7 @@ extension MetadataCommand {
         case registerNode, createTopic, deleteTopic, addPartitions, setTopicConfigs, setBrokerConfigs, allocateProducerIDs, setGroupConfigs
         case placeShards
         case unregisterNode, moveReplicas, endMoves, raiseFeatureLevel, placeTransactionShards, setCredential, addRules, removeRules
-        case setQuotas, setToken
+        case setQuotas, setToken, registerSecurity
     }
 
     /// Kind, version, then the fields.
@@ -31,6 +31,10 @@ extension MetadataCommand {
         case .registerNode(let node):
             begin(.registerNode, Self.nodeVersions)
             writer.node(node)
+        case .registerSecurity(let node, let security):
+            begin(.registerSecurity)
+            writer.int(node.rawValue)
+            writer.nodeSecurity(security)
         case .raiseFeatureLevel(let level):
             begin(.raiseFeatureLevel)
             writer.int(level)
@@ -122,6 +126,7 @@ extension MetadataCommand {
         switch kind {
         case .formCluster: self = .formCluster(id: try reader.uuid())
         case .registerNode: self = .registerNode(try reader.node(hasFeatures: version >= 2))
+        case .registerSecurity: self = .registerSecurity(NodeID(try reader.int()), try reader.nodeSecurity())
         case .raiseFeatureLevel: self = .raiseFeatureLevel(try reader.int())
         case .unregisterNode: self = .unregisterNode(NodeID(try reader.int()))
         case .moveReplicas:

@@ -9,6 +9,8 @@ public import Quotas
 public enum MetadataCommand: Sendable {
     case formCluster(id: KafkaUUID)
     case registerNode(NodeRecord)
+    /// Since ``FeatureLevel/nodeSecurity``.
+    case registerSecurity(NodeID, NodeSecurity)
     /// Every node knows this level by now: see ``FeatureLevel``.
     case raiseFeatureLevel(Int16)
     /// The node is gone for good.
@@ -50,7 +52,7 @@ extension MetadataCommand {
         case .createTopic, .addPartitions, .setGroupConfigs, .allocateProducerIDs, .setCredential, .addRules, .setQuotas: true
         case .setToken(_, let token): token != nil
         case .formCluster, .registerNode, .raiseFeatureLevel, .unregisterNode, .placeShards, .placeTransactionShards, .deleteTopic,
-            .moveReplicas, .endMoves, .setTopicConfigs, .setBrokerConfigs, .removeRules:
+            .moveReplicas, .endMoves, .setTopicConfigs, .setBrokerConfigs, .removeRules, .registerSecurity:
             false
         }
     }

@@ -7,9 +7,10 @@ public import NIOCore
 extension MetadataImage {
     /// 2 added the coordinator shards; 3 the directories that nodes had, and what has moved; 4 feature levels; 5 the coordinators of
     /// transactions; 6 users, and whom coordinators have left; 7 rules; 8 quotas and
-    /// delegation tokens.
+    /// delegation tokens; 9 the nodes' security settings.
     private static let versions = FormatVersions(
-        since: 1, 1, 1, 1, FeatureLevel.transactions, FeatureLevel.users, FeatureLevel.rules, FeatureLevel.quotas)
+        since: 1, 1, 1, 1, FeatureLevel.transactions, FeatureLevel.users, FeatureLevel.rules, FeatureLevel.quotas,
+        FeatureLevel.nodeSecurity)
 
     /// The image as it stands in a checkpoint, in the version of the feature level that it has come to. Equal images give equal bytes: everything goes in order.
     public var encoded: ByteBuffer {
@@ -78,6 +79,7 @@ extension MetadataImage {
             }
             writer.list(tokens.inOrder) { $0.token($1.value) }
         }
+        if format >= 9 { writer.clusterSecurity(security) }
         return writer.buffer
     }
 
@@ -150,5 +152,6 @@ extension MetadataImage {
         for token in try reader.list({ (reader: inout EntryReader) throws(EntryCodingError) in try reader.token() }) {
             tokens[token.id] = token
         }
+        if format >= 9 { security = try reader.clusterSecurity() }
     }
 }

@@ -20,6 +20,6 @@ extension MetadataDelta {
             if let known = old.topic(id: topic.id), known.configs != topic.configs { topicsConfigured.insert(topic.id) }
         }
         brokersConfigured = old.brokerConfigs != new.brokerConfigs
-        nodesChanged = old.nodes != new.nodes || old.featureLevel != new.featureLevel
+        nodesChanged = old.nodes != new.nodes || old.featureLevel != new.featureLevel || old.security != new.security
     }
 }

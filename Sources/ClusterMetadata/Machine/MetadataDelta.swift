@@ -39,7 +39,7 @@ public struct MetadataDelta: Sendable {
         case .formCluster, .allocateProducerIDs, .setGroupConfigs, .endMoves, .setCredential, .addRules, .removeRules, .setQuotas,
             .setToken:
             break
-        case .registerNode, .unregisterNode, .raiseFeatureLevel: nodesChanged = true
+        case .registerNode, .registerSecurity, .unregisterNode, .raiseFeatureLevel: nodesChanged = true
         case .placeShards(let placement):
             guard image.shards != placement else { return }
             shardsPlaced = true

@@ -164,7 +164,7 @@ public final class MetadataMachine: StateMachine {
 
     private func noteAccessChange(_ command: MetadataCommand, index: LogIndex, at now: Instant) {
         switch command {
-        case .setCredential, .setToken, .addRules, .removeRules:
+        case .setCredential, .setToken, .addRules, .removeRules, .registerSecurity:
             lastAccessChange = index
             if checkpointDue == nil { checkpointDue = now + Self.checkpointDelay }
         default: break

@@ -84,7 +84,9 @@ extension MetadataImage {
 
     /// Replicas for `count` new partitions.
     func place(_ count: Int, replicationFactor: Int) throws(OperationError) -> [[NodeID]] {
-        let placement = ReplicaPlacement(nodesForReplicas)
+        // A single replica leads, so it goes to a node that all clients can use.
+        let usable = replicationFactor == 1 ? nodesForReplicas.filter { servesAllClients($0.id) } : []
+        let placement = ReplicaPlacement(usable.isEmpty ? nodesForReplicas : usable)
         guard replicationFactor <= placement.nodeCount else {
             throw OperationError(
                 .invalidReplicationFactor,

@@ -119,6 +119,9 @@ extension GatewayCore {
         guard authorizer != nil else { return .all }
         let metadata = metadata
         if let known = connection.rights, known.version == metadata.rulesVersion || shared.mutant == .rightsKept { return known.rights }
+        if authorizerVersion != metadata.rulesVersion {
+            (authorizer, authorizerVersion) = (shared.authorization(in: metadata).map { Authorizer($0) }, metadata.rulesVersion)
+        }
         // In place: it remembers.
         let rights = authorizer?.rights(
             of: Name("\(connection.principal)"), at: connection.address, by: metadata.rules, version: metadata.rulesVersion)

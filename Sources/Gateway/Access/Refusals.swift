@@ -12,11 +12,15 @@ struct Refusal: Hashable, Sendable {
     var name: Name
 }
 
-/// What was refused to clients lately, so that the cluster's owner sees who lacks a rule. Any thread.
+/// The recent denials of a node, so that an operator sees who lacks an ACL. Any thread.
+///
+/// A full list drops the oldest denials of the principals that have the most, so one busy client cannot hide the others.
 final class Refusals: Sendable {
     struct Count: Sendable {
         var times = 0
         var last = WallTime(milliseconds: 0)
+        /// Orders denials within one millisecond.
+        fileprivate var serial = 0
     }
 
     /// What the log has said already: it names one resource of each kind.
@@ -28,11 +32,15 @@ final class Refusals: Sendable {
 
     private struct State {
         var counts: [Refusal: Count] = [:]
-        var told: Set<Kind> = []
+        var logged: Set<Kind> = []
+        var serial = 0
+        var dropped = 0
     }
 
-    /// Refusals that are remembered; then it begins anew.
-    private static let countMax = 1000
+    /// Different denials that are kept. A tenth of them is dropped at once, which spreads the cost of sorting.
+    static let countMax = 1000
+    /// Longer principals and resource names are shortened, so the list holds about 1 MiB at most. A topic name has at most 249 bytes.
+    static let nameBytesMax = 512
 
     /// Whether nothing is refused yet (``Authorizer/Settings/isTrial``).
     let isTrial: Bool
@@ -42,11 +50,14 @@ final class Refusals: Sendable {
 
     /// - Returns: whether it is refused.
     func note(_ refusal: Refusal, in environment: any NodeEnvironment) -> Bool {
+        var refusal = refusal
+        (refusal.principal, refusal.name) = (Self.shortened(refusal.principal), Self.shortened(refusal.name))
         let isNew = state.withLock { state in
-            if state.counts.count >= Self.countMax, state.counts[refusal] == nil { state = State() }
-            state.counts[refusal, default: Count()].times += 1
-            state.counts[refusal]?.last = environment.clock.wallTime
-            return state.told.insert(Kind(principal: refusal.principal, operation: refusal.operation, type: refusal.type)).inserted
+            if state.counts.count >= Self.countMax, state.counts[refusal] == nil { Self.makeRoom(in: &state) }
+            state.serial += 1
+            let times = (state.counts[refusal]?.times ?? 0) + 1
+            state.counts[refusal] = Count(times: times, last: environment.clock.wallTime, serial: state.serial)
+            return state.logged.insert(Self.kind(of: refusal)).inserted
         }
         if isNew {
             environment.log(
@@ -59,8 +70,33 @@ final class Refusals: Sendable {
 
     /// The latest first.
     var all: [(refusal: Refusal, count: Count)] {
-        state.withLock { state in state.counts.map { ($0.key, $0.value) } }.sorted { one, other in
-            (other.count.last, one.refusal.principal, one.refusal.name) < (one.count.last, other.refusal.principal, other.refusal.name)
+        state.withLock { state in state.counts.map { ($0.key, $0.value) } }.sorted { $0.1.serial > $1.1.serial }
+    }
+
+    /// How many entries were dropped from the list since the node started.
+    var dropped: Int { state.withLock { $0.dropped } }
+
+    private static func kind(of refusal: Refusal) -> Kind {
+        Kind(principal: refusal.principal, operation: refusal.operation, type: refusal.type)
+    }
+
+    private static func makeRoom(in state: inout State) {
+        var seen: [Name: Int] = [:]
+        // An entry's rank is the number of newer entries of its principal.
+        let ranked = state.counts.sorted { $0.value.serial > $1.value.serial }.map { refusal, count in
+            seen[refusal.principal, default: 0] += 1
+            return (refusal: refusal, rank: seen[refusal.principal, default: 0], serial: count.serial)
         }
+        for entry in ranked.sorted(by: { ($1.rank, $0.serial) < ($0.rank, $1.serial) }).prefix(countMax / 10) {
+            state.counts[entry.refusal] = nil
+            state.dropped += 1
+        }
+        state.logged.formIntersection(state.counts.keys.map(kind))
+    }
+
+    private static func shortened(_ name: Name) -> Name {
+        let bytes = name.text.utf8
+        guard bytes.count > nameBytesMax else { return name }
+        return Name(String(decoding: bytes.prefix(nameBytesMax), as: UTF8.self) + "... (\(bytes.count) bytes)")
     }
 }

@@ -38,6 +38,9 @@ public final class GatewayCore {
     var transactionalAppends = TransactionalAppends()
     /// nil: everybody may do everything.
     var authorizer: Authorizer?
+    /// The ``MetadataImage/rulesVersion`` for which ``authorizer`` has its settings.
+    var authorizerVersion: UInt64?
+    private var securityGate = SecurityGate()
 
     public init(index: Int, shared: GatewayShared, engine: any StorageEngine, budget: NodeBudget) {
         self.index = index
@@ -185,6 +188,9 @@ public final class GatewayCore {
 
 extension GatewayCore: RequestServer {
     public func serve(_ request: Request) {
+        if let shortfall = securityGate.shortfall(on: shared) {
+            return request.connection.close(.server("this node serves no client: \(shortfall.text)"))
+        }
         guard isAdmitted(request) else { return }
         releaseHeldHeartbeat(before: request)
         endLongPolls(before: request)

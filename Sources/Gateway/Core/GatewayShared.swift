@@ -31,6 +31,8 @@ public final class GatewayShared: Sendable {
     let logins: [ListenerName: LoginRules]
     /// Who may do everything, and the like; nil: there are no rules to go by.
     let authorization: Authorizer.Settings?
+    /// The node's listeners and security settings; nil if it registers none.
+    public let security: NodeSecurity?
     let refusals: Refusals
     /// nil: delegation tokens are not switched on.
     let tokens: TokenRules?
@@ -42,7 +44,7 @@ public final class GatewayShared: Sendable {
     public init(
         node: NodeID, environment: any NodeEnvironment, limits: Limits, metadata: MetadataCell, leaders: LeaderTable,
         nodes: PeerTable = PeerTable(), members: any MemberDesk = NoMembers(), staticConfigs: [String: String],
-        logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil,
+        logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
         health: NodeHealth = NodeHealth(), mutant: Mutant? = nil
     ) {
         self.node = node
@@ -55,6 +57,7 @@ public final class GatewayShared: Sendable {
         self.staticConfigs = staticConfigs
         self.logins = logins
         self.authorization = authorization
+        self.security = security
         self.tokens = TokenRules(staticConfigs)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(staticConfigs))
         self.refusals = Refusals(isTrial: authorization?.isTrial ?? false)

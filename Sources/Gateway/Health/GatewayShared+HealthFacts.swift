@@ -19,6 +19,8 @@ extension GatewayShared {
             let state = mutant == .healthIgnoresNodeState ? .active : HealthFacts.Node.State(image.state(of: id))
             return id == node ? .init(id, state: state, contact: .responds, report: ownReport(image)) : .init(id, state: state)
         }
+        let security = SecurityFindings(image)
+        for index in facts.nodes.indices { facts.nodes[index].securityProblems = security.problems(of: facts.nodes[index].id) }
         facts.hasController = leaders.leader(of: .metadata) != nil
         facts.metadataVoters = image.shards?.replicas ?? []
         facts.shardsWithoutLeader = leaderlessShards(image)

@@ -107,6 +107,10 @@ public struct NodeAccount: Hashable, Sendable {
     public var shardsWithoutLeader = 0
     /// Partitions that are being reassigned.
     public var moves: [TopicPartition] = []
+    /// How the registered security settings of each node differ from the cluster's.
+    public var securityProblems: [Int32: [Problem]] = [:]
+    /// How many entries the node has dropped from ``refusals`` since it started.
+    public var refusalsDropped: Int64 = 0
 
     public init() {}
 }
@@ -147,6 +151,11 @@ extension KafkaConnection {
         account.release = response.release.isEmpty ? nil : response.release
         account.problems = response.problems.map { .init(kind: $0.kind, text: $0.text, remedy: $0.remedy) }
         for node in response.nodeStates { account.nodeStates[node.nodeId] = node.state }
+        for problem in response.securityProblems {
+            account.securityProblems[problem.nodeId, default: []].append(
+                .init(kind: problem.kind, text: problem.text, remedy: problem.remedy))
+        }
+        account.refusalsDropped = response.refusalsDropped
         account.metadataVoters = response.metadataVoters
         account.shardsWithoutLeader = Int(response.shardsWithoutLeader)
         account.moves = response.moves.flatMap { move in move.partitions.map { TopicPartition(move.topic, $0) } }

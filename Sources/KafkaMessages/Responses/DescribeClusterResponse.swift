@@ -63,6 +63,10 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var shardsWithoutLeader: Int32 = 0
     /// All versions, tag 10017.
     public var moves: [MovingPartitions] = []
+    /// All versions, tag 10030.
+    public var securityProblems: [SecurityProblem] = []
+    /// All versions, tag 10031.
+    public var refusalsDropped: Int64 = 0
 
     public init() {}
 
@@ -146,6 +150,13 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 self.moves = []
                 self.moves.reserveCapacity(movesCount)
                 for _ in 0..<movesCount { self.moves.append(try MovingPartitions(from: &reader, version: version)) }
+            case 10030:
+                let securityProblemsCount = try reader.arrayCount(true, wireBytes: 8, memoryBytes: MemoryLayout<SecurityProblem>.stride)
+                self.securityProblems = []
+                self.securityProblems.reserveCapacity(securityProblemsCount)
+                for _ in 0..<securityProblemsCount { self.securityProblems.append(try SecurityProblem(from: &reader, version: version)) }
+            case 10031:
+                self.refusalsDropped = try reader.int64()
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -200,6 +211,10 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasShardsWithoutLeader { tags += 1 }
         let hasMoves = !self.moves.isEmpty
         if hasMoves { tags += 1 }
+        let hasSecurityProblems = !self.securityProblems.isEmpty
+        if hasSecurityProblems { tags += 1 }
+        let hasRefusalsDropped = self.refusalsDropped != 0
+        if hasRefusalsDropped { tags += 1 }
         writer.tagCount(tags)
         if hasNodeId {
             let mark = writer.beginTag(10000)
@@ -298,6 +313,17 @@ public struct DescribeClusterResponse: ThrottledResponse {
             let mark = writer.beginTag(10017)
             writer.arrayCount(self.moves.count, true)
             for index in self.moves.indices { self.moves[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasSecurityProblems {
+            let mark = writer.beginTag(10030)
+            writer.arrayCount(self.securityProblems.count, true)
+            for index in self.securityProblems.indices { self.securityProblems[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasRefusalsDropped {
+            let mark = writer.beginTag(10031)
+            writer.int64(self.refusalsDropped)
             writer.endTag(mark)
         }
     }
@@ -598,6 +624,38 @@ extension DescribeClusterResponse {
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.string(self.topic, true)
             writer.int32s(self.partitions, true)
+            writer.noTags()
+        }
+    }
+}
+
+extension DescribeClusterResponse {
+    /// Within ``DescribeClusterResponse``.
+    public struct SecurityProblem: WireStruct {
+        /// All versions.
+        public var nodeId: Int32 = 0
+        /// All versions.
+        public var kind: String = ""
+        /// All versions.
+        public var text: String = ""
+        /// All versions.
+        public var remedy: String = ""
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.nodeId = try reader.int32()
+            self.kind = try reader.string(true)
+            self.text = try reader.string(true)
+            self.remedy = try reader.string(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.int32(self.nodeId)
+            writer.string(self.kind, true)
+            writer.string(self.text, true)
+            writer.string(self.remedy, true)
             writer.noTags()
         }
     }

@@ -73,7 +73,9 @@ extension NodeCore {
     private func keepRegistered(at now: Instant) {
         guard !isRegistering, let controller = gateway.controller, controller.image.clusterID != .zero else { return }
         let record = node.record
-        guard !node.hasCaughtUp || controller.image.nodes[record.id] != record else { return }
+        let registration = Registration(of: node)
+        let isCurrent = controller.image.nodes[record.id] == record && registration.commands(for: controller.image).isEmpty
+        guard !node.hasCaughtUp || !isCurrent else { return }
         guard !controller.image.wasRemoved(record.id) else {
             if !hasToldOfRemoval {
                 node.environment.log(
@@ -88,9 +90,14 @@ extension NodeCore {
         isRegistering = true
         controller.perform { image in
             // One that does not know what the others use learns so from the image, and stops.
-            let isDone = image.nodes[record.id] == record || image.objection(to: record.id, knowing: record.features) != nil
             // A node that restarts learns of its removal only now.
-            return MetadataDecision(isDone || image.wasRemoved(record.id) ? [] : [.registerNode(record)], ())
+            guard image.objection(to: record.id, knowing: record.features) == nil, !image.wasRemoved(record.id) else {
+                return MetadataDecision([], ())
+            }
+            let commands: [MetadataCommand] = image.nodes[record.id] == record ? [] : [.registerNode(record)]
+            var next = image
+            for command in commands { next.replay(command) }
+            return MetadataDecision(commands + registration.commands(for: next), ())
         } done: { [weak self] result in
             // Whatever came of it shows in the metadata at the next beat.
             self?.isRegistering = false

@@ -50,6 +50,8 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.tlsKey), completion: .file()) var tlsKey: String?
     @Option(help: .about(.tlsCA), completion: .file()) var tlsCa: String?
     @Option(help: .about(.tlsPrincipal)) var tlsPrincipal: String?
+    @Option(help: .about(.firstUserName)) var firstUserName: String?
+    @Option(help: .about(.firstUserPasswordFile), completion: .file()) var firstUserPasswordFile: String?
     @Option(help: .about(.archive)) var archive: String?
     @Option(help: .about(.archiveEndpoint)) var archiveEndpoint: String?
     @Option(help: .about(.archiveRegion)) var archiveRegion: String?
@@ -77,7 +79,7 @@ struct Serve: AsyncParsableCommand {
             (.peerListen, peerListen), (.peerAdvertised, peerAdvertised), (.peerSecurity, peerSecurity), (.tlsCertificate, tlsCertificate),
             (.tlsKey, tlsKey), (.tlsCA, tlsCa), (.tlsPrincipal, tlsPrincipal), (.archive, archive), (.archiveEndpoint, archiveEndpoint),
             (.archiveRegion, archiveRegion), (.queueBroker, seaweedmqBroker), (.queueFiler, seaweedmqFiler), (.cores, cores),
-            (.logLevel, logLevel),
+            (.logLevel, logLevel), (.firstUserName, firstUserName), (.firstUserPasswordFile, firstUserPasswordFile),
             (.logFormat, logFormat), (.featureLevelMax, featureLevelMax), (.consoleListener, consoleListener), (.consoleCA, consoleCa),
         ]
         return own.compactMap { key, value in

@@ -44,10 +44,11 @@ struct Settings: ParsableCommand {
                 case .atStart: "a change needs a restart"
                 case .live: "dynamic"
                 case .ofNode: "dynamic only, per node"
+                case .ofCluster: "dynamic only, for the whole cluster"
                 }
             let facts = ["default: \(setting.standard ?? "none")", setting.allowed.map { "allowed: \($0)" }, change]
             Console.line("    \(facts.compactMap { $0 }.joined(separator: "; "))")
-            if setting.changes != .ofNode { Console.line("    \(setting.environment), \(setting.flag)") }
+            if setting.changes == .atStart || setting.changes == .live { Console.line("    \(setting.environment), \(setting.flag)") }
             Console.line("")
         }
     }

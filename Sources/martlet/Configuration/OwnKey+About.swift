@@ -87,6 +87,13 @@ extension OwnKey {
             About(
                 "name", "subject", allowed: TLSOptions.ClientName.allCases.map(\.rawValue).joined(separator: ", "),
                 "The name in a client's certificate that becomes its principal.")
+        case .firstUserName:
+            About(
+                "name", nil, allowed: "a user name of up to 1024 bytes, without the prefix User:",
+                "A SCRAM user that the node creates at its start if the cluster has no user yet. List it in super.users to make it the administrator."
+            )
+        case .firstUserPasswordFile:
+            About("file", nil, allowed: "the path of a file", "The file whose first line is the password of first-user.name.")
         case .archive:
             About(
                 "s3://...", nil, allowed: "s3://BUCKET or s3://BUCKET/PREFIX, the same on every node",

@@ -18,6 +18,8 @@ enum OwnKey: String, CaseIterable {
     case tlsKey = "tls.key"
     case tlsCA = "tls.ca"
     case tlsPrincipal = "tls.principal"
+    case firstUserName = "first-user.name"
+    case firstUserPasswordFile = "first-user.password-file"
     case archive
     case archiveEndpoint = "archive.endpoint"
     case archiveRegion = "archive.region"

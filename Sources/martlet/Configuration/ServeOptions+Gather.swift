@@ -1,3 +1,5 @@
+import ClusterMetadata
+
 extension ServeOptions {
     /// Files with passwords or tokens in them that everybody on the machine can read.
     private static func exposedFiles(_ settings: [Setting]) -> [String] {
@@ -20,6 +22,7 @@ extension ServeOptions {
         var options = try ServeOptions(places: [flags, variables, file ?? []])
         options.warnings += unknown.map(EnvironmentSettings.warning)
         options.warnings += exposedFiles(options.given)
+        options.node.firstUser = try FirstUser.read(options.given)
         options.queue = try QueueOptions.read(options.given)
         options.archive = try ArchiveOptions.read(options.given, environment: environment)
         options.warnings += options.archive?.warnings ?? []

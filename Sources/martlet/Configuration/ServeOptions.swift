@@ -1,4 +1,5 @@
 import Authorization
+import ClusterHealth
 import ClusterMetadata
 import Environment
 import Gateway
@@ -65,6 +66,10 @@ struct ServeOptions {
             let isLocal = ([listen] + peers.peers.map(\.address)).allSatisfy(\.host.isLoopbackHost)
             peerTLS = try settings.peers(areLocal: isLocal)
         }
+        node.security = try NodeSecurity(self, settings)
+        if let unsafe = node.security.flatMap(SecurityFindings.anonymousSuperUser) {
+            warnings.append("UNSAFE: \(unsafe.text); \(unsafe.remedy)")
+        }
         admin = try settings.admin()
         console = try ConsoleOptions(effective, listeners, admin: admin.listen, peerHosts: peers.peers.map(\.address.host))
         warnings += settings.warnings
@@ -105,6 +110,7 @@ struct ServeOptions {
         case .peerListen: peerListen = try ListenAddress.read(setting, portNeeded: true)
         case .peerAdvertised: peerAdvertised = try ListenAddress.read(setting, portNeeded: true)
         case .archive, .archiveEndpoint, .archiveRegion: break  // ArchiveOptions.
+        case .firstUserName, .firstUserPasswordFile: break  // FirstUser.
         case .queueBroker, .queueFiler: break  // QueueOptions.
         case .cores:
             guard let count = Int(value), (1...256).contains(count) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
@@ -137,7 +143,7 @@ struct ServeOptions {
             let near = Spelling.suggestion(for: setting.key, among: SettingTable.names)
             throw ConfigurationError(setting, "\(setting.key) is not a known setting\(near)")
         }
-        guard definition.update != .ofNode else {
+        guard definition.update != .ofNode, definition.update != .ofCluster else {
             throw ConfigurationError(
                 setting, "\(setting.key) is stored in the cluster's metadata and cannot be set here: see martlet cluster --help")
         }

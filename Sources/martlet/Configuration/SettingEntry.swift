@@ -9,6 +9,8 @@ struct SettingEntry: Encodable {
         case live = "while nodes run"
         /// By AlterConfigs, for one node; not in the file.
         case ofNode = "while the node runs, and only so"
+        /// By AlterConfigs, for all nodes; not in the file.
+        case ofCluster = "while nodes run, for all of them"
     }
 
     var name: String
@@ -51,6 +53,7 @@ extension SettingEntry {
             case .atStart: .atStart
             case .dynamic: .live
             case .ofNode: .ofNode
+            case .ofCluster: .ofCluster
             }
         self.init(
             name: config.name, type: "\(config.kind)", standard: config.defaultValue.flatMap { $0.isEmpty ? nil : $0 },

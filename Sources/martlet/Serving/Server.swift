@@ -70,6 +70,7 @@ struct Server {
         for warning in options.warnings { logger.warning("\(warning)") }
         var configuration = options.node
         configuration.release = Martlet.version
+        configuration.settings.merge(options.describedSettings) { own, _ in own }
         configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / 2)
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         let doors = try ClientDoors(options, cores: cores, environment: environment)

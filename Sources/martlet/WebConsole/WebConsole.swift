@@ -166,7 +166,7 @@ actor WebConsole {
 
     /// The cluster sees the node's address and not the browser's, so a rule that names addresses would be applied to the wrong one.
     private static func addressBinding(of login: ClientLogin?, _ node: Node) -> String? {
-        guard let settings = node.configuration.authorization, !settings.isTrial else { return nil }
+        guard let settings = node.gateway.authorization(in: node.gateway.metadata.current), !settings.isTrial else { return nil }
         let all = node.gateway.metadata.current.rules
         let principal = Name("User:\(login?.user ?? "ANONYMOUS")")
         // Whom a provider's token stands for, only the listener knows.

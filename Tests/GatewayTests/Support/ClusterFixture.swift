@@ -124,6 +124,17 @@ final class ClusterFixture {
 
     /// Sends a request with a flexible version to node 1, and waits for the response.
     func send<Response: ResponseMessage>(_ request: some RequestMessage, version: Int16) throws -> Response {
+        try response(from: try submit(request, version: version), version: version)
+    }
+
+    /// Whether node 1 closes the connection instead of responding.
+    func closesConnection(on request: some RequestMessage, version: Int16) throws -> Bool {
+        let output = try submit(request, version: version)
+        settle()
+        return !output.closes.isEmpty && output.takeFrame() == nil
+    }
+
+    private func submit(_ request: some RequestMessage, version: Int16) throws -> ScriptedOutput {
         let output = ScriptedOutput(highWatermark: 1 << 20)
         let connection = try #require(members[1]).cores[0].gateway.door.open(
             remote: "198.51.100.7:4242", listener: ListenerName("PLAINTEXT"), output: output, at: now)
@@ -131,6 +142,10 @@ final class ClusterFixture {
         var writer = WireWriter()
         let bytes = try request.frame(correlationId: 7, clientId: "tester", version: version, with: &writer).joined()
         connection.received(try #require(bytes), at: now)
+        return output
+    }
+
+    private func response<Response: ResponseMessage>(from output: ScriptedOutput, version: Int16) throws -> Response {
         var received: ByteBuffer?
         try run(until: "the response arrives") {
             received = output.takeFrame()

@@ -71,6 +71,7 @@ enum DescribeClusterHandler: RequestHandler {
                 ($0.times, $0.lastMs, $0.isTrial) = (Int32(clamping: count.times), count.last.milliseconds, node.refusals.isTrial)
             }
         }
+        response.refusalsDropped = Int64(node.refusals.dropped)
         response.metadataAgeMs = node.metadataAge.milliseconds
         response.quotaRests = node.quotas.rests.prefix(restsMax).map { rest in
             .with { ($0.quota, $0.who, $0.timeMs) = (rest.quota.rawValue, "\(rest.entity)", rest.time.milliseconds) }
@@ -94,6 +95,12 @@ enum DescribeClusterHandler: RequestHandler {
         }
         response.nodeStates = image.nodesInOrder.map { record in
             .with { ($0.nodeId, $0.state) = (record.id.rawValue, image.state(of: record.id).rawValue) }
+        }
+        let findings = SecurityFindings(image)
+        response.securityProblems = image.nodesInOrder.flatMap { record in
+            findings.problems(of: record.id).map { problem in
+                .with { ($0.nodeId, $0.kind, $0.text, $0.remedy) = (record.id.rawValue, problem.kind.name, problem.text, problem.remedy) }
+            }
         }
         response.metadataVoters = (image.shards?.replicas ?? []).map(\.rawValue)
         response.shardsWithoutLeader = Int32(clamping: node.leaderlessShards(image))

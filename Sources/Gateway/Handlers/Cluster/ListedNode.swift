@@ -6,7 +6,7 @@ struct ListedNode {
     var record: NodeRecord
     /// Where the client that asks can reach it.
     var endpoint: Endpoint
-    /// It has not been heard from for long.
+    /// It has not been heard from for long, or serves no client.
     var isAbsent: Bool
 }
 
@@ -22,8 +22,9 @@ extension GatewayCore {
     func nodes(listedFor request: Request, withAbsent: Bool = false) -> [ListedNode] {
         let absent = shared.nodes.absent
         let listener = request.context.listener.rawValue
-        return metadata.nodesInOrder.compactMap { node in
-            let isAbsent = absent.contains(node.id)
+        let image = metadata
+        return image.nodesInOrder.compactMap { node in
+            let isAbsent = absent.contains(node.id) || image.shortfall(ofNode: node.id) != nil
             guard withAbsent || !isAbsent, let endpoint = node.endpoint(listener: listener) else { return nil }
             return ListedNode(record: node, endpoint: endpoint, isAbsent: isAbsent)
         }

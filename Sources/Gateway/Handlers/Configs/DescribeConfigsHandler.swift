@@ -89,7 +89,8 @@ enum DescribeConfigsHandler: RequestHandler {
                 throw OperationError(
                     .invalidRequest, "Unexpected broker id, expected \(node), but received \(id): send the request to that node")
             }
-            return (image.describe(brokerConfigsOf: node, staticConfigs: statics) + image.facts)
+            let unlisted = image.facts + MetadataImage.undefinedSettings(in: statics)
+            return (image.describe(brokerConfigsOf: node, staticConfigs: statics) + unlisted)
                 .sorted { $0.definition.name < $1.definition.name }
         case .group:
             guard !name.isEmpty else { throw OperationError(.invalidRequest, "groups have no default configuration: specify a group") }

@@ -8,7 +8,8 @@ struct RefusedAccess: AsyncParsableCommand {
         commandName: "refused", abstract: "List operations that were recently denied to clients.",
         discussion: """
             With authorizer.trial=true a denied operation is listed but still carried out, so you can test ACLs before you enforce \
-            them. Each node remembers a limited number of denials since it started.
+            them. Each node keeps up to 1,000 different denials since it started. Beyond that it drops the oldest ones of the \
+            principals that have the most, and this command says how many.
 
             EXAMPLES
               martlet acls refused
@@ -32,7 +33,11 @@ struct RefusedAccess: AsyncParsableCommand {
     func run() async throws {
         let lines = try await cluster.withClient { client in
             try await client.accounts().flatMap { node, account in
-                account.refusals.map { refusal in
+                if account.refusalsDropped > 0 {
+                    Console.note(
+                        "node \(node) has dropped \(account.refusalsDropped) older entries, of the principals with the most denials")
+                }
+                return account.refusals.map { refusal in
                     let last = Date(timeIntervalSince1970: Double(refusal.last.milliseconds) / 1000).formatted(.iso8601)
                     return Line(
                         node: node, principal: refusal.principal, host: refusal.address, operation: "\(refusal.operation)",

@@ -6,9 +6,10 @@ struct AddNode: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add-node", abstract: "Show how to start a new node, wait until it joins, and move replicas to it.",
         discussion: """
-            Prints the command that starts the node, including the addresses of its peers. When the node has joined, replicas move \
-            to it from the nodes that have the most, until the counts are even. New topics use the node in any case. If you \
-            interrupt the command and run it again, it resumes. A node that was decommissioned can be added again.
+            Prints the command that starts the node, with the addresses of its peers and the listeners, TLS and security settings of \
+            an existing node. When the node has joined, replicas move to it from the nodes that have the most, until the counts are \
+            even. New topics use the node in any case. If you interrupt the command and run it again, it resumes. A node that was \
+            decommissioned can be added again.
 
             EXAMPLES
               martlet cluster add-node 4
@@ -34,6 +35,9 @@ struct AddNode: AsyncParsableCommand {
         /// For `--peers`.
         var peers: String
         var command: String
+        /// Settings that belong in the file that the command calls SECRETS.
+        var secrets: [String]
+        var instructions: [String]
     }
 
     struct Result: Encodable {
@@ -49,10 +53,9 @@ struct AddNode: AsyncParsableCommand {
         try await cluster.withClient { client in
             let settings = try await settings(client)
             if printsOnly {
-                return switch output {
-                case .json: try Console.json(settings)
-                case .table: Console.line(settings.command)
-                }
+                guard output == .table else { return try Console.json(settings) }
+                for line in settings.instructions { Console.note(line) }
+                return Console.line(settings.command)
             }
             try await admit(client)
             try await awaitNode(client, settings)
@@ -67,21 +70,26 @@ struct AddNode: AsyncParsableCommand {
 
     private func settings(_ client: KafkaClient) async throws -> Settings {
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
-        guard let other = view.brokers.first(where: { $0.id != node }) ?? view.brokers.first else {
+        // The controller is the best model: a node that lacks one of the cluster's listeners hands that role over.
+        let others = view.brokers.filter { $0.id != node }
+        guard let other = others.first(where: { $0.id == view.controller }) ?? others.first ?? view.brokers.first else {
             throw ValidationError("the cluster lists no nodes")
         }
-        let told = try await client.retrying { () async throws(KafkaClientError) in try await client.nodeFacts(other.id) }
+        let configs = try await client.retrying { () async throws(KafkaClientError) in try await client.nodeConfigs(other.id) }
+        let started = configs.filter { $0.configSource == ConfigSource.start }
+        let told = Dictionary(started.map { ($0.name, $0.value) }) { first, _ in first }
         // Its own address is its own business.
-        let peers = (told["controller.quorum.voters"] ?? "").split(separator: ",").filter { !$0.hasPrefix("\(node)@") }.joined(
-            separator: ",")
+        let peers = (told["controller.quorum.voters"].flatMap(\.self) ?? "").split(separator: ",").filter { !$0.hasPrefix("\(node)@") }
+            .joined(
+                separator: ",")
         guard !peers.isEmpty else {
             throw ValidationError(
                 "node \(other.id) was started without a peer address: restart it with --peers and --peer-listen so that other nodes can join"
             )
         }
+        let command = try NewNodeCommand(node: node, peers: peers, like: other.id, settings: told)
         return Settings(
-            node: node, peers: peers,
-            command: "martlet serve --node-id \(node) --peers \(peers) --peer-listen HOST:9094 --listen HOST:9092 --data-dir DIRECTORY")
+            node: node, peers: peers, command: command.text, secrets: command.secrets, instructions: command.instructions(for: node))
     }
 
     /// A decommissioned node keeps the state `leaving`, which prevents it from registering and from keeping replicas.
@@ -107,9 +115,8 @@ struct AddNode: AsyncParsableCommand {
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
             if view.broker(node) != nil { return }
             if !hasTold {
-                Console.note(
-                    "node \(node) has not joined yet. Start it, with HOST replaced by its own address:\n  \(settings.command)\nwaiting for it"
-                )
+                let lines = ["node \(node) has not joined yet. Start it:", "  \(settings.command)"] + settings.instructions
+                Console.note((lines + ["waiting for it"]).joined(separator: "\n"))
             }
             hasTold = true
             try await Task.sleep(for: .milliseconds(200))

@@ -61,6 +61,10 @@ struct ClusterSurvey {
                 NodeID(id), state: states[id].flatMap { .init(rawValue: $0) } ?? .active, contact: contact(with: id),
                 report: account(of: id).map(NodeReport.init))
         }
+        for index in facts.nodes.indices {
+            let problems = newest?.securityProblems[facts.nodes[index].id.rawValue] ?? []
+            facts.nodes[index].securityProblems = problems.map { .init(.init($0.kind), $0.text, remedy: $0.remedy) }
+        }
         facts.isMartlet = accounts.contains { $0.node != nil }
         facts.hasController = view.controller != nil
         facts.metadataVoters = (newest?.metadataVoters ?? []).map { NodeID($0) }

@@ -14,6 +14,12 @@ extension KafkaClient {
                 continue
             }
             guard account.node != nil else { throw ValidationError("this user is not authorized: it needs Describe on the cluster") }
+            if let other = account.node, other != broker.id {
+                Console.note(
+                    "node \(broker.id) was not asked: its advertised address \(broker.address) leads to node \(other). "
+                        + "Use a listener on which every node advertises its own address")
+                continue
+            }
             accounts.append((broker.id, account))
         }
         return accounts

@@ -1,3 +1,4 @@
+import ClusterHealth
 import Environment
 import KafkaClient
 
@@ -8,6 +9,9 @@ extension Diagnosis {
         let (id, address) = (broker.id, broker.address)
         guard let visit = facts.nodes[id] else { return }
         if let (kind, what, advice) = Self.trouble(visit, at: address, facts.now) {
+            // The health verdict says why a node rejects clients on purpose.
+            let reported = facts.nodes.values.flatMap { $0.answer?.account.securityProblems[id] ?? [] }
+            if reported.contains(where: { HealthProblem.Kind($0.kind) == .servesNoClient }) { return }
             judge(broker, (kind, what, advice), facts)
         } else if let answer = visit.answer, Self.isIt(id, answer, view), address.isLocal,
             !facts.doors.contains(where: { $0.address.isLocal })

@@ -117,4 +117,5 @@ enum ConfigSource {
     static let topic: Int8 = 1
     static let node: Int8 = 2
     static let allNodes: Int8 = 3
+    static let start: Int8 = 4
 }

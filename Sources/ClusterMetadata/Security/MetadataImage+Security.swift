@@ -1,0 +1,78 @@
+public import Environment
+import KafkaProtocol
+
+/// Why a node must serve no client.
+public enum SecurityShortfall: Hashable, Sendable {
+    case aclsNotEnforced
+    case weakListener(name: String, has: ListenerProtection, needs: ListenerProtection)
+
+    /// What is wrong, as a clause about the node.
+    public var text: String {
+        switch self {
+        case .aclsNotEnforced: "the cluster enforces ACLs, and this node would not"
+        case .weakListener(let name, let has, let needs): "its listener \(name) uses \(has), and the cluster's uses \(needs)"
+        }
+    }
+
+    public var remedy: String {
+        let fix =
+            switch self {
+            case .aclsNotEnforced: "restart the node with the cluster's `authorizer.class.name`, and without `authorizer.trial`"
+            case .weakListener(let name, _, _): "restart the node with the cluster's security settings for listener \(name)"
+            }
+        return fix + ". To weaken the whole cluster, first run `martlet cluster configure \(ClusterSecurity.downgradeSetting)=true`"
+    }
+}
+
+extension MetadataImage {
+    /// Whether an operator lets nodes serve that are weaker than the cluster.
+    public var allowsSecurityDowngrade: Bool { brokerConfigs[Self.clusterDefaults]?[ClusterSecurity.downgradeSetting] == "true" }
+
+    /// Why a node with these settings must serve no client; nil if it may.
+    public func shortfall(of settings: NodeSecurity) -> SecurityShortfall? {
+        if security.enforcesAcls, !settings.enforcesAcls { return allowsSecurityDowngrade ? nil : .aclsNotEnforced }
+        guard let weak = settings.weakListener(comparedTo: security.listeners), !allowsSecurityDowngrade else { return nil }
+        return .weakListener(name: weak.name, has: weak.protection, needs: security.listeners[weak.name] ?? [])
+    }
+
+    /// The same for the settings that a node has registered.
+    public func shortfall(ofNode node: NodeID) -> SecurityShortfall? { security.nodes[node].flatMap { shortfall(of: $0) } }
+
+    /// The cluster's listeners whose clients cannot use the node, sorted by name.
+    public func missingListeners(of node: NodeID) -> [String] {
+        guard let settings = security.nodes[node] else { return [] }
+        return security.listeners.filter { !settings.offers($0.key, $0.value) }.keys.sorted()
+    }
+
+    /// Whether newer metadata than this could forbid the node to serve. A node that restarts must then catch up first.
+    public func mayHaveShortfall(_ settings: NodeSecurity, on node: NodeID) -> Bool {
+        guard security.isEstablished else { return security.nodes.values.contains(where: \.enforcesAcls) }
+        guard let registered = security.nodes[node], !allowsSecurityDowngrade else { return true }
+        return registered.enforcesAcls && !settings.enforcesAcls || settings.weakListener(comparedTo: registered.sharedListeners) != nil
+    }
+
+    /// What a node with these settings allows without an ACL: only what the cluster allows too. nil if it does not enforce ACLs.
+    public func exemptions(for settings: NodeSecurity) -> AclExemptions? {
+        guard let own = settings.exemptions, let agreed = security.exemptions else { return settings.exemptions }
+        // An operator on the machine keeps a way in that needs no other node.
+        let isAnonymousLocal = settings.openListeners.isEmpty
+        return AclExemptions(
+            superUsers: own.superUsers.filter { agreed.superUsers.contains($0) || isAnonymousLocal && $0 == NodeSecurity.anonymous },
+            allowsEveryone: own.allowsEveryone && agreed.allowsEveryone)
+    }
+
+    /// The command that registers these settings; nil if they are registered, or cannot be yet.
+    public func registration(of settings: NodeSecurity, on node: NodeID) -> MetadataCommand? {
+        guard featureLevel >= FeatureLevel.nodeSecurity, nodes[node] != nil, security.nodes[node] != settings else { return nil }
+        return .registerSecurity(node, settings)
+    }
+
+    mutating func replayRegistration(of settings: NodeSecurity, on node: NodeID) {
+        guard nodes[node] != nil else { return }
+        let isDowngraded = security.register(node, settings, memberCount: nodes.count, allowsDowngrade: allowsSecurityDowngrade)
+        guard isDowngraded else { return }
+        // Left in place, the setting would silently admit the next weak node.
+        brokerConfigs[Self.clusterDefaults]?[ClusterSecurity.downgradeSetting] = nil
+        if brokerConfigs[Self.clusterDefaults]?.isEmpty == true { brokerConfigs[Self.clusterDefaults] = nil }
+    }
+}

@@ -1,0 +1,34 @@
+public import Authorization
+public import ClusterMetadata
+
+/// Holds one core's clients to the cluster's security settings, where the node's own are weaker. Confined to its core.
+struct SecurityGate {
+    private var version: UInt64?
+    private var shortfall: SecurityShortfall?
+
+    /// Why the node must serve no client now; nil if it may. Costs one atomic load while the metadata does not change.
+    mutating func shortfall(on shared: GatewayShared) -> SecurityShortfall? {
+        if version != shared.metadata.version {
+            version = shared.metadata.version
+            shortfall = shared.securityShortfall
+        }
+        return shortfall
+    }
+}
+
+extension GatewayShared {
+    /// Why this node must serve no client; nil if it may. Any thread.
+    public var securityShortfall: SecurityShortfall? { security.flatMap { metadata.current.shortfall(of: $0) } }
+
+    /// The node's authorizer settings, without the exemptions that the cluster does not share; nil if it has no authorizer.
+    public func authorization(in image: MetadataImage) -> Authorizer.Settings? {
+        guard var settings = authorization, let exemptions = security.flatMap({ image.exemptions(for: $0) }) else { return authorization }
+        (settings.superUsers, settings.sharesUnruled) = (exemptions.superUsers, exemptions.allowsEveryone)
+        return settings
+    }
+}
+
+extension SecurityShortfall {
+    /// For the node's log, its readiness check and its admin port.
+    public var refusal: String { "this node serves no client, because \(text): \(remedy)" }
+}

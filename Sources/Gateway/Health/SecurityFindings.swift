@@ -1,0 +1,86 @@
+public import ClusterHealth
+public import ClusterMetadata
+public import Environment
+import KafkaProtocol
+
+/// Compares the security settings that the nodes have registered. Every node has them all, so it can report a node that serves no client.
+public struct SecurityFindings {
+    private let image: MetadataImage
+    private let nodes: [(id: NodeID, settings: NodeSecurity)]
+
+    public init(_ image: MetadataImage) {
+        self.image = image
+        nodes = image.security.nodes.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+    }
+
+    /// The problems of one node, in words that do not name it.
+    public func problems(of node: NodeID) -> [NodeReport.Problem] {
+        guard let settings = image.security.nodes[node] else { return [] }
+        if let shortfall = image.shortfall(of: settings) {
+            return [.init(.servesNoClient, "it serves no client: \(shortfall.text)", remedy: shortfall.remedy)]
+        }
+        var problems: [NodeReport.Problem] = []
+        let missing = image.missingListeners(of: node).map { "\($0) (\(image.security.listeners[$0] ?? []))" }
+        if !missing.isEmpty {
+            problems.append(
+                .init(
+                    .listenerMissing, "it gets no leaderships, because it lacks the cluster's listener \(missing.joined(separator: ", "))",
+                    remedy: "add the listener and restart the node, or finish removing it from all nodes"))
+        }
+        // Every node has the same metadata, so the first one stands for the cluster.
+        if image.allowsSecurityDowngrade, node == nodes.first?.id {
+            let setting = ClusterSecurity.downgradeSetting
+            problems.append(
+                .init(
+                    .securityDiffers, "`\(setting)` is set for the cluster, so nodes with weaker security settings serve clients",
+                    remedy: "finish the rolling restart, or run `martlet cluster configure --delete \(setting)`"))
+        }
+        let remedy = "give all nodes the same security settings, or finish the rolling restart that changes them"
+        return problems + differences(of: settings).map { .init(.securityDiffers, $0, remedy: remedy) }
+    }
+
+    /// The warning for `super.users=User:ANONYMOUS` together with a listener that admits everybody; nil if the node has no such listener.
+    public static func anonymousSuperUser(_ settings: NodeSecurity) -> NodeReport.Problem? {
+        let open = settings.openListeners.map(\.name)
+        guard !open.isEmpty, settings.exemptions?.superUsers.contains(NodeSecurity.anonymous) == true else { return nil }
+        return .init(
+            .anonymousSuperUser,
+            "User:ANONYMOUS is a super user, so anybody who can connect to listener \(open.joined(separator: ", ")) may do everything "
+                + "without authentication",
+            remedy: "make a named user the super user, and remove User:ANONYMOUS from `super.users` (docs/security.md)")
+    }
+
+    private func differences(of settings: NodeSecurity) -> [String] {
+        var texts: [String] = []
+        func others(_ differs: (NodeSecurity) -> Bool) -> String? {
+            let ids = nodes.filter { image.shortfall(of: $0.settings) == nil && differs($0.settings) }.map { "\($0.id)" }
+            return ids.isEmpty ? nil : "node\(ids.count == 1 ? "" : "s") \(ids.joined(separator: ", "))"
+        }
+        if !settings.enforcesAcls, let others = others({ $0.enforcesAcls }) {
+            texts.append("it does not enforce ACLs, unlike \(others), so its clients may do everything (`authorizer.class.name`)")
+        }
+        if let own = settings.exemptions {
+            // A loopback listener for the operator is the node's own affair.
+            let users = settings.openListeners.isEmpty ? own.superUsers.subtracting([NodeSecurity.anonymous]) : own.superUsers
+            if let others = others({ $0.exemptions.map { !users.isSubset(of: $0.superUsers) } ?? false }) {
+                texts.append("its `super.users` has principals that are missing on \(others)")
+            }
+            if own.allowsEveryone, let others = others({ $0.exemptions?.allowsEveryone == false }) {
+                texts.append("it sets `allow.everyone.if.no.acl.found`, unlike \(others)")
+            }
+        }
+        for listener in settings.listeners where listener.isShared && image.security.listeners[listener.name] == nil {
+            guard let others = others({ !$0.listeners.contains { $0.name == listener.name && $0.protection == listener.protection } })
+            else { continue }
+            texts.append("it has the listener \(listener.name) (\(listener.protection)), unlike \(others)")
+        }
+        for (key, value) in settings.settings.sorted(by: { $0.key < $1.key }) {
+            let values = nodes.compactMap { $0.settings.settings[key] }
+            // The nodes that agree with the majority are not reported.
+            guard 2 * values.count(where: { $0 == value }) <= values.count, let others = others({ $0.settings[key] ?? value != value })
+            else { continue }
+            texts.append("its `\(key)` differs from that of \(others)")
+        }
+        return texts
+    }
+}

@@ -1,0 +1,32 @@
+import ClusterHealth
+import ClusterMetadata
+import Environment
+import Gateway
+
+/// Logs when the cluster begins or ends to enforce ACLs, and how this node's security settings differ from the others'. On the home core.
+struct SecurityLog {
+    private var enforcesAcls = false
+    private var logged: [NodeReport.Problem] = []
+
+    mutating func look(at image: MetadataImage, on node: Node) {
+        if enforcesAcls != image.security.enforcesAcls {
+            enforcesAcls.toggle()
+            if enforcesAcls {
+                node.environment.log(.info, "the cluster enforces ACLs: a node that would not enforce them serves no client")
+            } else {
+                node.environment.log(.warning, "the cluster no longer enforces ACLs: every client may do everything")
+            }
+        }
+        let id = node.configuration.id
+        // An older registration describes the settings before the restart.
+        guard image.security.nodes[id] == node.gateway.security else { return }
+        let problems = SecurityFindings(image).problems(of: id)
+        for problem in problems where !logged.contains(problem) {
+            node.environment.log(problem.kind == .servesNoClient ? .error : .warning, "node \(id): \(problem.text); \(problem.remedy)")
+        }
+        logged = problems
+    }
+
+    /// Starts from the checkpoint's state, so that a restart without the authorizer logs the change.
+    init(_ image: MetadataImage?) { enforcesAcls = image?.security.enforcesAcls ?? false }
+}

@@ -1,0 +1,93 @@
+import ClusterMetadata
+
+/// The command that starts a new node with the settings of an existing one: listeners, TLS, authentication, authorization and the rest.
+struct NewNodeCommand {
+    /// Settings that belong to one node, or that the command derives. The `cluster.` entries are facts, not settings.
+    private static let notCopied: Set<String> = [
+        "node.id", "broker.id", "broker.rack", "log.dir", "log.dirs", "listeners", "advertised.listeners", "controller.quorum.voters",
+        "cluster.feature.level", "cluster.feature.levels",
+    ]
+
+    let text: String
+    /// The settings whose values the cluster does not reveal. They belong in the file that the command calls SECRETS.
+    let secrets: [String]
+    /// The certificate, key and CA files that the command names.
+    let files: [String]
+
+    /// - Parameters:
+    ///   - peers: the value for `--peers`.
+    ///   - model: the existing node.
+    ///   - settings: those that it was started with; nil for a secret.
+    init(node: Int32, peers: String, like model: Int32, settings: [String: String?]) throws(ConfigurationError) {
+        let modelPeer = peers.split(separator: ",").first { $0.hasPrefix("\(model)@") }.flatMap {
+            HostPort($0.drop { $0 != "@" }.dropFirst())
+        }
+        var words = ["martlet serve --node-id \(node) --peers", Self.quoted(peers), "--peer-listen HOST:\(modelPeer?.port ?? 9094)"]
+        words += try Self.listeners(settings.compactMapValues(\.self), spansMachines: modelPeer?.host.isLoopbackHost == false)
+        words.append("--data-dir DIRECTORY")
+        var (secrets, files): ([String], [String]) = ([], [])
+        for (name, value) in settings.sorted(by: { $0.key < $1.key }) where !Self.notCopied.contains(name) {
+            let key = ListenerSettings.canonical(name)
+            guard var value else {
+                secrets.append(key)
+                continue
+            }
+            if [OwnKey.tlsCertificate, .tlsKey, .tlsCA].contains(where: { key.hasSuffix($0.rawValue) }) {
+                // scripts/certs names a node's files after the node.
+                value = value.replacing("node-\(model).", with: "node-\(node).")
+                if !files.contains(value) { files.append(value) }
+            }
+            words += OwnKey(rawValue: key).map { [$0.flagName, Self.quoted(value)] } ?? ["--set", Self.quoted("\(key)=\(value)")]
+        }
+        if !secrets.isEmpty { words.append("--config SECRETS") }
+        (text, self.secrets, self.files) = (words.joined(separator: " "), secrets, files)
+    }
+
+    /// What the operator has to fill in or provide.
+    func instructions(for node: Int32) -> [String] {
+        var lines = ["Replace HOST with the new node's address, and DIRECTORY with its data directory."]
+        if !files.isEmpty {
+            lines.append(
+                "It needs these files, with a certificate of its own (scripts/certs DIR node node-\(node) HOST): "
+                    + files.joined(separator: ", "))
+        }
+        if !secrets.isEmpty {
+            lines.append(
+                "Replace SECRETS with a configuration file that has the other nodes' values of: " + secrets.joined(separator: ", "))
+        }
+        return lines
+    }
+
+    /// The same names and ports on the new node's host.
+    private static func listeners(_ settings: [String: String], spansMachines: Bool) throws(ConfigurationError) -> [String] {
+        func addresses(_ key: String, portNeeded: Bool) throws(ConfigurationError) -> [ListenAddress] {
+            guard let value = settings[key], !value.isEmpty else { return [] }
+            return try ListenAddress.list(Setting(key: key, value: value, source: .flag("the cluster")), portNeeded: portNeeded)
+        }
+        let ofControllers = ConfigKind.list(settings["controller.listener.names"] ?? "").map { $0.uppercased() }
+        let bound = try addresses("listeners", portNeeded: true).filter { !ofControllers.contains($0.name ?? "") }
+        guard !bound.isEmpty else { return ["--listen HOST:9092"] }
+        let given = try addresses("advertised.listeners", portNeeded: false)
+        var (listen, advertised): ([String], [String]) = ([], [])
+        for listener in bound {
+            let (name, address) = (listener.name ?? "PLAINTEXT", listener.address)
+            let told = given.first { $0.name ?? name == name }?.address
+            let port = told.flatMap { $0.port == 0 ? nil : $0.port } ?? address.port
+            let prefix = listener.name.map { "\($0)://" } ?? ""
+            // A listener that only the model's own machine reaches must not be opened to the network.
+            let staysLocal = spansMachines && address.host.isLoopbackHost
+            let keepsHost = staysLocal || address.isOnAllAddresses
+            listen.append(prefix + (keepsHost ? "\(address)" : "HOST:\(address.port)"))
+            if staysLocal, told?.host.isLoopbackHost ?? true { continue }
+            if keepsHost || port != address.port { advertised.append("\(name)://HOST:\(port)") }
+        }
+        let words = ["--listen", quoted(listen.joined(separator: ","))]
+        return advertised.isEmpty ? words : words + ["--advertised", quoted(advertised.joined(separator: ","))]
+    }
+
+    /// Commas and equals signs need no quotes.
+    private static func quoted(_ word: String) -> String {
+        let rest = word.filter { $0 != "," && $0 != "=" }
+        return rest.shellWord == rest ? word : word.shellWord
+    }
+}

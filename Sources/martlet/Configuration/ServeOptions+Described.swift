@@ -1,0 +1,22 @@
+extension ServeOptions {
+    /// Martlet's own settings that a new node of the cluster needs too.
+    private static let sharedKeys: Set<OwnKey> = [
+        .tlsKey, .tlsPrincipal, .peerSecurity, .consoleListener, .archive, .archiveEndpoint, .archiveRegion, .queueBroker, .queueFiler,
+        .featureLevelMax,
+    ]
+
+    /// The settings that DescribeConfigs lists besides Kafka's, from which `martlet cluster add-node` builds its command. A secret is empty.
+    var describedSettings: [String: String] {
+        // Only known keys are listed: an unknown one may hold a secret.
+        let ofListeners = (listeners.map { $0.name.lowercased() } + ["peers"]).flatMap { listener in
+            ListenerSettings.ofTLS.union(ListenerSettings.ofLogin).map { "\(ListenerSettings.ownPrefix)\(listener).\($0)" }
+        }
+        let listed = Set(ofListeners + Self.sharedKeys.map(\.rawValue) + ["controller.listener.names"])
+        var described: [String: String] = [:]
+        for setting in given where !setting.value.isEmpty {
+            let key = ListenerSettings.canonical(setting.key)
+            if listed.contains(key) { described[key] = setting.isSecret ? "" : setting.value }
+        }
+        return described
+    }
+}

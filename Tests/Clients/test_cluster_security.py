@@ -1,0 +1,215 @@
+"""Security is a property of the cluster: no node is a back door, and a secured cluster can be founded, grown, upgraded and opened again."""
+
+import json
+import os
+import pathlib
+import subprocess
+import urllib.error
+import urllib.request
+from collections.abc import Iterator
+
+import pytest
+from confluent_kafka import KafkaError, KafkaException
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from adapters.java import Java
+from harness import released, roundtrip
+from harness.certificates import Certificates
+from harness.logins import SCRAM_512, Login
+from harness.node import NODES, Node, binary, free_ports
+from harness.records import fresh
+from harness.waiting import DEADLINE, until
+
+pytestmark = pytest.mark.computes(seconds=40)
+
+AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+ENFORCING = ["--set", f"authorizer.class.name={AUTHORIZER}"]
+ADMIN, ALICE = Login(SCRAM_512, "admin", "first secret"), Login(SCRAM_512, "alice", "secret")
+
+
+def get(node: Node, path: str) -> tuple[int, str]:
+    """The status and text of an admin page; status 0 if the port is closed."""
+    try:
+        with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}{path}", timeout=DEADLINE) as response:
+            return response.status, response.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+    except OSError:
+        return 0, ""
+
+
+class Machine(Node):
+    """A node with a loopback address of its own, whose only listener needs TLS and SCRAM."""
+
+    listener = "SASL_SSL"
+
+    @property
+    def listen(self) -> str:
+        return f"{self.listener}://{self.address}"
+
+    def answers(self, timeout: float) -> bool:
+        return get(self, "/ready")[0] == 200
+
+
+class SecuredCluster:
+    """The recipe of docs/security.md on three machines, which all use the same ports."""
+
+    def __init__(self, directory: pathlib.Path):
+        self.directory, self.certificates = directory, Certificates(directory / "certs")
+        self.port, self.peer_port = free_ports(2)
+        self.password = directory / "admin.password"
+        self.password.write_text(f"{ADMIN.password}\n")
+        self.nodes = [self.machine(number) for number in (1, 2, 3)]
+
+    def machine(self, number: int) -> Machine:
+        name, made = f"node-{number}", self.certificates
+        config = {
+            "node.id": number,
+            "peers": ",".join(f"{other}@127.0.0.{10 + other}:{self.peer_port}" for other in (1, 2, 3)),
+            "tls": f"{{certificate: {made.certificate(name)}, key: {made.key(name)}, ca: {made.ca}}}",
+            "first-user": f"{{name: admin, password-file: {self.password}}}",
+            "super.users": "User:admin",
+            "limits.groups.shards": 2,
+            "cores": 1,
+        }
+        node = Machine(self.directory / name, config)
+        node.host, node.port, node.arguments = f"127.0.0.{10 + number}", self.port, ENFORCING
+        made.make("node", name, node.host)
+        return node
+
+    def martlet(self, *words: str, at: int = 1, user: Login = ADMIN, password: str = "", status: int | None = 0) -> str:
+        node = self.nodes[at - 1]
+        environment = {"MARTLET_TLS_CA": self.certificates.ca, "MARTLET_USER": user.user, "MARTLET_PASSWORD": user.password}
+        return node.martlet(*words, bootstrap=f"SASL_SSL://{node.address}", password=password, status=status, **environment)
+
+    def problems(self) -> list[tuple[str, int | None]]:
+        status, _ = json.JSONDecoder().raw_decode(self.martlet("cluster", "status", "--output", "json", status=None))
+        return [(problem["kind"], problem.get("node")) for problem in status["problems"]]
+
+    def librdkafka(self, login: Login) -> dict[str, str]:
+        security = {"security.protocol": "SASL_SSL", "ssl.ca.location": self.certificates.ca}
+        return {"bootstrap.servers": ",".join(node.address for node in self.nodes[:3]), **login.librdkafka, **security}
+
+    def leaders(self, topic: str) -> set[int]:
+        partitions = AdminClient(self.librdkafka(ADMIN)).list_topics(topic, timeout=DEADLINE).topics[topic].partitions
+        return {partition.leader for partition in partitions.values()}
+
+    def assert_clients_work(self, replicas: list[int]) -> None:
+        """Java and librdkafka produce and consume as alice, on new partitions with these replicas."""
+        topics = [fresh("orders"), fresh("orders")]
+        admin = AdminClient(self.librdkafka(ADMIN))
+        for created in admin.create_topics([NewTopic(topic, 1, replica_assignment=[replicas]) for topic in topics]).values():
+            created.result(DEADLINE)
+        assert roundtrip.confluent(self.librdkafka(ALICE), topics[0], b"order") == b"order"
+        java = {**ALICE.java, "security.protocol": "SASL_SSL", "ssl.truststore.type": "PEM", "ssl.truststore.location": self.certificates.ca}
+        assert roundtrip.java(Java, java, self.librdkafka(ALICE)["bootstrap.servers"], topics[1], b"order") == b"order"
+
+    def restart(self, number: int, arguments: list[str]) -> Machine:
+        node = self.nodes[number - 1]
+        node.kill()
+        node.arguments = arguments
+        node.launch()
+        return node
+
+
+@pytest.fixture
+def secured(request, tmp_path) -> Iterator[SecuredCluster]:
+    cluster = SecuredCluster(tmp_path)
+    request.node.stash[NODES] = cluster.nodes
+    try:
+        for node in cluster.nodes:
+            node.launch()
+        for node in cluster.nodes:
+            node.wait_ready()
+        cluster.martlet("users", "set", "alice", password=f"{ALICE.password}\n")
+        cluster.martlet("acls", "add", "alice", "--producer", "--consumer", "--topic", "orders", "--group", "*")
+        cluster.martlet("acls", "add", "alice", "--allow", "all", "--topic", "orders", "--prefixed")
+        assert cluster.nodes[2].says("the cluster enforces ACLs")
+        yield cluster
+    finally:
+        for node in cluster.nodes:
+            node.kill()
+
+
+def test_a_cluster_with_only_a_scram_listener_is_administered_and_grown_by_its_first_user(secured):
+    until("all is well", lambda: secured.problems() == [])
+    secured.martlet("topics", "describe", "payroll", at=3, user=ALICE, status=1)
+    refused = json.loads(secured.martlet("acls", "refused", "--output", "json"))
+    assert (3, "User:alice") in [(line["node"], line["principal"]) for line in refused if "payroll" in line["resource"]]
+
+    new = secured.machine(4)
+    secured.nodes.append(new)
+    command = json.loads(secured.martlet("cluster", "add-node", "4", "--print", "--output", "json"))["command"]
+    command = command.replace("HOST", new.host).replace("DIRECTORY", str(new.directory / "data")).replace("martlet", binary(), 1)
+    with open(new.log, "ab") as log:  # On one machine, only the admin port has to differ.
+        environment = {**os.environ, "MARTLET_ADMIN_LISTEN": f"127.0.0.1:{new.admin_port}", "MARTLET_CORES": "1"}
+        new.process = subprocess.Popen(["sh", "-c", f"exec {command}"], stdout=log, stderr=log, env=environment)
+    new.wait_ready()
+    secured.martlet("cluster", "add-node", "4", "--no-spread")
+    until("all is well with four nodes", lambda: secured.problems() == [])
+    secured.assert_clients_work(replicas=[4])
+    assert "authoriz" in secured.martlet("topics", "create", "payroll", at=4, user=ALICE, status=1).lower()
+
+
+def test_a_node_without_the_authorizer_serves_nobody_until_acls_are_turned_off(secured):
+    secured.martlet("topics", "create", "salaries", "--partitions", "3")
+    weak = secured.restart(3, [])
+    until("the verdict names the node", lambda: secured.problems() == [("serves_no_client", 3)])
+    for page in ("/ready", "/debug/groups/billing", "/console/api/welcome"):
+        status, text = get(weak, page)
+        assert status == 503 and "the cluster enforces ACLs" in text, page
+    assert weak.says("it serves no client")
+    secured.assert_clients_work(replicas=[3, 1, 2])
+    with pytest.raises(KafkaException) as refusal:
+        admin = AdminClient(secured.librdkafka(ALICE))
+        admin.delete_topics(["salaries"])["salaries"].result(DEADLINE)
+    assert refusal.value.args[0].code() == KafkaError.TOPIC_AUTHORIZATION_FAILED
+
+    secured.martlet("cluster", "configure", "security.downgrade.enable=true")
+    weak.wait_ready()
+    for number in (2, 1):
+        secured.restart(number, []).wait_ready()
+    until("all is well, so the setting is reset", lambda: secured.problems() == [])
+    secured.martlet("topics", "delete", "salaries", user=ALICE)
+
+
+def test_a_node_that_lacks_the_clients_listener_gets_no_leaderships(secured):
+    secured.martlet("topics", "create", "salaries", "--partitions", "3")
+    secured.nodes[2].listener = "OTHER"
+    secured.restart(3, [*ENFORCING, "--set", "listener.security.protocol.map=OTHER:SASL_SSL"]).wait_ready()
+    until("the verdict names the node", lambda: set(secured.problems()) == {("listener_missing", 3), ("security_differs", 3)})
+    secured.assert_clients_work(replicas=[3, 1, 2])
+    assert secured.leaders("salaries") == {1, 2}
+
+
+@pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
+def test_an_upgraded_cluster_enforces_acls_without_a_further_step(new_cluster, tmp_path):
+    cluster = new_cluster(3, {"super.users": "User:ANONYMOUS", "limits.groups.shards": 2, "cores": 1}, start=False)
+    old = released.V0_2.unpack_program(tmp_path)
+    for node in cluster.nodes:
+        node.program = old
+        node.arguments += ENFORCING
+    cluster.start()
+    for node in cluster.nodes:
+        node.kill()
+        node.program = None
+        cluster.start()
+    last = cluster.nodes[2]
+    assert last.says("the cluster enforces ACLs")
+    last.stop()
+    del last.arguments[-2:]
+    last.launch()
+    until("the node says why it is not ready", lambda: "the cluster enforces ACLs" in get(last, "/ready")[1])
+    assert not last.answers(5)
+
+
+def test_a_single_node_turns_acls_off_by_restarting_without_the_authorizer(new_node):
+    node = new_node({"super.users": "User:root"}, start=False)
+    node.arguments = ENFORCING
+    node.start()
+    node.martlet("topics", "create", "orders", status=1)
+    node.stop()
+    node.arguments = []
+    node.start()
+    node.martlet("topics", "create", "orders")
+    assert node.says("the cluster no longer enforces ACLs")

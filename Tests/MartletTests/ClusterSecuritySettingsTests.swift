@@ -1,0 +1,66 @@
+import ClusterMetadata
+import Gateway
+import Node
+import Testing
+
+@testable import martlet
+
+/// What a node registers of its settings, and the command that `add-node` builds from them.
+struct ClusterSecuritySettingsTests {
+    private static let authorizer = "authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+    private func options(_ text: String) throws -> ServeOptions { try ServeOptions(places: [try ConfigFile.parse(text, path: "m.yaml")]) }
+
+    @Test(arguments: [
+        ("PLAINTEXT://127.0.0.1:1,SASL_SSL://:2", "none", false), ("PLAINTEXT://:1", "none", true), ("SSL://127.0.0.1:1", "none", true),
+        ("SSL://:1", "requested", true), ("SSL://:1", "required", false),
+    ])
+    func anonymousAsSuperUserIsUnsafeUnlessOnlyThisMachineCanBeAnonymous(listen: String, clientAuth: String, isUnsafe: Bool) throws {
+        let options = try options(
+            "listen: \(listen)\ntls: {certificate: a, ca: b}\nssl.client.auth: \(clientAuth)\n\(Self.authorizer)\nsuper.users: User:ANONYMOUS"
+        )
+        #expect(options.warnings.contains { $0.hasPrefix("UNSAFE: User:ANONYMOUS") } == isUnsafe)
+    }
+
+    @Test func aLoopbackListenerIsNotOneOfAClusterOfSeveralMachines() throws {
+        let options = try options("listen: PLAINTEXT://127.0.0.1:1,SSL://:2\ntls: {certificate: a, ca: b}\npeers: 1@a:3,2@b:3")
+        #expect(options.node.security?.listeners.map(\.isShared) == [false, true])
+    }
+
+    @Test func theDowngradeSettingHasNoPlaceInTheFile() {
+        #expect(throws: ConfigurationError.self) { try options("security.downgrade.enable: true") }
+    }
+
+    @Test func theFirstUserNeedsANameAndAReadablePassword() {
+        let name = Setting(key: "first-user.name", value: "admin", source: .flag("--set"))
+        let file = Setting(key: "first-user.password-file", value: "/nonexistent/password", source: .flag("--set"))
+        for given in [[name], [file], [name, file]] { #expect(throws: ConfigurationError.self) { try FirstUser.read(given) } }
+    }
+
+    @Test func aNewNodeGetsTheListenersAndSettingsOfAnotherButNoSecret() throws {
+        let options = try options(
+            """
+            node.id: 2
+            peers: 1@one:9094,2@two:9094
+            listen: LOCAL://127.0.0.1:9092,SASL_SSL://0.0.0.0:9093
+            advertised: SASL_SSL://two:19093
+            listener.security.protocol.map: LOCAL:PLAINTEXT
+            tls: {certificate: /etc/node-2.pem, key: /etc/node-2.key, ca: /etc/ca.pem}
+            sasl.enabled.mechanisms: PLAIN
+            listener.name.sasl_ssl.plain.sasl.jaas.config: org.apache.kafka.common.security.plain.PlainLoginModule required user_a="pw";
+            super.users: User:a;User:b
+            """)
+        let settings = options.node.settings.merging(options.describedSettings) { own, _ in own }
+        let command = try NewNodeCommand(
+            node: 3, peers: "1@one:9094,2@two:9094", like: 2, settings: settings.mapValues { $0.isEmpty ? nil : $0 })
+        let expected = [
+            "martlet serve --node-id 3 --peers 1@one:9094,2@two:9094 --peer-listen HOST:9094",
+            "--listen LOCAL://127.0.0.1:9092,SASL_SSL://0.0.0.0:9093 --advertised SASL_SSL://HOST:19093 --data-dir DIRECTORY",
+            "--set listener.security.protocol.map=LOCAL:PLAINTEXT --set sasl.enabled.mechanisms=PLAIN",
+            "--tls-certificate /etc/node-3.pem --tls-ca /etc/ca.pem --set 'super.users=User:a;User:b' --tls-key /etc/node-3.key",
+            "--config SECRETS",
+        ]
+        #expect(command.text == expected.joined(separator: " "))
+        #expect(command.secrets == ["listener.name.sasl_ssl.plain.sasl.jaas.config"])
+    }
+}
