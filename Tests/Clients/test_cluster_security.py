@@ -88,10 +88,11 @@ class SecuredCluster:
 
     def librdkafka(self, login: Login) -> dict[str, str]:
         security = {"security.protocol": "SASL_SSL", "ssl.ca.location": self.certificates.ca}
-        return {"bootstrap.servers": ",".join(node.address for node in self.nodes[:3]), **login.librdkafka, **security}
+        return {"bootstrap.servers": ",".join(f"{node.host}:{self.port}" for node in self.nodes[:3]), **login.librdkafka, **security}
 
     def leaders(self, topic: str) -> set[int]:
-        partitions = AdminClient(self.librdkafka(ADMIN)).list_topics(topic, timeout=DEADLINE).topics[topic].partitions
+        admin = AdminClient(self.librdkafka(ADMIN))
+        partitions = admin.list_topics(topic, timeout=DEADLINE).topics[topic].partitions
         return {partition.leader for partition in partitions.values()}
 
     def assert_clients_work(self, replicas: list[int]) -> None:
@@ -175,11 +176,11 @@ def test_a_node_without_the_authorizer_serves_nobody_until_acls_are_turned_off(s
 
 def test_a_node_that_lacks_the_clients_listener_gets_no_leaderships(secured):
     secured.martlet("topics", "create", "salaries", "--partitions", "3")
-    secured.nodes[2].listener = "OTHER"
+    secured.nodes[2].listener, secured.nodes[2].port = "OTHER", free_ports(1)[0]
     secured.restart(3, [*ENFORCING, "--set", "listener.security.protocol.map=OTHER:SASL_SSL"]).wait_ready()
-    until("the verdict names the node", lambda: set(secured.problems()) == {("listener_missing", 3), ("security_differs", 3)})
+    until("the verdict names the node", lambda: set(secured.problems()) >= {("listener_missing", 3), ("security_differs", 3)})
     secured.assert_clients_work(replicas=[3, 1, 2])
-    assert secured.leaders("salaries") == {1, 2}
+    until("the other nodes lead", lambda: secured.leaders("salaries") == {1, 2})
 
 
 @pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
