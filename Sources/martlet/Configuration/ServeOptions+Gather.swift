@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Platform
 
 extension ServeOptions {
@@ -28,6 +29,7 @@ extension ServeOptions {
         var options = try ServeOptions(places: [flags, variables, file ?? []])
         options.warnings += unknown.map(EnvironmentSettings.warning)
         options.warnings += exposedFiles(options.given) + exposedData(options.dataDirectory)
+        options.node.firstUser = try FirstUser.read(options.given)
         options.queue = try QueueOptions.read(options.given)
         options.archive = try ArchiveOptions.read(options.given, environment: environment)
         options.warnings += options.archive?.warnings ?? []
