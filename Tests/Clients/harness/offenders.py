@@ -116,9 +116,14 @@ def slow_frames(node: Node) -> Iterator[None]:
 
 def many_frames(node: Node) -> Iterator[None]:
     """1,000 authenticated connections send 100 KiB of a request of 1 MiB each, and nothing more."""
+    # The logins are preparation, and not part of the measurement.
+    return send_beginnings([Offender(node) for _ in range(1000)])
+
+
+def send_beginnings(wires: list[Offender]) -> Iterator[None]:
     with contextlib.ExitStack() as stack:
-        wires = [stack.enter_context(Offender(node)) for _ in range(1000)]
-        yield
+        for wire in wires:
+            stack.enter_context(wire)
         for wire in wires:
             with contextlib.suppress(BlockingIOError, ConnectionError):
                 wire.socket.setblocking(False)

@@ -37,12 +37,13 @@ enum FindCoordinatorHandler: RequestHandler {
 
     static func handle(_ message: FindCoordinatorRequest, _ request: Request, on core: GatewayCore) {
         let keys = request.version >= 4 ? message.coordinatorKeys : [message.key]
-        guard let placement = placement(message.keyType, core.metadata) else {
-            let (code, text) = refusal(message.keyType, on: core)
-            return respond(keys.map { failure($0, code, text) }, request)
-        }
         guard request.context.take(work: keys.count) else {
             return respond(keys.map { failure($0, .policyViolation, ErrorCode.policyViolation.message) }, request)
+        }
+        guard let placement = placement(message.keyType, core.metadata) else {
+            let (code, text) = refusal(message.keyType, on: core)
+            request.context.refusedNames.count += keys.count
+            return respond(keys.map { failure($0, code, text) }, request)
         }
         let shards = Distinct(keys.map { placement.group(for: $0) })
         LeaderCheck.begin(shards.elements, on: core, until: core.now + core.shared.limits.groups.electionWaitMax) {
