@@ -8,9 +8,10 @@ public protocol Footprint {
     var bytes: Int { get }
 }
 
-/// Counts what a shard keeps for each group or transactional id, and decides whether a request may add to it (`MemoryLimits.shardBytesMax`).
+/// Counts what a shard keeps for each group or transactional id, and decides whether a request may add to it (`MemoryLimits.shardBytesMax`
+/// and the node's ``CoordinatorBudget``).
 ///
-/// Each name is charged to the first user that makes it grow, and users divide the limit by `FairShare`. Only the leader counts. Owners are not
+/// Each name is charged to the first user that makes it grow, and users divide both limits by `FairShare`. Only the leader counts. Owners are not
 /// replicated: after an election a name has none until it grows again. Confined to the shard's core.
 public final class ShardMemory<Size: Footprint> {
     private struct Entry {
@@ -25,13 +26,20 @@ public final class ShardMemory<Size: Footprint> {
     private var bytesByOwner = NameTable<Int>()
     /// The request that was admitted last. A new name gets its owner from it when it is first counted.
     private var admitted: (name: String, user: String?)?
-    private let rejected: (String) -> Void
+    private let budget: CoordinatorBudget
+    private let rejected: (_ user: String, _ limit: String, _ reason: String) -> Void
 
-    /// - Parameter rejected: gets the reason for each rejected request, for the log.
-    public init(bytesMax: Int = .max, rejected: @escaping (String) -> Void = { _ in }) {
+    /// - Parameter rejected: is told of each rejected request, for the log.
+    public init(
+        bytesMax: Int = .max, budget: CoordinatorBudget = CoordinatorBudget(),
+        rejected: @escaping (_ user: String, _ limit: String, _ reason: String) -> Void = { _, _, _ in }
+    ) {
         self.bytesMax = bytesMax
+        self.budget = budget
         self.rejected = rejected
     }
+
+    deinit { removeAll() }
 
     /// Nil: nothing is kept under the name.
     public subscript(_ name: String) -> Size? { entries[name]?.size }
@@ -43,38 +51,54 @@ public final class ShardMemory<Size: Footprint> {
         let entry = entries[name]
         let owner = entry?.owner ?? user
         let unowned = entry?.owner == nil ? entry?.size.bytes ?? 0 : 0
-        let own = (owner.flatMap { bytesByOwner[$0] } ?? 0) + unowned
-        guard FairShare.allows(own: own + growth, total: bytes + growth, limit: bytesMax) else {
-            rejected(
-                "'\(name.prefix(bytesMax: 200))' needs \(growth) more bytes, but \(owner ?? "its user") already has \(own) and the "
-                    + "coordinator shard \(bytes) of \(bytesMax) (limits.memory.shard-bytes-max; one user may have half)")
+        func fits(_ used: (own: Int, total: Int), in place: String, _ limit: Int, setting: String) -> Bool {
+            let (own, who) = (used.own + unowned, owner ?? "its user")
+            if FairShare.allows(own: own + growth, total: used.total + growth, limit: limit) { return true }
+            let reason =
+                "'\(name.prefix(bytesMax: 200))' needs \(growth) more bytes, but \(who) already has \(own) and \(place) "
+                + "\(used.total) of \(limit) (\(setting); one user may have half)"
+            rejected(who, setting, reason)
             return false
         }
+        let own = owner.flatMap { bytesByOwner[$0] } ?? 0
+        guard fits((own, bytes), in: "the coordinator shard", bytesMax, setting: "limits.memory.shard-bytes-max"),
+            fits(budget.usage(of: owner), in: "the node's coordinators", budget.bytesMax, setting: "limits.memory.bytes-max")
+        else { return false }
         admitted = (name, user)
         return true
+    }
+
+    /// Whether there is room for something that no client depends on: only in the first half of each limit, so it takes no other user's share.
+    public func hasSpareRoom(for growth: Int) -> Bool {
+        bytes + growth <= bytesMax / 2 && budget.usage(of: nil).total + growth <= budget.bytesMax / 2
     }
 
     /// Records what is kept under the name now.
     public func update(_ name: String, _ change: (inout Size) -> Void) {
         var entry = entries[name] ?? Entry()
-        count(entry, sign: -1)
+        let former = entry.size.bytes
         change(&entry.size)
-        if entry.owner == nil, let admitted, admitted.name.hasSameBytes(as: name) { entry.owner = admitted.user }
-        count(entry, sign: 1)
+        if entry.owner == nil, let admitted, let user = admitted.user, admitted.name.hasSameBytes(as: name) {
+            entry.owner = user
+            count(former, for: user)
+            count(-former, for: nil)
+        }
+        count(entry.size.bytes - former, for: entry.owner)
         entries[name] = entry.size.bytes == 0 ? nil : entry
     }
 
     public func removeAll() {
+        for (_, entry) in entries { budget.add(-entry.size.bytes, to: entry.owner) }
         entries = NameTable()
         bytesByOwner = NameTable()
         bytes = 0
         admitted = nil
     }
 
-    private func count(_ entry: Entry, sign: Int) {
-        let change = sign * entry.size.bytes
+    private func count(_ change: Int, for owner: String?) {
         bytes += change
-        guard let owner = entry.owner else { return }
+        budget.add(change, to: owner)
+        guard let owner else { return }
         let own = bytesByOwner[owner, default: 0] + change
         bytesByOwner[owner] = own == 0 ? nil : own
     }

@@ -53,7 +53,7 @@ public final class ConsumerGroups: CoordinatorLogic {
 
     /// Replays on the pending image and logs: the only way a decision changes it.
     func log(_ change: GroupRecord.Change, of group: String, in decision: inout Decision<GroupRecord>) {
-        let record = GroupRecord(group: group, change)
+        let record = GroupRecord(group: group, memory.fitted(change))
         if uncopied != nil { noteUncopied(change, of: group) }
         image.replay(record)
         memory.replayed(change, of: group, in: image)

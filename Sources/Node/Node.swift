@@ -50,13 +50,16 @@ public final class Node: Sendable {
 
     static let partitionsDirectory = "partitions"
 
+    let coordinatorBudget: CoordinatorBudget
+
     /// Opens what is on disk. Blocks; cores are made afterwards.
     public init(
         _ configuration: NodeConfiguration, environment: any NodeEnvironment, peers: any PeerLinks = NoPeers()
     ) throws(StartError) {
         var configuration = configuration
         configuration.limits.adopt { configuration.settings[$0] }
-        configuration.limits.fitMemory()
+        configuration.limits.fitRecordMemory()
+        coordinatorBudget = CoordinatorBudget(recordBytesMax: configuration.limits.memory.bytesMax)
         // Some objects at a time are in memory, on their way to the archive or from there.
         let archived = configuration.limits.memory.bytesMax / 32
         configuration.limits.archive.objectBytesMax = min(configuration.limits.archive.objectBytesMax, archived)

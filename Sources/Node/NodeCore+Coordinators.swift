@@ -52,7 +52,8 @@ extension NodeCore {
         let checkpoint = try checkpoint(of: group, GroupShard.self)
         let logic = ConsumerGroups(
             settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
-            mutant: node.configuration.mutant, meter: rebalances, memory: .limited(for: "a consumer group", by: gateway.shared))
+            mutant: node.configuration.mutant, meter: rebalances,
+            memory: .limited(for: "a consumer group", by: gateway.shared, budget: node.coordinatorBudget))
         logic.copiesOffsets = node.environment.archive != nil
         logic.knowsTopic = { [weak gateway] name in gateway.map { $0.metadata.topics[name] != nil } ?? true }
         logic.hasSilentPeer = { [nodes = node.nodes, environment = node.environment] in

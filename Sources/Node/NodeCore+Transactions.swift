@@ -16,7 +16,8 @@ extension NodeCore {
     ) throws(StartError) {
         let checkpoint = try checkpoint(of: group, TransactionShard.self)
         let logic = Transactions(
-            settings: settings, mutant: node.configuration.mutant, memory: .limited(for: "a transactional id", by: gateway.shared))
+            settings: settings, mutant: node.configuration.mutant,
+            memory: .limited(for: "a transactional id", by: gateway.shared, budget: node.coordinatorBudget))
         let shard = TransactionShard(
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), environment: node.environment,
             mutant: node.configuration.mutant)

@@ -33,10 +33,10 @@ def test_a_user_at_its_share_of_a_shard_is_rejected_and_logged_but_still_commits
         until("the coordinator is ready", lambda: wire.commit("g" * 600, "t", {0: 1}) == [0])
         codes = [wire.commit(f"g{number}", "t", {0: 1})[0] for number in range(100)]
         accepted = codes.count(0)
-        assert 10 < accepted < 20 and codes[accepted:] == [INVALID_COMMIT_OFFSET_SIZE] * (100 - accepted)
+        assert 5 < accepted < 10 and codes[accepted:] == [INVALID_COMMIT_OFFSET_SIZE] * (100 - accepted)
         assert wire.commit("g0", "t", {0: 2}) == [0]
     assert node.says("User:ANONYMOUS at 127.0.0.1 already has"), node.log_tail()
-    assert "'g99'" not in node.log.read_text(), "only the first rejections are logged"
+    assert node.log.read_text().count("already has") == 1, "a user and limit are logged once"
     assert "rejected a request for a consumer group" in node.martlet("cluster", "status", status=None)
     metrics = Metrics(node)
     assert "g" * 600 not in metrics.text and metrics.sum("martlet_metrics_omitted_series") == 1
@@ -48,6 +48,9 @@ def test_idle_connections_to_the_admin_port_give_way_to_probes(new_node: NewNode
         idle = [stack.enter_context(socket.create_connection(("127.0.0.1", node.admin_port), DEADLINE)) for _ in range(200)]
         assert ask(node, "/live")[0] == 200
         assert idle[0].recv(1) == b""
+    line = "closed a connection from 127.0.0.1"
+    assert node.says(line), node.log_tail()
+    assert node.log.read_text().count(line) == 1
 
 
 def test_other_sites_get_no_admin_page_but_probes_and_prometheus_do(new_node: NewNode) -> None:

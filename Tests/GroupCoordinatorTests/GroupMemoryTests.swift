@@ -132,4 +132,68 @@ import Testing
         #expect(bytes > Self.bytesMax * 8 / 10)
         #expect(coordinator.stable([member(of: "orders", user: "alice")]) == [[1]])
     }
+
+    @Test func rebalanceHistoryTakesNoOtherUsersShare() {
+        coordinator.comparesImages = false
+        let members = (0..<50).map { member(of: "g\($0)") }
+        for member in members {
+            (member.client.clientID, member.reason) = (String(repeating: "c", count: 1000), String(repeating: "r", count: 256))
+            (member.session, member.rebalance) = (1_000_000, 1_000_000)
+            #expect(coordinator.stable([member]) == [[1]])
+        }
+        for _ in 0..<8 {
+            for member in members { #expect(coordinator.stable([member]) == [[1]]) }
+        }
+        #expect(coordinator.logic.image.groups["g0"]?.history.count == 9)
+        expectHalfFullWithRoomForOthers()
+    }
+
+    /// Partitions of the topic "t", each with so many bytes of metadata.
+    private func commitAll(_ partitions: [(Int32, Int)]) -> [ErrorCode]? {
+        var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
+        topic.name = "t"
+        for (partition, bytes) in partitions {
+            var offset = OffsetCommitRequest.OffsetCommitRequestPartition()
+            (offset.partitionIndex, offset.committedOffset) = (partition, 77)
+            offset.committedMetadata = String(repeating: "m", count: bytes)
+            topic.partitions.append(offset)
+        }
+        var request = OffsetCommitRequest()
+        (request.groupId, request.generationIdOrMemberEpoch, request.topics) = ("g", -1, [topic])
+        let (answer, client) = (Answer<OffsetCommitResponse>(), member(of: "g").client)
+        coordinator.perform { $0.commit(request, version: 9, from: client, reply: answer.reply, &$1) }
+        return answer.value?.topics.first?.partitions.map(\.errorCode)
+    }
+
+    @Test func onlyThePartitionsThatGrowAreRejected() {
+        #expect(fill { commit("g", partition: Int32($0), metadata: 4000) } == .invalidCommitOffsetSize)
+        let expected: [ErrorCode] = [.offsetMetadataTooLarge, .invalidCommitOffsetSize, .none, .invalidCommitOffsetSize]
+        #expect(commitAll([(2, 5000), (9999, 4000), (0, 4000), (1, 4001)]) == expected)
+        let offsets = coordinator.logic.offsetTable(of: "g")
+        #expect(offsets["t", 0]?.offset == 77 && offsets["t", 1]?.offset != 77 && offsets["t", 9999] == nil)
+    }
+
+    @Test func aCommitAddsItsExactDifferenceWithoutARecount() {
+        #expect(commitAll([(0, 10), (1, 20), (0, 30)])?.count == 3)
+        // A recount would drop this.
+        coordinator.logic.memory.shard.update("g") { $0.offsets += 7 }
+        #expect(commitAll([(1, 0), (2, 5), (0, 1), (0, 30), (2, 9)])?.count == 5)
+        #expect(coordinator.logic.memory.shard["g"]?.offsets == coordinator.logic.offsetTable(of: "g").footprint + 7)
+    }
+
+    @Test func theSmallestNodeHasRoomForAGroupAtItsMetadataLimits() {
+        let coordinator = TestCoordinator(bytesMax: MemoryLimits().shardBytesMax, budget: CoordinatorBudget(recordBytesMax: 1 << 20))
+        let bytes = 2 * GroupLimits().groupMetadataBytesMax + 10_000 * 1024
+        #expect(coordinator.logic.memory.admits(bytes, for: "g", by: member(of: "g").client))
+    }
+
+    @Test func shardsShareTheBudgetOfTheirNodeAndReturnIt() {
+        let budget = CoordinatorBudget(bytesMax: 1000)
+        let (first, second) = (ShardMemory<GroupFootprint>(budget: budget), ShardMemory<GroupFootprint>(budget: budget))
+        #expect(first.admits(500, for: "a", by: "mallory"))
+        first.update("a") { $0.offsets = 500 }
+        #expect(!second.admits(1, for: "b", by: "mallory") && second.admits(300, for: "b", by: "alice"))
+        first.removeAll()
+        #expect(second.admits(500, for: "b", by: "mallory"))
+    }
 }

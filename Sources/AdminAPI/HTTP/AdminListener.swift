@@ -1,3 +1,6 @@
+import Environment
+import Gateway
+import Logging
 import NIOCore
 
 /// Accepts every admin connection, so that probes always get through. At the limit it closes another one (``AdminSlots/evict()``). Confined to
@@ -8,16 +11,22 @@ final class AdminListener: ChannelInboundHandler {
 
     private let connectionsMax: Int
     private let slots: NIOLoopBoundBox<AdminSlots>
+    private let logger: Logger
+    private var logged = RecentlyLogged<String>()
 
-    init(connectionsMax: Int, slots: NIOLoopBoundBox<AdminSlots>) {
+    init(connectionsMax: Int, slots: NIOLoopBoundBox<AdminSlots>, logger: Logger) {
         self.connectionsMax = connectionsMax
         self.slots = slots
+        self.logger = logger
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let connection = unwrapInboundIn(data)
         if slots.value.count >= connectionsMax, let evicted = slots.value.evict() {
-            evicted.pipeline.fireUserInboundEventTriggered(AdminEviction.Event())
+            evicted.channel.pipeline.fireUserInboundEventTriggered(AdminEviction.Event())
+            if logged.allows(evicted.address, at: .origin + .nanoseconds(NIODeadline.now().uptimeNanoseconds)) {
+                logger.warning("admin HTTP: closed a connection from \(evicted.address) to stay within \(connectionsMax) connections")
+            }
         }
         slots.value.add(connection)
         connection.closeFuture.whenComplete { [slots] _ in slots.value.remove(connection) }

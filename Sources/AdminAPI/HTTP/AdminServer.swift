@@ -66,7 +66,8 @@ public final class AdminServer: Sendable {
         let loop = threads.next()
         let desk = AdminDesk(configuration, loop: loop)
         let listener = try await loop.submit {
-            NIOLoopBound(AdminListener(connectionsMax: configuration.limits.connectionsMax, slots: desk.slots), eventLoop: loop)
+            NIOLoopBound(
+                AdminListener(connectionsMax: configuration.limits.connectionsMax, slots: desk.slots, logger: logger), eventLoop: loop)
         }.get()
         let bootstrap = ServerBootstrap(group: threads)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)

@@ -41,14 +41,14 @@ struct AdminSlots {
 
     /// Removes the connection that has been inactive longest, among those of the address that has the most. A client that opens many
     /// connections therefore displaces its own, and not a probe that has yet to send its request.
-    mutating func evict() -> (any Channel)? {
+    mutating func evict() -> (channel: any Channel, address: String)? {
         let others = slots.values.filter { $0.activity != .streaming }
         let candidates = others.isEmpty ? Array(slots.values) : others
         let counts = Dictionary(candidates.map { ($0.address, 1) }, uniquingKeysWith: +)
         func rank(_ slot: Slot) -> (Int, Activity, UInt64) { (-counts[slot.address, default: 0], slot.activity, slot.serial) }
-        guard let channel = candidates.min(by: { rank($0) < rank($1) })?.channel else { return nil }
-        remove(channel)
-        return channel
+        guard let slot = candidates.min(by: { rank($0) < rank($1) }) else { return nil }
+        remove(slot.channel)
+        return (slot.channel, slot.address)
     }
 }
 

@@ -6,15 +6,18 @@ public final class LimitRejections: Sendable {
     /// How long a rejection stays in the health verdict.
     private static let reported: Duration = .seconds(60)
 
-    private let log = LogLimiter()
+    private let logged = Mutex(RecentlyLogged<[String]>())
     private let latest = Mutex<(subject: String, at: Instant)?>(nil)
 
+    /// Logs each user and limit once in 10 minutes.
     /// - Parameters:
     ///   - subject: what the request was for, such as "a consumer group".
     ///   - reason: may contain names that clients choose, so it goes only to the log.
-    public func note(_ subject: String, reason: String, in environment: any NodeEnvironment) {
+    public func note(_ subject: String, of user: String, limit: String, reason: String, in environment: any NodeEnvironment) {
         latest.withLock { $0 = (subject, environment.clock.now) }
-        log.log(.warning, "rejected a request for \(subject): \(reason)", in: environment)
+        let key = [user.prefix(bytesMax: 256), limit]
+        guard logged.withLock({ $0.allows(key, at: environment.clock.now) }) else { return }
+        environment.log(.warning, "rejected a request for \(subject): \(reason)")
     }
 
     /// The subject of the latest rejection, if that was recent.

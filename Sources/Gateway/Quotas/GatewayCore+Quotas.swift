@@ -69,7 +69,7 @@ extension GatewayCore {
     /// notice a raised quota. The connection itself stays throttled for the whole time.
     private static let reportedThrottleMax = Duration.seconds(30)
 
-    /// How often a throttled connection is checked for changed quotas.
+    /// How often a throttled connection is checked for changed quotas and refunds.
     private static let restCheckInterval = Duration.seconds(1)
 
     private func connectionRate(of connection: Connection) -> QuotaLimit? {
@@ -100,6 +100,9 @@ extension GatewayCore {
         self.rest(request.connection, for: rest, version: request.context.quotas?.version)
     }
 
+    /// Reports no more than the client still owes after a refund. Its connections notice the refund at their next check.
+    func shortenThrottle(of request: Request) { request.context.throttle = min(request.context.throttle, debt(of: request.connection)) }
+
     /// - Parameter version: of the quotas that the time was computed by; nil: the current ones.
     private func rest(_ connection: Connection, for rest: Duration, version: UInt64? = nil) {
         guard rest > .zero else { return }
@@ -113,7 +116,9 @@ extension GatewayCore {
         _ = setTimer(at: min(end, now + Self.restCheckInterval)) { [weak connection, unowned self] in
             guard let connection, connection.isOpen else { return }
             let current = metadata.quotasVersion
-            if current != version { connection.shortenRest(to: now + debt(of: connection)) }
+            // A consumer that waits for its turn owes nothing, and must still wait.
+            let mayBeRefunded = connection.quotas.map { $0[.partitionChanges] != nil && !$0.isNextToFetch } ?? false
+            if current != version || mayBeRefunded { connection.shortenRest(to: now + debt(of: connection)) }
             connection.endRest(at: now)
             awaitRest(of: connection, version: current)
         }

@@ -11,7 +11,7 @@ final class MutationCharge {
     private unowned let core: GatewayCore
     /// Nil: the client has no quota, or the request changes nothing.
     private let limit: QuotaLimit?
-    /// Whether the client knows THROTTLING_QUOTA_EXCEEDED. Older clients are served, and throttled afterwards.
+    /// Whether the client knows THROTTLING_QUOTA_EXCEEDED. Older clients are served, and their next requests wait.
     private let isStrict: Bool
     private var reserved = 0
 
@@ -26,7 +26,12 @@ final class MutationCharge {
     /// - Parameter partitions: how many an element would create or delete; 0 if the controller will reject it.
     /// - Returns: the removed elements.
     func reserve<Element>(_ list: inout [Element], partitions: (Element) -> Int) -> [Element] {
-        guard let limit, isStrict else { return [] }
+        guard let limit else { return [] }
+        guard isStrict else {
+            reserved = list.reduce(0) { $0 + partitions($1) }
+            if reserved > 0 { core.throttle(request, for: core.shared.quotas.charge(Double(reserved), to: limit, at: core.now)) }
+            return []
+        }
         var exceeding: [Element] = []
         list.removeAll { element in
             let count = partitions(element)
@@ -54,6 +59,7 @@ final class MutationCharge {
         }
         if changed < reserved {
             core.shared.quotas.refund(Double(reserved - changed), to: limit, at: core.now)
+            core.shortenThrottle(of: request)
         } else if changed > reserved {
             let owed = core.shared.quotas.charge(Double(changed - reserved), to: limit, at: core.now)
             if !isStrict { core.throttle(request, for: owed) }

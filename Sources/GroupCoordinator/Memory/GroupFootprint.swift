@@ -2,15 +2,15 @@ public import Coordination
 
 /// The estimated memory of one consumer group on its coordinator, in parts that change separately.
 public struct GroupFootprint: Footprint, Equatable {
-    /// The tables that every group has, and its name in them.
-    static func baseBytes(of name: String) -> Int { 1536 + name.utf8.count }
+    /// The tables that every group has, its name in them, and a full rebalance history without details.
+    static func baseBytes(of name: String) -> Int { 1536 + GroupImage.historyMax * 96 + name.utf8.count }
 
     /// The table of one producer's pending offsets. It stays until the transaction ends, even if it is empty.
     static func pendingTableBytes(of name: String) -> Int { 256 + name.utf8.count }
 
     /// Counts only while the group has anything else.
     var base = 0
-    /// The protocol type and the rebalance history. Not zero while the image has the group.
+    /// The protocol type and the details of the rebalance history. Not zero while the image has the group.
     var history = 0
     /// The members of the last logged generation.
     var loggedMembers = 0
@@ -45,12 +45,15 @@ extension PendingMember {
 }
 
 extension GroupImage {
-    var historyFootprint: Int {
-        history.reduce(1 + (protocolType?.utf8.count ?? 0)) { sum, fact in
-            fact.causes.reduce(sum + 96 + (fact.lastToJoin?.utf8.count ?? 0)) { sum, cause in
-                let names: Int = cause.member.utf8.count + cause.clientID.utf8.count + (cause.instanceID?.utf8.count ?? 0)
-                return sum + 96 + names + cause.detail.utf8.count
-            }
+    var historyFootprint: Int { history.reduce(1 + (protocolType?.utf8.count ?? 0)) { $0 + $1.detailBytes } }
+}
+
+extension RebalanceFact {
+    /// The part whose size clients choose.
+    var detailBytes: Int {
+        causes.reduce(lastToJoin?.utf8.count ?? 0) { sum, cause in
+            let names: Int = cause.member.utf8.count + cause.clientID.utf8.count + (cause.instanceID?.utf8.count ?? 0)
+            return sum + 96 + names + cause.detail.utf8.count
         }
     }
 }
@@ -67,22 +70,24 @@ extension OffsetTable {
         }
     }
 
-    /// An upper bound of what the changes add to ``footprint``.
-    /// - Returns: nil if the footprint stays exactly the same, as with nearly every commit.
-    func growth(by changes: [GroupRecord.OffsetChange]) -> Int? {
-        var growth: Int?
-        var newTopic: String?
-        for change in changes {
-            let (topic, bytes) = (change.partition.topic, change.offset.metadata.utf8.count)
-            let known = index(of: topic)
-            if let known, let place = topics[known].index(of: change.partition.partition) {
-                let difference = bytes - topics[known].partitions[place].offset.metadata.utf8.count
-                if difference != 0 { growth = (growth ?? 0) + max(0, difference) }
-                continue
-            }
-            growth = (growth ?? 0) + Self.offsetBytes + bytes + (known == nil && newTopic != topic ? Self.topicBytes(topic) : 0)
-            if known == nil { newTopic = topic }
+    /// What the changes add to ``footprint``; negative if it shrinks. Only the changed partitions are read.
+    func growth(by changes: [GroupRecord.OffsetChange]) -> Int {
+        // Nearly every commit changes no size.
+        if changes.allSatisfy({ growth(by: $0) == 0 }) { return 0 }
+        var (partitions, newTopics, sum) = (Set<GroupPartition>(), Set<String>(), 0)
+        // The last change of a partition counts.
+        for change in changes.reversed() where partitions.insert(change.partition).inserted {
+            let topic = change.partition.topic
+            sum += growth(by: change)
+            if index(of: topic) == nil, newTopics.insert(topic).inserted { sum += Self.topicBytes(topic) }
         }
-        return growth
+        return sum
+    }
+
+    /// Without the bytes of a new topic.
+    func growth(by change: GroupRecord.OffsetChange) -> Int {
+        let bytes = change.offset.metadata.utf8.count
+        guard let known = self[change.partition.topic, change.partition.partition] else { return Self.offsetBytes + bytes }
+        return bytes - known.metadata.utf8.count
     }
 }

@@ -3,9 +3,21 @@ import KafkaProtocol
 
 /// Keeps the footprints of a shard's groups in step with its pending image and its live groups. Confined to the shard's core.
 ///
-/// A part of a footprint is counted again when it changes, so errors cannot accumulate.
-struct GroupMemory {
+/// Commits add their difference, so their cost does not depend on the group's size. Other parts are counted again when they change.
+final class GroupMemory {
     let shard: ShardMemory<GroupFootprint>
+    /// What each open transaction is charged, by group and producer id. Offsets that a later commit supersedes stay charged until it ends.
+    private var pendingBytes = NameTable<[Int64: Int]>()
+
+    init(shard: ShardMemory<GroupFootprint>) { self.shard = shard }
+
+    /// A rebalance is never rejected for its history. When memory is short, it is recorded without details instead.
+    func fitted(_ change: GroupRecord.Change) -> GroupRecord.Change {
+        guard case .generation(var generation) = change, !shard.hasSpareRoom(for: generation.fact.detailBytes) else { return change }
+        generation.fact.causes = []
+        generation.fact.lastToJoin = nil
+        return .generation(generation)
+    }
 
     /// Whether the group may grow. A new group also needs room for itself.
     func admits(_ growth: Int, for group: String, by client: GroupClient) -> Bool {
@@ -16,6 +28,7 @@ struct GroupMemory {
     /// Counts an image that this node begins to lead, before its members are adopted.
     func count(_ image: GroupsImage) {
         shard.removeAll()
+        pendingBytes = NameTable()
         for (name, _) in image.groups {
             countMembers(of: name, in: image)
             countAssignments(of: name, in: image)
@@ -26,7 +39,7 @@ struct GroupMemory {
 
     /// Counts the group's members from now on.
     func watch(_ group: LiveGroup) {
-        group.resized = { [name = group.name] bytes in update(name) { $0.liveMembers = bytes } }
+        group.resized = { [self, name = group.name] bytes in update(name) { $0.liveMembers = bytes } }
         update(group.name) { $0.liveMembers = group.footprint }
     }
 
@@ -44,7 +57,27 @@ struct GroupMemory {
         }
     }
 
-    func countOffsets(of name: String, in image: GroupsImage) {
+    /// Counts a commit after it is logged. It may have created the group.
+    func addOffsets(_ growth: Int, to name: String, in image: GroupsImage) {
+        update(name) {
+            $0.offsets += growth
+            if $0.history == 0 { $0.history = image.groups[name]?.historyFootprint ?? 0 }
+        }
+    }
+
+    func addPendingOffsets(_ growth: Int, to name: String, by producer: Int64) {
+        let growth = growth + (pendingBytes[name]?[producer] == nil ? GroupFootprint.pendingTableBytes(of: name) : 0)
+        pendingBytes[name, default: [:]][producer, default: 0] += growth
+        update(name) { $0.pendingOffsets += growth }
+    }
+
+    func removePendingOffsets(of name: String, by producer: Int64) {
+        let bytes = pendingBytes[name, default: [:]].removeValue(forKey: producer) ?? 0
+        if pendingBytes[name]?.isEmpty == true { pendingBytes[name] = nil }
+        update(name) { $0.pendingOffsets -= bytes }
+    }
+
+    private func countOffsets(of name: String, in image: GroupsImage) {
         let group = image.groups[name]
         update(name) {
             $0.offsets = group?.offsets.footprint ?? 0
@@ -53,9 +86,10 @@ struct GroupMemory {
         countPendingOffsets(of: name, in: image)
     }
 
-    func countPendingOffsets(of name: String, in image: GroupsImage) {
+    private func countPendingOffsets(of name: String, in image: GroupsImage) {
         let tableBytes = GroupFootprint.pendingTableBytes(of: name)
-        let bytes = image.transactional.offsets[name]?.values.reduce(0) { $0 + tableBytes + $1.footprint } ?? 0
+        pendingBytes[name] = image.transactional.offsets[name]?.mapValues { tableBytes + $0.footprint }
+        let bytes = pendingBytes[name]?.values.reduce(0, +) ?? 0
         update(name) { $0.pendingOffsets = bytes }
     }
 

@@ -1,5 +1,10 @@
+import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
+import NIOCore
+import Node
+import NodeFixtures
 import Testing
 
 /// `controller_mutation_rate` of one partition per second, with a burst of ten, on a node with a controller.
@@ -73,5 +78,65 @@ import Testing
         #expect(old.code == ErrorCode.none && (5000...6000).contains(old.throttle))
         try cluster.advance(by: .seconds(6))
         #expect(try delete(["a"]) == [ErrorCode.none])
+    }
+
+    private func creation(_ topics: [(String, Int32)]) -> CreateTopicsRequest {
+        var request = CreateTopicsRequest()
+        for (name, partitions) in topics {
+            request.topics.append(.with { ($0.name, $0.numPartitions, $0.replicationFactor) = (name, partitions, 1) })
+        }
+        return request
+    }
+
+    /// Sends the requests on one connection without waiting for responses.
+    private func pipeline(_ requests: [some RequestMessage], version: Int16) throws -> ScriptedOutput {
+        let (member, output) = (try #require(cluster.members[1]), ScriptedOutput(highWatermark: 1 << 20))
+        let now = member.environment.clock.now
+        let connection = member.cores[0].gateway.door.open(
+            remote: "198.51.100.7:4242", listener: ListenerName("PLAINTEXT"), output: output, at: now)
+        output.connection = connection
+        var writer = WireWriter()
+        for request in requests {
+            let bytes = try request.frame(correlationId: 7, clientId: "tester", version: version, with: &writer).joined()
+            connection.received(try #require(bytes), at: now)
+        }
+        return output
+    }
+
+    private func existing(_ names: [String]) -> [String] {
+        names.filter { cluster.members[1]?.cores[0].gateway.metadata.topics[$0] != nil }
+    }
+
+    @Test func anOldClientCannotPipelinePastTheQuota() throws {
+        let output = try pipeline([creation([("a", 12)]), creation([("b", 3)]), creation([("c", 1)])], version: 5)
+        try cluster.advance(by: .seconds(1))
+        #expect(existing(["a", "b", "c"]) == ["a"])
+        try cluster.advance(by: .seconds(2))
+        #expect(existing(["a", "b", "c"]) == ["a", "b"])
+        #expect(output.takeFrame() != nil)
+    }
+
+    @Test func automaticCreationCannotBePipelinedPastTheQuota() throws {
+        let names = (0..<14).map { "t\($0)" }
+        let requests = names.map { name in
+            MetadataRequest.with {
+                $0.topics = [MetadataRequest.MetadataRequestTopic.with { $0.name = name }]
+                $0.allowAutoTopicCreation = true
+            }
+        }
+        let output = try pipeline(requests, version: 9)
+        try cluster.advance(by: .milliseconds(500))
+        #expect(existing(names).count == 11)
+        withExtendedLifetime(output) {}
+    }
+
+    @Test(arguments: [5, 7] as [Int16]) func aRefundEndsTheThrottling(version: Int16) throws {
+        // The second topic collides with the first, but its reservation puts the third beyond the quota.
+        let output = try pipeline([creation([("a.b", 1), ("a_b", 5000), ("c", 1)]), creation([("d", 1)])], version: version)
+        try cluster.advance(by: .seconds(2))
+        #expect(existing(["a_b", "d"]) == ["d"])
+        var frame = try #require(output.takeFrame())
+        frame.moveReaderIndex(forwardBy: 5)
+        #expect(try CreateTopicsResponse.decode(frame.slice(), version: version).throttleTimeMs == 0)
     }
 }

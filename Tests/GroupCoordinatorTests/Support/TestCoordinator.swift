@@ -21,24 +21,30 @@ final class TestCoordinator {
     var comparesImages = true
     private let limits: GroupLimits
     private let bytesMax: Int
+    private let budget: CoordinatorBudget
     private let mutant: Mutant?
     private var random: SeededRandom
 
-    init(limits: GroupLimits = GroupLimits(), mutant: Mutant? = nil, seed: UInt64 = 1, bytesMax: Int = .max) {
+    init(
+        limits: GroupLimits = GroupLimits(), mutant: Mutant? = nil, seed: UInt64 = 1, bytesMax: Int = .max,
+        budget: CoordinatorBudget = CoordinatorBudget()
+    ) {
+        self.budget = budget
         self.bytesMax = bytesMax
         self.limits = limits
         self.mutant = mutant
         random = SeededRandom(seed: seed)
-        logic = Self.makeLogic(limits, &random, mutant, bytesMax)
+        logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget))
         logic.lead(committed, at: now)
     }
 
-    private static func makeLogic(_ limits: GroupLimits, _ random: inout SeededRandom, _ mutant: Mutant?, _ bytesMax: Int) -> ConsumerGroups
-    {
+    private static func makeLogic(
+        _ limits: GroupLimits, _ random: inout SeededRandom, _ mutant: Mutant?, _ memory: ShardMemory<GroupFootprint>
+    ) -> ConsumerGroups {
         var settings = GroupSettings()
         settings.sessionTimeoutMilliseconds = 1000...1_800_000
         return ConsumerGroups(
-            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: ShardMemory(bytesMax: bytesMax))
+            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: memory)
     }
 
     var wallTime: WallTime { WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000) }
@@ -77,7 +83,7 @@ final class TestCoordinator {
     /// - Parameter isSilent: the former leader has fallen silent, and its clients have not heard of it.
     func changeLeader(isSilent: Bool = false) {
         logic.resign(.outcomeUnknown)
-        logic = Self.makeLogic(limits, &random, mutant, bytesMax)
+        logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget))
         logic.hasSilentPeer = { isSilent }
         logic.lead(committed, at: now)
     }

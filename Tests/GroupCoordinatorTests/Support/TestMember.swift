@@ -14,6 +14,7 @@ final class TestMember {
     var id = ""
     var instance: String?
     var generation: Int32 = -1
+    var reason: String?
     var type = "consumer"
     var protocols: [(String, Bytes)] = [("range", [0, 0])]
     var session: Int32 = 30_000
@@ -37,6 +38,7 @@ final class TestMember {
         request.rebalanceTimeoutMs = rebalance
         request.memberId = id
         request.groupInstanceId = instance
+        request.reason = reason
         request.protocolType = type
         request.protocols = protocols.map { name, metadata in
             var entry = JoinGroupRequest.JoinGroupRequestProtocol()

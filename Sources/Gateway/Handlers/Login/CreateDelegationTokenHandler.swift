@@ -57,7 +57,9 @@ enum CreateDelegationTokenHandler: RequestHandler {
                 case .failure(let error): refuse(ErrorCode(error))
                 case .success(let refusal?):
                     if refusal.kind == .limitExceeded, let reason = refusal.message {
-                        core.shared.limitRejections.note("a delegation token", reason: "\(requester): \(reason)", in: core.environment)
+                        core.shared.limitRejections.note(
+                            "a delegation token", of: "\(requester)", limit: "tokens", reason: "\(requester): \(reason)",
+                            in: core.environment)
                     }
                     refuse(ErrorCode(refusal.kind))
                 case .success(nil):

@@ -36,9 +36,11 @@ extension GatewayCore {
     ///
     /// Of many that ask at once the controller lets the first make the topic; the others find it there.
     func autoCreate(_ names: [String], for request: Request, done: @escaping ([String: OperationError]) -> Void) {
-        let wanted = names.map { NewTopic(name: $0, id: newTopicID()) }
+        var wanted = names.map { NewTopic(name: $0, id: newTopicID()) }
         let charge = MutationCharge(request, on: self, strictSince: .max)
-        createTopics(wanted) { [weak self] result in
+        let defaults = topicDefaults
+        _ = charge.reserve(&wanted) { metadata.partitionsCreated(by: $0, defaults: defaults, limits: shared.limits.metadata) }
+        createTopics(wanted) { [weak self, wanted] result in
             guard let self else { return }
             charge.settle(result) { $0.partitions.count }
             var failures: [String: OperationError] = [:]

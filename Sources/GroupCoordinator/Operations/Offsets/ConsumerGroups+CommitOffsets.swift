@@ -45,18 +45,35 @@ extension ConsumerGroups {
             }
             response.topics.append(answer)
         }
-        let growth = (image.groups[request.groupId]?.offsets ?? OffsetTable()).growth(by: changes)
-        if let growth, !memory.admits(growth, for: request.groupId, by: client) {
-            for topic in response.topics.indices {
-                for place in response.topics[topic].partitions.indices where response.topics[topic].partitions[place].errorCode.isNone {
-                    response.topics[topic].partitions[place].errorCode = .invalidCommitOffsetSize
-                }
-            }
-        } else if !changes.isEmpty {
+        var growth = offsetTable(of: request.groupId).growth(by: changes)
+        if !memory.admits(growth, for: request.groupId, by: client) {
+            changes = rejectGrowing(changes, of: request.groupId, in: &response)
+            growth = offsetTable(of: request.groupId).growth(by: changes)
+        }
+        if !changes.isEmpty {
             log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
-            if growth != nil { memory.countOffsets(of: request.groupId, in: image) }
+            if growth != 0 { memory.addOffsets(growth, to: request.groupId, in: image) }
         }
         decision.answer(reply, response)
+    }
+
+    /// Do not keep the result across a commit, which would then copy the table.
+    func offsetTable(of group: String) -> OffsetTable { image.groups[group]?.offsets ?? OffsetTable() }
+
+    /// - Parameter changes: one for each partition of the response that has no error, in the same order.
+    /// - Returns: the changes that need no more memory.
+    private func rejectGrowing(
+        _ changes: [GroupRecord.OffsetChange], of group: String, in response: inout OffsetCommitResponse
+    ) -> [GroupRecord.OffsetChange] {
+        let table = offsetTable(of: group)
+        var remaining = changes[...]
+        for topic in response.topics.indices {
+            for place in response.topics[topic].partitions.indices where response.topics[topic].partitions[place].errorCode.isNone {
+                guard let change = remaining.popFirst(), table.growth(by: change) > 0 else { continue }
+                response.topics[topic].partitions[place].errorCode = .invalidCommitOffsetSize
+            }
+        }
+        return changes.filter { table.growth(by: $0) <= 0 }
     }
 
     private func change(

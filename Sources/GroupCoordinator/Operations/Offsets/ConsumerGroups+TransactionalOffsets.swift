@@ -54,14 +54,24 @@ extension ConsumerGroups {
         }
         if !changes.isEmpty {
             if mutant == .offsetsCountEarly { log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision) }
+            let producer = transaction.producerID
+            // Offsets of another transaction replace all that the producer has pending.
+            let continues = image.transactional.open(of: producer) == transaction.number
+            let replaced = continues ? [] : image.transactional.groups(of: producer)
+            for name in replaced { memory.removePendingOffsets(of: name, by: producer) }
+            let growth = (continues ? pendingTable(of: request.groupId, by: producer) : OffsetTable()).growth(by: changes)
             log(.transactionalOffsets(changes, in: transaction, at: decision.wallTime), of: request.groupId, in: &decision)
-            memory.countPendingOffsets(of: request.groupId, in: image)
+            memory.addPendingOffsets(growth, to: request.groupId, by: transaction.producerID)
             let overlapping = image.transactional.overlapping(changes, in: request.groupId)
             if !overlapping.isEmpty, decision.featureLevel >= GroupRecord.offsetOrderLevel {
                 log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
             }
         }
         decision.answer(reply, response)
+    }
+
+    private func pendingTable(of group: String, by producer: Int64) -> OffsetTable {
+        image.transactional.offsets[group]?[producer] ?? OffsetTable()
     }
 
     private func refusal(
@@ -96,12 +106,13 @@ extension ConsumerGroups {
     ) {
         if !image.transactional.hasEnded(transaction) {
             let groups = image.transactional.groups(of: transaction.producerID).map { name in
-                let changes = image.transactional.offsets[name]?[transaction.producerID]?.changes ?? []
-                return (name: name, resizes: image.groups[name].map { $0.offsets.growth(by: changes) != nil } ?? true)
+                let changes = commits ? pendingTable(of: name, by: transaction.producerID).changes : []
+                return (name: name, growth: offsetTable(of: name).growth(by: changes))
             }
             log(.transactionEnded(transaction, commits: commits, at: decision.wallTime), of: "", in: &decision)
-            for (name, resizes) in groups {
-                if resizes { memory.countOffsets(of: name, in: image) } else { memory.countPendingOffsets(of: name, in: image) }
+            for (name, growth) in groups where image.transactional.open(of: transaction.producerID) == nil {
+                memory.addOffsets(growth, to: name, in: image)
+                memory.removePendingOffsets(of: name, by: transaction.producerID)
             }
         }
         decision.answer(reply, ())
