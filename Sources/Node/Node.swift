@@ -59,7 +59,7 @@ public final class Node: Sendable {
     ) throws(StartError) {
         var configuration = configuration
         configuration.limits.adopt { configuration.settings[$0] }
-        configuration.limits.fitRecordMemory()
+        configuration.limits.fitMemory()
         coordinatorBudget = CoordinatorBudget(recordBytesMax: configuration.limits.memory.bytesMax)
         // Some objects at a time are in memory, on their way to the archive or from there.
         let archived = configuration.limits.memory.bytesMax / 32

@@ -1,5 +1,5 @@
 import Coordination
-public import Environment
+import Environment
 import Gateway
 
 extension ShardMemory {
@@ -9,14 +9,5 @@ extension ShardMemory {
             [rejections = shared.limitRejections, environment = shared.environment] user, limit, reason in
             rejections.note(subject, of: user, limit: limit, reason: reason, in: environment)
         }
-    }
-}
-
-extension Limits {
-    /// Like `fitMemory()`, but a coordinator shard keeps its limit: the node's `CoordinatorBudget` bounds the sum of all shards.
-    public mutating func fitRecordMemory() {
-        let shardBytesMax = memory.shardBytesMax
-        fitMemory()
-        memory.shardBytesMax = shardBytesMax
     }
 }

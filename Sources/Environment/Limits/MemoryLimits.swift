@@ -4,8 +4,8 @@ public struct MemoryLimits: Sendable {
     /// evicted, oldest first. Other data waits at its source: the client or the other node.
     public var bytesMax = 1 << 30
     /// Bytes that one coordinator shard keeps for its consumer groups and their offsets, or for its transactional ids. One user may have
-    /// half. Requests that need more are rejected. A node lowers it to twice `limits.memory.bytes-max` divided by the number of shards, but
-    /// not below 4 MiB.
+    /// half. Requests that need more are rejected. All shards that a node leads may together keep as much as
+    /// `limits.memory.bytes-max`, but at least 128 MiB.
     public var shardBytesMax = 256 << 20
 
     /// Requests of clients that are not answered yet. At the limit the node reads only from clients that hold little of it.
@@ -31,6 +31,5 @@ extension Limits {
         connections.nodeAnswerBytesMax = min(connections.nodeAnswerBytesMax, memory.answers)
         peers.queuedBytesMax = min(peers.queuedBytesMax, memory.peers)
         recordLog.nodeTailBytesMax = min(recordLog.nodeTailBytesMax, memory.tails)
-        memory.shardBytesMax = min(memory.shardBytesMax, max(4 << 20, min(memory.bytesMax, .max / 2) / max(1, groups.shards) * 2))
     }
 }

@@ -27,8 +27,8 @@ extension LimitKeys {
         How long a connection that the node closes waits for the client to read the last responses. Then they are dropped.
         """,
         "limits.connections.node-request-bytes-in-flight-max": """
-        Bytes of in-flight requests on all connections of a node. At the limit the node reads only from clients that hold \
-        little of it.
+        Bytes of in-flight requests on all connections of a node. At the limit the node reads only from clients that hold little \
+        of it.
         """,
         "limits.connections.request-answer-bytes-max": """
         Bytes of one response that returns much data for each requested name: settings, group members, offset metadata or \
@@ -178,8 +178,8 @@ extension LimitKeys {
         """,
         "limits.memory.shard-bytes-max": """
         Bytes that one coordinator shard keeps for its consumer groups and their offsets, or for its transactional ids. One user \
-        may have half. Requests that need more are rejected. A node lowers it to twice `limits.memory.bytes-max` divided by the \
-        number of shards, but not below 4 MiB.
+        may have half. Requests that need more are rejected. All shards that a node leads may together keep as much as \
+        `limits.memory.bytes-max`, but at least 128 MiB.
         """,
         "limits.metadata.absence-max-ms": """
         How long a node may be down before it is no longer advertised to clients (Kafka: `broker.session.timeout.ms`).
@@ -217,13 +217,13 @@ extension LimitKeys {
         Bytes of entries proposed and not yet committed, per Raft group. At the limit proposals are rejected with a retriable \
         error.
         """,
+        "limits.record-log.aborted-per-segment": """
+        Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older \
+        ones in an index next to each segment.
+        """,
         "limits.record-log.node-tail-bytes-max": """
         Bytes of the newest batches that a node keeps in memory for all its partitions. With many partitions, each is limited to \
         its share of this.
-        """,
-        "limits.record-log.aborted-per-segment": """
-        Aborted transactions after which a partition starts a new segment. The partition keeps up to twice as many in memory, and the older \
-        ones in an index next to each segment.
         """,
         "limits.record-log.producers-max": """
         Idempotent producers whose last batches a partition remembers in order to detect duplicates. At the limit it forgets the \

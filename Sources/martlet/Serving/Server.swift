@@ -26,7 +26,7 @@ struct Server {
         if !options.given.contains(where: { $0.key == LimitKeys.memory }) {
             options.node.limits.memory.bytesMax = max(Self.recordMemoryMin, ContainerLimits.current().memoryBytes / 4)
         }
-        options.node.limits.fitRecordMemory()
+        options.node.limits.fitMemory()
         self.options = options
         MetricsSystem.bootstrap(reported)
         // A reload must not end a node that has no certificates to read anew.
