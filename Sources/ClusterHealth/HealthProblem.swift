@@ -30,6 +30,7 @@ public struct HealthProblem: Sendable, Equatable {
         public static let notCompacted = Kind("not_compacted")
         public static let notArchived = Kind("not_archived")
         public static let servesNoClient = Kind("serves_no_client")
+        public static let aclsNotEnforced = Kind("acls_not_enforced")
         public static let listenerMissing = Kind("listener_missing")
         public static let securityDiffers = Kind("security_differs")
         public static let anonymousSuperUser = Kind("anonymous_super_user")
@@ -44,7 +45,7 @@ public struct HealthProblem: Sendable, Equatable {
             [
                 noController, noCoordinator, noLeader, noMajority, underReplicated, tooFewVoters, nodeDown, nodeUnknown, nodesApart,
                 staleMetadata, advertisedWrongly, nodeDrained, nodeLeaving, moveStuck, diskFull, limitReached, certificateEnds,
-                notCompacted, notArchived, servesNoClient, listenerMissing, securityDiffers, anonymousSuperUser,
+                notCompacted, notArchived, servesNoClient, aclsNotEnforced, listenerMissing, securityDiffers, anonymousSuperUser,
             ] + NodeProblem.Kind.allCases.map { Kind($0.rawValue) }
     }
 

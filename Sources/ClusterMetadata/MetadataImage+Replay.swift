@@ -20,7 +20,7 @@ extension MetadataImage {
         case .unregisterNode(let id):
             // Its settings stay: that it was to leave keeps it from coming back by itself.
             nodes[id] = nil
-            security.unregister(id, memberCount: nodes.count)
+            replaySecurityRemoval(of: id)
             rulesVersion = version
         case .placeShards(let placement):
             guard shards == nil || shards?.count == placement.count else { return }
@@ -54,6 +54,7 @@ extension MetadataImage {
             Self.apply(changes, to: &configs)
             groupConfigs[group] = configs.isEmpty ? nil : configs
         case .setCredential(let user, let mechanism, let credential):
+            if featureLevel >= FeatureLevel.nodeSecurity { security.hasHadUsers = true }
             users[user, default: [:]][mechanism] = credential
             if users[user]?.isEmpty ?? false { users[user] = nil }
         case .addRules(let added):

@@ -141,7 +141,8 @@ public final class Node: Sendable {
     /// Whether the first user is still to be created. Once the cluster has had a user, deleting it does not bring the first user back.
     var awaitsFirstUser: Bool {
         guard configuration.firstUser != nil else { return false }
-        let hasUser = !gateway.metadata.current.users.isEmpty
+        let image = gateway.metadata.current
+        let hasUser = !image.users.isEmpty || image.security.hasHadUsers
         return progress.withLock { progress in
             if hasUser { progress.hasSeenUser = true }
             return !progress.hasSeenUser

@@ -95,6 +95,7 @@ public final class NodeCore: CoreBody {
         let repairNext = selfRepair.turn(of: self, at: now)
         let archivingNext = Instant.earliest(Instant.earliest(archiveLogs(at: now), copyOffsets(at: now)), publishLogs(at: now))
         noteMemory(at: now)
+        if isHome { securityLog.lookAtFirstUser(of: node) }
         healthWatch.look(at: now, replication, gateway)
         if replication.waitsForSpace != hasNotedFullDisk {
             hasNotedFullDisk.toggle()

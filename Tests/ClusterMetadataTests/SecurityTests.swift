@@ -111,10 +111,10 @@ struct SecurityTests {
 
     @Test func aListenerIsAddedAndRemovedByRollingRestarts() throws {
         var cluster = try Cluster([open, open, open])
-        let both = listening(Self.clients, .init("MORE", [.tls]))
+        let both = listening(Self.clients, .init("MORE", [.sasl]))
         for id: Int32 in 1...3 {
             try cluster.restart(id, both)
-            #expect(cluster.leaders == [1, 2, 3])
+            #expect(cluster.leaders == (id == 2 ? [1, 2] : [1, 2, 3]), "a node that lacks the majority's listener does not lead")
         }
         try cluster.restart(1, open)
         #expect(cluster.leaders == [2, 3] && cluster.image.missingListeners(of: NodeID(1)) == ["MORE"])
@@ -123,11 +123,12 @@ struct SecurityTests {
         #expect(cluster.leaders == [1, 2, 3])
     }
 
-    @Test func newNodesCannotOutvoteAListener() throws {
+    @Test(arguments: [ListenerProtection.sasl, []])
+    func newNodesCannotOutvoteAListener(protection: ListenerProtection) throws {
         var cluster = try Cluster([open])
         for id: Int32 in 2...3 {
             cluster.join(id)
-            try cluster.restart(id, listening(.init("PLAINTEXT", [])))
+            try cluster.restart(id, listening(.init("OTHER", protection)))
         }
         #expect(cluster.leaders == [1])
     }
@@ -150,5 +151,69 @@ struct SecurityTests {
         for command in FirstUser(name: "admin", credentials: [.sha256: credential]).creation(in: image) { image.replay(command) }
         #expect(image.users["admin"] == [.sha256: credential])
         #expect(FirstUser(name: "other", credentials: [.sha256: credential]).creation(in: image).isEmpty)
+        image.replay(.setCredential(user: "admin", .sha256, nil))
+        let restarted = try MetadataImage(decoding: image.encoded)
+        #expect(restarted.users.isEmpty && FirstUser(name: "admin", credentials: [.sha256: credential]).creation(in: restarted).isEmpty)
+    }
+
+    @Test func aDowngradeCompletesAlthoughListenersDiffer() throws {
+        var cluster = try Cluster([closed, closed, closed])
+        cluster.allowDowngrade()
+        try cluster.restart(1, listening(Self.clients, .init("MORE", .sasl)))
+        for id: Int32 in 2...3 { try cluster.restart(id, open) }
+        #expect(!cluster.image.security.enforcesAcls && !cluster.image.allowsSecurityDowngrade && cluster.excluded.isEmpty)
+    }
+
+    @Test func aDowngradeCompletesWhenTheLastEnforcingNodeIsRemoved() throws {
+        var cluster = try Cluster([closed, closed, closed])
+        cluster.allowDowngrade()
+        for id: Int32 in 1...2 { try cluster.restart(id, open) }
+        cluster.image.replay(.unregisterNode(NodeID(3)))
+        #expect(!cluster.image.security.enforcesAcls && !cluster.image.allowsSecurityDowngrade && cluster.excluded.isEmpty)
+    }
+
+    @Test func theDowngradeSettingStaysWhileNoNodeWouldServeWithoutIt() throws {
+        var cluster = try Cluster([closed, closed])
+        cluster.allowDowngrade()
+        try cluster.restart(1, open)
+        func alter(_ operations: [ConfigOperation], replacesAll: Bool) -> MetadataDecision<[OperationError?]> {
+            let alteration = ConfigAlteration(resource: .clusterDefaults, operations: operations, replacesAll: replacesAll)
+            return cluster.image.alterConfigs([alteration], node: NodeID(1), staticConfigs: [:], limits: Limits().metadata)
+        }
+        let deletion = [ConfigOperation(name: ClusterSecurity.downgradeSetting, verb: .delete, value: nil)]
+        #expect(alter([], replacesAll: true).commands.isEmpty)
+        #expect(alter(deletion, replacesAll: false).commands.count == 1)
+        try cluster.restart(2, NodeSecurity(listeners: [Self.clients, .init("OPEN", [])], exemptions: closed.exemptions))
+        #expect(alter(deletion, replacesAll: false).commands.isEmpty)
+    }
+
+    @Test func aListenerWithoutAuthenticationNeedsADowngrade() throws {
+        var cluster = try Cluster([open, open, open])
+        try cluster.restart(1, listening(Self.clients, .init("LOCAL", [], isLoopback: true, isShared: false)))
+        #expect(cluster.excluded.isEmpty)
+        let exposed = listening(Self.clients, .init("OPEN", []))
+        #expect(cluster.image.mayHaveShortfall(exposed, on: NodeID(1)))
+        try cluster.restart(1, exposed)
+        #expect(cluster.image.shortfall(ofNode: NodeID(1)) == .unauthenticatedListener(name: "OPEN"))
+        cluster.allowDowngrade()
+        for id: Int32 in 2...3 { try cluster.restart(id, exposed) }
+        #expect(!cluster.image.allowsSecurityDowngrade && cluster.leaders == [1, 2, 3])
+        #expect(try Cluster([exposed, open, open]).leaders == [1, 2, 3], "an upgraded cluster keeps one node's open listener")
+    }
+
+    @Test func protectingAListenerByARollingRestartExcludesNoNode() throws {
+        let plain = listening(.init("CLIENTS", []))
+        var cluster = try Cluster([plain, plain, plain])
+        for id: Int32 in 1...3 {
+            try cluster.restart(id, open)
+            #expect(cluster.excluded.isEmpty)
+        }
+        #expect(cluster.image.security.listeners == ["CLIENTS": Self.clients.protection])
+    }
+
+    @Test func nodesReportTheSuperUsersInForce() throws {
+        let wider = NodeSecurity(listeners: [Self.clients], exemptions: AclExemptions(superUsers: [Name("User:admin"), Name("User:bob")]))
+        let facts = try Cluster([wider, closed, closed]).image.facts
+        #expect(facts.first { $0.definition.name == "cluster.super.users" }?.value == "User:admin")
     }
 }

@@ -63,4 +63,16 @@ struct ClusterSecuritySettingsTests {
         #expect(command.text == expected.joined(separator: " "))
         #expect(command.secrets == ["listener.name.sasl_ssl.plain.sasl.jaas.config"])
     }
+
+    @Test func theAddressPlaceholderDiffersFromListenerNames() throws {
+        let command = try NewNodeCommand(node: 2, peers: "1@one:9094", like: 1, settings: ["listeners": "HOST://one:9092"])
+        #expect(command.text.contains("--peer-listen NEW_ADDRESS:9094 --listen HOST://NEW_ADDRESS:9092"))
+    }
+
+    @Test func trialModeAndDelegationTokensAreCompared() throws {
+        let plain = try options("node.id: 1").node.security?.settings
+        let other = try options("\(Self.authorizer)\nauthorizer.trial: true\ndelegation.token.secret.key: 0123456789abcdef").node.security
+        #expect(plain?["authorizer.trial"] == "false" && other?.settings["authorizer.trial"] == "true")
+        #expect(plain?["delegation.token.secret.key"] == "unset" && other?.settings["delegation.token.secret.key"] == "set")
+    }
 }

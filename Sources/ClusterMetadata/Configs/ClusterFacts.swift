@@ -1,4 +1,5 @@
 import Environment
+import KafkaProtocol
 
 extension MetadataImage {
     /// What a node tells of its cluster among its settings: nobody sets it, and Kafka's protocol has no other place for it.
@@ -16,6 +17,18 @@ extension MetadataImage {
             Self.fact(
                 "controller.quorum.voters", .list, voters.joined(separator: ","),
                 "The addresses at which the nodes reach each other. Give them to a new node as its peers."),
+        ] + exemptionFacts
+    }
+
+    /// What the cluster allows without an ACL, which may be less than a node's own settings say.
+    private var exemptionFacts: [ConfigValue] {
+        guard let exemptions = security.exemptions else { return [] }
+        let users = exemptions.superUsers.sorted().map(\.text).joined(separator: ";")
+        return [
+            Self.fact("cluster.super.users", .string, users, "The super users that the cluster has adopted."),
+            Self.fact(
+                "cluster.allow.everyone.if.no.acl.found", .boolean, "\(exemptions.allowsEveryone)",
+                "Whether the cluster has adopted allow.everyone.if.no.acl.found."),
         ]
     }
 

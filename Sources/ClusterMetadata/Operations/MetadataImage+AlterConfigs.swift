@@ -22,7 +22,10 @@ extension MetadataImage {
     ) throws(OperationError) -> MetadataCommand? {
         let table = try table(of: alteration.resource, node, staticConfigs, hasArchive, limits)
         // Tools that replace all know nothing of what is Martlet's own: a node that was drained must not come back by that.
-        var configs = alteration.replacesAll ? table.current.filter { table.definition($0.key)?.update == .ofNode } : table.current
+        var configs = table.current.filter { name, _ in
+            let update = table.definition(name)?.update
+            return !alteration.replacesAll || update == .ofNode || update == .ofCluster
+        }
         var seen: Set<String> = []
         for operation in alteration.operations {
             guard seen.insert(operation.name).inserted else {
@@ -34,6 +37,7 @@ extension MetadataImage {
         }
         if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
+        if case .clusterDefaults = alteration.resource { try checkDowngrade(in: configs) }
         let names = Set(configs.keys).union(table.current.keys).sorted()
         let changes = names.filter { configs[$0] != table.current[$0] }.map { ConfigChange(name: $0, value: configs[$0]) }
         return changes.isEmpty ? nil : table.command(changes)

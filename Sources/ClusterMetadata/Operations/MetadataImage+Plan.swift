@@ -61,7 +61,10 @@ extension MetadataImage {
         func rank(_ node: NodeID) -> (Int, Int, NodeID) {
             (nodes[node]?.rack.map(racks.contains) ?? false ? 1 : 0, load[node] ?? 0, node)
         }
-        return targets.filter { !replicas.contains($0) }.min { rank($0) < rank($1) }
+        let others = targets.filter { !replicas.contains($0) }
+        // A single replica leads, so it goes to a node that all clients can use.
+        let usable = replicas.count == 1 ? others.filter { servesAllClients($0) } : []
+        return (usable.isEmpty ? others : usable).min { rank($0) < rank($1) }
     }
 
     private func departures(_ targets: [NodeID]) -> [MetadataCommand] {

@@ -5,12 +5,14 @@ import KafkaProtocol
 public enum SecurityShortfall: Hashable, Sendable {
     case aclsNotEnforced
     case weakListener(name: String, has: ListenerProtection, needs: ListenerProtection)
+    case unauthenticatedListener(name: String)
 
     /// What is wrong, as a clause about the node.
     public var text: String {
         switch self {
         case .aclsNotEnforced: "the cluster enforces ACLs, and this node would not"
         case .weakListener(let name, let has, let needs): "its listener \(name) uses \(has), and the cluster's uses \(needs)"
+        case .unauthenticatedListener(let name): "the cluster authenticates all clients, and its listener \(name) would not"
         }
     }
 
@@ -19,6 +21,7 @@ public enum SecurityShortfall: Hashable, Sendable {
             switch self {
             case .aclsNotEnforced: "restart the node with the cluster's `authorizer.class.name`, and without `authorizer.trial`"
             case .weakListener(let name, _, _): "restart the node with the cluster's security settings for listener \(name)"
+            case .unauthenticatedListener(let name): "restart the node without listener \(name), or with authentication on it"
             }
         return fix + ". To weaken the whole cluster, first run `martlet cluster configure \(ClusterSecurity.downgradeSetting)=true`"
     }
@@ -30,10 +33,11 @@ extension MetadataImage {
 
     /// Why a node with these settings must serve no client; nil if it may.
     public func shortfall(of settings: NodeSecurity) -> SecurityShortfall? {
-        if security.enforcesAcls, !settings.enforcesAcls { return allowsSecurityDowngrade ? nil : .aclsNotEnforced }
-        guard let weak = settings.weakListener(comparedTo: security.listeners), !allowsSecurityDowngrade else { return nil }
-        return .weakListener(name: weak.name, has: weak.protection, needs: security.listeners[weak.name] ?? [])
+        allowsSecurityDowngrade ? nil : security.shortfall(of: settings)
     }
+
+    /// The nodes whose registered settings forbid them to serve clients.
+    public var nodesServingNoClient: Set<NodeID> { Set(security.nodes.keys.filter { shortfall(ofNode: $0) != nil }) }
 
     /// The same for the settings that a node has registered.
     public func shortfall(ofNode node: NodeID) -> SecurityShortfall? { security.nodes[node].flatMap { shortfall(of: $0) } }
@@ -48,6 +52,7 @@ extension MetadataImage {
     public func mayHaveShortfall(_ settings: NodeSecurity, on node: NodeID) -> Bool {
         guard security.isEstablished else { return security.nodes.values.contains(where: \.enforcesAcls) }
         guard let registered = security.nodes[node], !allowsSecurityDowngrade else { return true }
+        if registered.requiresAuthentication, settings.exposedListener != nil { return true }
         return registered.enforcesAcls && !settings.enforcesAcls || settings.weakListener(comparedTo: registered.sharedListeners) != nil
     }
 
@@ -70,8 +75,26 @@ extension MetadataImage {
     mutating func replayRegistration(of settings: NodeSecurity, on node: NodeID) {
         guard nodes[node] != nil else { return }
         let isDowngraded = security.register(node, settings, memberCount: nodes.count, allowsDowngrade: allowsSecurityDowngrade)
-        guard isDowngraded else { return }
-        // Left in place, the setting would silently admit the next weak node.
+        if isDowngraded { endDowngrade() }
+    }
+
+    mutating func replaySecurityRemoval(of node: NodeID) {
+        let isDowngraded = security.unregister(node, memberCount: nodes.count, allowsDowngrade: allowsSecurityDowngrade)
+        if isDowngraded { endDowngrade() }
+    }
+
+    /// Refuses cluster defaults that end a downgrade when no node would serve clients afterwards: none could accept the setting again.
+    func checkDowngrade(in defaults: [String: String]) throws(OperationError) {
+        let setting = ClusterSecurity.downgradeSetting
+        guard allowsSecurityDowngrade, defaults[setting] != "true", !security.nodes.isEmpty,
+            security.nodes.values.allSatisfy({ security.shortfall(of: $0) != nil })
+        else { return }
+        throw OperationError(
+            .invalidConfig, "without \(setting) no node would serve clients: first give all nodes the same security settings")
+    }
+
+    /// Left in place, the setting would silently admit the next weak node.
+    private mutating func endDowngrade() {
         brokerConfigs[Self.clusterDefaults]?[ClusterSecurity.downgradeSetting] = nil
         if brokerConfigs[Self.clusterDefaults]?.isEmpty == true { brokerConfigs[Self.clusterDefaults] = nil }
     }

@@ -94,6 +94,12 @@ public struct NodeSecurity: Hashable, Sendable {
         listeners.filter { !$0.protection.authenticates && !($0.isLoopback && $0.protection.isEmpty) }
     }
 
+    /// The first listener that admits clients from other machines without authentication.
+    var exposedListener: Listener? { listeners.first { !$0.protection.authenticates && !$0.isLoopback } }
+
+    /// Whether it authenticates clients, and clients from other machines cannot avoid that.
+    var requiresAuthentication: Bool { exposedListener == nil && listeners.contains(where: \.protection.authenticates) }
+
     /// The protection of each shared listener, by name.
     var sharedListeners: [String: ListenerProtection] {
         Dictionary(listeners.filter(\.isShared).map { ($0.name, $0.protection) }) { first, _ in first }

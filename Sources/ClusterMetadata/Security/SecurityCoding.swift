@@ -22,6 +22,8 @@ extension EntryWriter {
             $0.nodeSecurity($1.value)
         }
         flag(security.isEstablished)
+        flag(security.requiresAuthentication)
+        flag(security.hasHadUsers)
         exemptions(security.exemptions)
         list(security.listeners.sorted { $0.key < $1.key }) {
             $0.text($1.key)
@@ -53,6 +55,8 @@ extension EntryReader {
         }
         security.nodes = Dictionary(nodes) { _, last in last }
         security.isEstablished = try flag()
+        security.requiresAuthentication = try flag()
+        security.hasHadUsers = try flag()
         security.exemptions = try exemptions()
         let listeners = try list { (reader: inout EntryReader) throws(EntryCodingError) in
             (try reader.text(), ListenerProtection(rawValue: try reader.int()))

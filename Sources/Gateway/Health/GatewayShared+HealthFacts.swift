@@ -27,6 +27,7 @@ extension GatewayShared {
         facts.shardsUnderReplicated = underReplicatedShards
         facts.partitions.reserveCapacity(image.partitionCount)
         let sync = sync.view
+        let excluded = image.nodesServingNoClient
         for name in image.topicNamesInOrder {
             let partitions = image.topics[name]?.partitions ?? []
             for (index, known) in leaders.leaders(of: partitions.lazy.map(\.group)).enumerated() {
@@ -35,7 +36,8 @@ extension GatewayShared {
                 let lagging = leader.map { sync.lacking(partition.group, ledBy: $0) } ?? []
                 facts.partitions.append(
                     .init(
-                        topic: name, index: Int32(index), leader: leader, replicas: partition.replicas,
+                        topic: name, index: Int32(index), leader: leader.flatMap { excluded.contains($0) ? nil : $0 },
+                        replicas: partition.replicas,
                         missing: partition.replicas.filter { !presence.isHere($0) || lagging.contains($0) },
                         isMoving: image.moves[partition.group] != nil))
             }

@@ -19,7 +19,7 @@ extension GatewayShared {
     func localProblems(_ image: MetadataImage, diskRoomBytes: Int64?) -> [NodeReport.Problem] {
         let findings = health.findings
         var problems = notedProblems
-        if let warning = security.flatMap(SecurityFindings.anonymousSuperUser) { problems.append(warning) }
+        if let warning = security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: image) }) { problems.append(warning) }
         if let diskRoomBytes, diskRoomBytes < Self.diskRoomMin {
             let reserve = roundedSize(limits.journal.freeBytesReserve)
             problems.append(

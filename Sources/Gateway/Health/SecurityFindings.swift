@@ -33,32 +33,43 @@ public struct SecurityFindings {
             problems.append(
                 .init(
                     .securityDiffers, "`\(setting)` is set for the cluster, so nodes with weaker security settings serve clients",
-                    remedy: "finish the rolling restart, or run `martlet cluster configure --delete \(setting)`"))
+                    remedy: "finish the rolling restart. To cancel it, restore the nodes' settings and run "
+                        + "`martlet cluster configure --delete \(setting)`"))
         }
         let remedy = "give all nodes the same security settings, or finish the rolling restart that changes them"
+        if !settings.enforcesAcls, let others = others({ $0.enforcesAcls }) {
+            let text = "it does not enforce ACLs, unlike \(others), so its clients may do everything (`authorizer.class.name`)"
+            problems.append(.init(image.allowsSecurityDowngrade ? .securityDiffers : .aclsNotEnforced, text, remedy: remedy))
+        }
         return problems + differences(of: settings).map { .init(.securityDiffers, $0, remedy: remedy) }
     }
 
     /// The warning for `super.users=User:ANONYMOUS` together with a listener that admits everybody; nil if the node has no such listener.
-    public static func anonymousSuperUser(_ settings: NodeSecurity) -> NodeReport.Problem? {
-        let open = settings.openListeners.map(\.name)
+    /// - Parameter image: decides whether the setting takes effect; nil before the node has the metadata.
+    public static func anonymousSuperUser(_ settings: NodeSecurity, in image: MetadataImage?) -> NodeReport.Problem? {
+        let open = settings.openListeners.map(\.name).joined(separator: ", ")
         guard !open.isEmpty, settings.exemptions?.superUsers.contains(NodeSecurity.anonymous) == true else { return nil }
+        let danger = "anybody who can connect to listener \(open) may do everything without authentication"
+        var text = "User:ANONYMOUS is in `super.users`: unless the cluster's other nodes lack it, \(danger)"
+        if let exemptions = image?.exemptions(for: settings) {
+            text =
+                exemptions.superUsers.contains(NodeSecurity.anonymous)
+                ? "User:ANONYMOUS is a super user, so \(danger)"
+                : "User:ANONYMOUS in `super.users` has no effect while the node has listener \(open). Once all nodes set it, \(danger)"
+        }
         return .init(
-            .anonymousSuperUser,
-            "User:ANONYMOUS is a super user, so anybody who can connect to listener \(open.joined(separator: ", ")) may do everything "
-                + "without authentication",
+            .anonymousSuperUser, text,
             remedy: "make a named user the super user, and remove User:ANONYMOUS from `super.users` (docs/security.md)")
+    }
+
+    /// Names the nodes that serve clients and have such settings; nil if there are none.
+    private func others(_ differs: (NodeSecurity) -> Bool) -> String? {
+        let ids = nodes.filter { image.shortfall(of: $0.settings) == nil && differs($0.settings) }.map { "\($0.id)" }
+        return ids.isEmpty ? nil : "node\(ids.count == 1 ? "" : "s") \(ids.joined(separator: ", "))"
     }
 
     private func differences(of settings: NodeSecurity) -> [String] {
         var texts: [String] = []
-        func others(_ differs: (NodeSecurity) -> Bool) -> String? {
-            let ids = nodes.filter { image.shortfall(of: $0.settings) == nil && differs($0.settings) }.map { "\($0.id)" }
-            return ids.isEmpty ? nil : "node\(ids.count == 1 ? "" : "s") \(ids.joined(separator: ", "))"
-        }
-        if !settings.enforcesAcls, let others = others({ $0.enforcesAcls }) {
-            texts.append("it does not enforce ACLs, unlike \(others), so its clients may do everything (`authorizer.class.name`)")
-        }
         if let own = settings.exemptions {
             // A loopback listener for the operator is the node's own affair.
             let users = settings.openListeners.isEmpty ? own.superUsers.subtracting([NodeSecurity.anonymous]) : own.superUsers

@@ -7,6 +7,7 @@ import Gateway
 struct SecurityLog {
     private var enforcesAcls = false
     private var logged: [NodeReport.Problem] = []
+    private var hasLoggedFirstUser = false
 
     mutating func look(at image: MetadataImage, on node: Node) {
         if enforcesAcls != image.security.enforcesAcls {
@@ -25,6 +26,21 @@ struct SecurityLog {
             node.environment.log(problem.kind == .servesNoClient ? .error : .warning, "node \(id): \(problem.text); \(problem.remedy)")
         }
         logged = problems
+    }
+
+    /// Logs once what became of `first-user`.
+    mutating func lookAtFirstUser(of node: Node) {
+        guard !hasLoggedFirstUser, let user = node.configuration.firstUser, node.hasCaughtUp, !node.awaitsFirstUser else { return }
+        hasLoggedFirstUser = true
+        let image = node.gateway.metadata.current
+        if !user.exists(in: image) {
+            node.environment.log(
+                .warning,
+                "the first user \(user.name) does not exist and is not created, because the cluster has had SCRAM users: "
+                    + "create it with `martlet users set`, or remove the `first-user` settings (docs/security.md)")
+        } else if user.wasCreatedHere(in: image) {
+            node.environment.log(.info, "created the first user \(user.name)")
+        }
     }
 
     /// Starts from the checkpoint's state, so that a restart without the authorizer logs the change.

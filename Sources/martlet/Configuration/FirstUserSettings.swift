@@ -3,6 +3,8 @@ import ClusterMetadata
 
 extension FirstUser {
     private static let nameBytesMax = 1024
+    /// As for other users and for unknown ones, so that the salt does not reveal the name.
+    private static let saltBytes = 24
 
     /// Reads `first-user.name` and the password file. Only the salted credentials are kept.
     /// - Returns: nil if neither setting is given.
@@ -26,7 +28,7 @@ extension FirstUser {
         let iterations = ScramCredential.iterationsAllowed.lowerBound
         var credentials: [ScramMechanism: ScramCredential] = [:]
         for mechanism in ScramMechanism.allCases {
-            let salt = (0..<32).map { _ in UInt8.random(in: 0...255) }
+            let salt = (0..<saltBytes).map { _ in UInt8.random(in: 0...255) }
             credentials[mechanism] = ScramCredential(
                 mechanism, saltedPassword: mechanism.salted(password, salt: salt, iterations: iterations), salt: salt,
                 iterations: iterations)

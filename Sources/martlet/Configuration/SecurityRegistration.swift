@@ -1,4 +1,5 @@
 import Authentication
+import Authorization
 import ClusterMetadata
 import Gateway
 import TransportSecurity
@@ -11,6 +12,9 @@ extension NodeSecurity {
     init(_ options: ServeOptions, _ settings: ListenerSettings) throws(ConfigurationError) {
         let spansMachines = try options.peerAddresses().map { !$0.advertised.host.isLoopbackHost } ?? false
         var compared = ["group.reset.operation": options.node.settings["group.reset.operation"] ?? "read"]
+        compared["delegation.token.secret.key"] = (options.node.settings["delegation.token.secret.key"] ?? "").isEmpty ? "unset" : "set"
+        // A node that enforces ACLs differs from both in more than this setting.
+        if options.node.authorization?.isTrial != false { compared["authorizer.trial"] = "\(options.node.authorization != nil)" }
         var listeners: [Listener] = []
         for listener in options.listeners {
             let prefix = "\(ListenerSettings.ownPrefix)\(listener.name.lowercased())."

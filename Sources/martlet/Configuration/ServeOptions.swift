@@ -67,7 +67,7 @@ struct ServeOptions {
             peerTLS = try settings.peers(areLocal: isLocal)
         }
         node.security = try NodeSecurity(self, settings)
-        if let unsafe = node.security.flatMap(SecurityFindings.anonymousSuperUser) {
+        if let unsafe = node.security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: nil) }) {
             warnings.append("UNSAFE: \(unsafe.text); \(unsafe.remedy)")
         }
         admin = try settings.admin()

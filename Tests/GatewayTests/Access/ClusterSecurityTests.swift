@@ -109,6 +109,8 @@ import Testing
         try restart(1)
         #expect(try createTopic("u", replicas: 3) == .topicAuthorizationFailed)
         #expect(try problems(.securityDiffers) == [1, 1])
+        let warning = HealthVerdict(try node(1).gateway.healthFacts).problems.first { $0.kind == .anonymousSuperUser }
+        #expect(warning?.text.contains("has no effect") == true)
     }
 
     @Test func aNodeThatLacksAListenerHandsOverEvenIfThePreferredLeaderIsDown() throws {
@@ -124,5 +126,26 @@ import Testing
 
     @Test func anonymousAsSuperUserOnAnOpenListenerIsAWarning() throws {
         #expect(try problems(.anonymousSuperUser) == [2])
+    }
+
+    @Test func aNodeThatServesNoClientIsNotNamedAsALeader() throws {
+        #expect(try createTopic("single", replicas: 1) == ErrorCode.none)
+        settings.authorization[3] = nil
+        try restart(3)
+        try cluster.run(until: "node 3 leads its own partition") { try leaders(seenBy: 1)?.contains(3) == true }
+        let response: MetadataResponse = try cluster.send(MetadataRequest.with { $0.topics = [.with { $0.name = "single" }] }, version: 9)
+        let partition = try #require(response.topics.first?.partitions.first { $0.replicaNodes == [3] })
+        #expect(partition.leaderId == -1 && partition.errorCode == .leaderNotAvailable)
+        #expect(try !problems(.noLeader).isEmpty)
+    }
+
+    @Test func aNodeThatStillServesWithoutAclsDegradesTheCluster() throws {
+        var image = MetadataImage()
+        for id: Int32 in 1...3 { image.replay(.registerNode(NodeRecord(id: NodeID(id), directory: 1, rack: nil, endpoints: []))) }
+        for id: Int32 in [1, 2, 3] { image.replay(.registerSecurity(NodeID(id), NodeSecurity(listeners: [], exemptions: nil))) }
+        for id: Int32 in [1, 2] { image.replay(.registerSecurity(NodeID(id), NodeSecurity(listeners: [], exemptions: AclExemptions()))) }
+        var facts = try node(2).gateway.healthFacts
+        facts.nodes[2].securityProblems = SecurityFindings(image).problems(of: NodeID(3))
+        #expect(HealthVerdict(facts).problems.first { $0.kind == .aclsNotEnforced }?.severity == .degraded)
     }
 }

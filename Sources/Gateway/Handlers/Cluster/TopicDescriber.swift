@@ -35,7 +35,7 @@ struct TopicDescriber {
         self.version = request.version
         self.access = operations ? core.access(of: request) : nil
         self.lost = core.shared.nodes.lost
-        self.absent = core.shared.nodes.absent
+        self.absent = core.unlistedNodes
         self.presence = core.presence
         self.sync = core.shared.sync.view
     }

@@ -48,8 +48,9 @@ enum FindCoordinatorHandler: RequestHandler {
         LeaderCheck.begin(shards.elements, on: core, until: core.now + core.shared.limits.groups.electionWaitMax) {
             let leaders = core.shared.leaders.leaders(of: shards.elements)
             if leaders.contains(nil), core.isCutOff(from: [placement.replicas]) { return request.turnAway() }
+            let excluded = core.metadata.nodesServingNoClient
             let coordinators = zip(keys, shards.places).map { key, place -> Coordinator in
-                guard let node = leaders[place]?.node,
+                guard let node = leaders[place]?.node, !excluded.contains(node),
                     let endpoint = core.metadata.nodes[node]?.endpoint(listener: request.context.listener.rawValue)
                 else { return failure(key, .coordinatorNotAvailable, "The coordinator has no known leader") }
                 return .with {

@@ -67,14 +67,15 @@ struct ExplainAccess: AsyncParsableCommand {
 }
 
 extension KafkaClient {
-    /// How the node that is asked goes by the rules.
+    /// What the cluster allows without an ACL. If it has adopted nothing, the settings of one node.
     fileprivate func authorizerSettings() async throws(KafkaClientError) -> Authorizer.Settings {
         let node = try await wholeCluster().brokers.first?.id
         var values: [String: String] = [:]
         for config in try await nodeConfigs(node) { values[config.name] = config.value }
         var settings = Authorizer.Settings()
-        settings.superUsers = Set(Authorizer.Settings.principals(in: values["super.users"] ?? "").map(Name.init))
-        settings.sharesUnruled = values["allow.everyone.if.no.acl.found"] == "true"
+        func inForce(_ name: String) -> String { values["cluster.\(name)"] ?? values[name] ?? "" }
+        settings.superUsers = Set(Authorizer.Settings.principals(in: inForce("super.users")).map(Name.init))
+        settings.sharesUnruled = inForce("allow.everyone.if.no.acl.found") == "true"
         return settings
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterHealth
 import enum ClusterMetadata.NodeState
 import KafkaClient
 
@@ -113,6 +114,7 @@ struct AddNode: AsyncParsableCommand {
         var hasTold = false
         while true {
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
+            try await checkJoined(client)
             if view.broker(node) != nil { return }
             if !hasTold {
                 let lines = ["node \(node) has not joined yet. Start it:", "  \(settings.command)"] + settings.instructions
@@ -121,6 +123,20 @@ struct AddNode: AsyncParsableCommand {
             hasTold = true
             try await Task.sleep(for: .milliseconds(200))
         }
+    }
+
+    /// Fails if the node has joined with settings with which it would never be listed, or never lead.
+    private func checkJoined(_ client: KafkaClient) async throws {
+        let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
+        guard account.nodeStates[node] != nil else { return }
+        for problem in account.securityProblems[node] ?? [] {
+            let kind = HealthProblem.Kind(problem.kind)
+            guard kind == .servesNoClient || kind == .listenerMissing else { continue }
+            throw KafkaClientError.invalid("node \(node) has joined, but \(problem.text): \(problem.remedy)")
+        }
+        let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
+        guard view.broker(node) == nil else { return }
+        throw KafkaClientError.invalid("node \(node) has joined, but lacks the listener that this command uses: add it, or use another")
     }
 
     private func spread(_ client: KafkaClient) async throws -> Int {

@@ -5,7 +5,8 @@ extension KafkaClient {
     /// What each node tells of itself. Of those that do not answer the user is told.
     func accounts() async throws -> [(node: Int32, account: NodeAccount)] {
         var accounts: [(node: Int32, account: NodeAccount)] = []
-        for broker in try await wholeCluster().brokers {
+        let view = try await wholeCluster()
+        for broker in view.brokers {
             let account: NodeAccount
             do throws(KafkaClientError) {
                 account = try await connection(to: .node(broker.id)).account()
@@ -21,6 +22,9 @@ extension KafkaClient {
                 continue
             }
             accounts.append((broker.id, account))
+        }
+        for node in Set(accounts.flatMap { $0.account.nodeStates.keys }).sorted() where view.broker(node) == nil {
+            Console.note("node \(node) was not asked: it lacks the listener that this command uses")
         }
         return accounts
     }

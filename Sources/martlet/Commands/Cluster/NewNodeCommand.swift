@@ -5,10 +5,12 @@ struct NewNodeCommand {
     /// Settings that belong to one node, or that the command derives. The `cluster.` entries are facts, not settings.
     private static let notCopied: Set<String> = [
         "node.id", "broker.id", "broker.rack", "log.dir", "log.dirs", "listeners", "advertised.listeners", "controller.quorum.voters",
-        "cluster.feature.level", "cluster.feature.levels",
+        "cluster.feature.level", "cluster.feature.levels", "cluster.super.users", "cluster.allow.everyone.if.no.acl.found",
     ]
 
     let text: String
+    /// The placeholder for the new node's address: HOST, unless a setting contains that word, as a listener's name may.
+    let host: String
     /// The settings whose values the cluster does not reveal. They belong in the file that the command calls SECRETS.
     let secrets: [String]
     /// The certificate, key and CA files that the command names.
@@ -22,8 +24,10 @@ struct NewNodeCommand {
         let modelPeer = peers.split(separator: ",").first { $0.hasPrefix("\(model)@") }.flatMap {
             HostPort($0.drop { $0 != "@" }.dropFirst())
         }
-        var words = ["martlet serve --node-id \(node) --peers", Self.quoted(peers), "--peer-listen HOST:\(modelPeer?.port ?? 9094)"]
-        words += try Self.listeners(settings.compactMapValues(\.self), spansMachines: modelPeer?.host.isLoopbackHost == false)
+        let host = settings.values.contains { $0?.contains("HOST") == true } ? "NEW_ADDRESS" : "HOST"
+        self.host = host
+        var words = ["martlet serve --node-id \(node) --peers", Self.quoted(peers), "--peer-listen \(host):\(modelPeer?.port ?? 9094)"]
+        words += try Self.listeners(settings.compactMapValues(\.self), host: host, spansMachines: modelPeer?.host.isLoopbackHost == false)
         words.append("--data-dir DIRECTORY")
         var (secrets, files): ([String], [String]) = ([], [])
         for (name, value) in settings.sorted(by: { $0.key < $1.key }) where !Self.notCopied.contains(name) {
@@ -45,10 +49,10 @@ struct NewNodeCommand {
 
     /// What the operator has to fill in or provide.
     func instructions(for node: Int32) -> [String] {
-        var lines = ["Replace HOST with the new node's address, and DIRECTORY with its data directory."]
+        var lines = ["Replace \(host) with the new node's address, and DIRECTORY with its data directory."]
         if !files.isEmpty {
             lines.append(
-                "It needs these files, with a certificate of its own (scripts/certs DIR node node-\(node) HOST): "
+                "It needs these files, with a certificate of its own (scripts/certs DIR node node-\(node) \(host)): "
                     + files.joined(separator: ", "))
         }
         if !secrets.isEmpty {
@@ -59,14 +63,14 @@ struct NewNodeCommand {
     }
 
     /// The same names and ports on the new node's host.
-    private static func listeners(_ settings: [String: String], spansMachines: Bool) throws(ConfigurationError) -> [String] {
+    private static func listeners(_ settings: [String: String], host: String, spansMachines: Bool) throws(ConfigurationError) -> [String] {
         func addresses(_ key: String, portNeeded: Bool) throws(ConfigurationError) -> [ListenAddress] {
             guard let value = settings[key], !value.isEmpty else { return [] }
             return try ListenAddress.list(Setting(key: key, value: value, source: .flag("the cluster")), portNeeded: portNeeded)
         }
         let ofControllers = ConfigKind.list(settings["controller.listener.names"] ?? "").map { $0.uppercased() }
         let bound = try addresses("listeners", portNeeded: true).filter { !ofControllers.contains($0.name ?? "") }
-        guard !bound.isEmpty else { return ["--listen HOST:9092"] }
+        guard !bound.isEmpty else { return ["--listen \(host):9092"] }
         let given = try addresses("advertised.listeners", portNeeded: false)
         var (listen, advertised): ([String], [String]) = ([], [])
         for listener in bound {
@@ -77,9 +81,9 @@ struct NewNodeCommand {
             // A listener that only the model's own machine reaches must not be opened to the network.
             let staysLocal = spansMachines && address.host.isLoopbackHost
             let keepsHost = staysLocal || address.isOnAllAddresses
-            listen.append(prefix + (keepsHost ? "\(address)" : "HOST:\(address.port)"))
+            listen.append(prefix + (keepsHost ? "\(address)" : "\(host):\(address.port)"))
             if staysLocal, told?.host.isLoopbackHost ?? true { continue }
-            if keepsHost || port != address.port { advertised.append("\(name)://HOST:\(port)") }
+            if keepsHost || port != address.port { advertised.append("\(name)://\(host):\(port)") }
         }
         let words = ["--listen", quoted(listen.joined(separator: ","))]
         return advertised.isEmpty ? words : words + ["--advertised", quoted(advertised.joined(separator: ","))]
