@@ -134,6 +134,7 @@ def secured(request, tmp_path) -> Iterator[SecuredCluster]:
 
 def test_a_cluster_with_only_a_scram_listener_is_administered_and_grown_by_its_first_user(secured):
     until("all is well", lambda: secured.problems() == [])
+    assert "is in super.users" in secured.martlet("acls", "explain", "admin", "read", "--topic", "payroll")
     secured.martlet("topics", "describe", "payroll", at=3, user=ALICE, status=1)
     refused = json.loads(secured.martlet("acls", "refused", "--output", "json"))
     assert (3, "User:alice") in [(line["node"], line["principal"]) for line in refused if "payroll" in line["resource"]]
@@ -160,6 +161,7 @@ def test_a_node_without_the_authorizer_serves_nobody_until_acls_are_turned_off(s
         status, text = get(weak, page)
         assert status == 503 and "the cluster enforces ACLs" in text, page
     assert weak.says("it serves no client")
+    assert "has joined, but it serves no client" in secured.martlet("cluster", "add-node", "3", "--no-spread", status=1)
     secured.assert_clients_work(replicas=[3, 1, 2])
     with pytest.raises(KafkaException) as refusal:
         admin = AdminClient(secured.librdkafka(ALICE))
@@ -181,6 +183,7 @@ def test_a_node_that_lacks_the_clients_listener_gets_no_leaderships(secured):
     until("the verdict names the node", lambda: set(secured.problems()) >= {("listener_missing", 3), ("security_differs", 3)})
     secured.assert_clients_work(replicas=[3, 1, 2])
     until("the other nodes lead", lambda: secured.leaders("salaries") == {1, 2})
+    assert "node 3 was not asked" in secured.martlet("acls", "refused")
 
 
 @pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
@@ -214,3 +217,16 @@ def test_a_single_node_turns_acls_off_by_restarting_without_the_authorizer(new_n
     node.start()
     node.martlet("topics", "create", "orders")
     assert node.says("the cluster no longer enforces ACLs")
+
+
+def test_the_log_says_whether_the_first_user_is_created(new_node, tmp_path):
+    password = tmp_path / "password"
+    password.write_text("secret\n")
+    node = new_node({}, start=False)
+    node.arguments = ["--first-user-name", "admin", "--first-user-password-file", str(password)]
+    node.start()
+    assert node.says("created the first user admin")
+    node.martlet("users", "delete", "admin")
+    node.stop()
+    node.start()
+    assert node.says("the first user admin does not exist and is not created")

@@ -131,4 +131,14 @@ struct NodeRemovalTests {
         image.replay(.moveReplicas(topic: topicID, [ReplicaMove(partition: 0, replicas: [NodeID(1)])]))
         #expect(image.endMoves(arrivedAt: arrival).commands.isEmpty)
     }
+
+    @Test mutating func aSingleReplicaMovesToANodeThatServesClients() {
+        form(nodes: 4, voters: 3, partitions: [[4]])
+        for id: Int32 in 1...4 {
+            image.replay(.registerSecurity(NodeID(id), NodeSecurity(listeners: [], exemptions: id == 1 ? nil : AclExemptions())))
+        }
+        let refusal = set(.leaving, of: 4)
+        plan()
+        #expect(refusal == nil && image.partition("t", 0)?.replicas == [NodeID(2)])
+    }
 }

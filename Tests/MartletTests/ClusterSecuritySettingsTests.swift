@@ -1,4 +1,6 @@
+import Authentication
 import ClusterMetadata
+import Foundation
 import Gateway
 import Node
 import Testing
@@ -74,5 +76,16 @@ struct ClusterSecuritySettingsTests {
         let other = try options("\(Self.authorizer)\nauthorizer.trial: true\ndelegation.token.secret.key: 0123456789abcdef").node.security
         #expect(plain?["authorizer.trial"] == "false" && other?.settings["authorizer.trial"] == "true")
         #expect(plain?["delegation.token.secret.key"] == "unset" && other?.settings["delegation.token.secret.key"] == "set")
+    }
+
+    @Test func theFirstUsersSaltIsAsLongAsThatOfOtherUsers() throws {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent("password-\(UUID())")
+        try Data("secret\n".utf8).write(to: file)
+        let user = try FirstUser.read([
+            Setting(key: "first-user.name", value: "admin", source: .flag("--set")),
+            Setting(key: "first-user.password-file", value: file.path, source: .flag("--set")),
+        ])
+        try FileManager.default.removeItem(at: file)
+        #expect(user?.credentials.values.map(\.salt.count) == [24, 24])
     }
 }
