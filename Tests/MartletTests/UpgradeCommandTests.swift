@@ -66,6 +66,38 @@ struct UpgradeCommandTests {
         #expect(texts == expected)
     }
 
+    @Test(arguments: ["acls_not_enforced", "security_differs"])
+    func securityProblemsAreReportedAfterTheLastNode(kind: String) {
+        var last = sight { _ in }
+        #expect(UpgradeOutcome(restarted: [1, 2, 3], last).lines == ["restarted nodes 1, 2, 3; the cluster is healthy"])
+        last.securityProblems[3] = [NodeAccount.Problem(kind: kind, text: "the text", remedy: "the remedy")]
+        let outcome = UpgradeOutcome(restarted: [1, 2, 3], last)
+        let expected = ["restarted nodes 1, 2, 3; the security settings need attention:", "  node 3: the text", "    -> the remedy"]
+        #expect(outcome.lines == expected)
+        #expect(outcome.isSuccess == (kind == "security_differs"))
+        #expect(UpgradeOutcome(restarted: [1], last).isSuccess)
+    }
+
+    @Test func aRestartedNodeThatServesNoClientStopsItAtOnce() {
+        var answer = UpgradeSight.Answer(view: ClusterView(MetadataResponse()), account: NodeAccount(), state: .active)
+        answer.account.securityProblems[2] = [NodeAccount.Problem(kind: "serves_no_client", text: "the text", remedy: "the remedy")]
+        var refusing = UpgradeSight(nodeCount: 3)
+        refusing.securityProblems = UpgradeSight(clusterID: nil, [(node: 1, answer: .success(answer))]).securityProblems
+        refusing.silent[2] = "connection refused"
+        let rules = UpgradeCourse.Rules(patience: .seconds(300), settleTime: .seconds(1))
+        var course = UpgradeCourse(nodes: [2], progress: UpgradeProgress(), rules: rules)
+        var steps = [course.next(UpgradeSight(nodeCount: 3), command: .succeeded, at: .zero)]
+        steps.append(course.next(refusing, command: .succeeded, at: .seconds(1)))
+        #expect(steps == [.restart(2), .stop(doubt: "node 2 has restarted, but the text: the remedy")])
+
+        // After the operator's fix, the report is outdated until the node has registered again.
+        var resumed = UpgradeCourse(nodes: [2], progress: course.progress, rules: rules)
+        steps = [resumed.next(refusing, command: .succeeded, at: .zero)]
+        steps.append(resumed.next(refusing, command: .succeeded, at: .seconds(1)))
+        let why = "node 2 has not come back, and with the settings that it registered last the text: the remedy"
+        #expect(steps == [.restart(2), .wait(why)])
+    }
+
     @Test func theWordOfOneNodeIsEnoughToHoldItUp() {
         let whole = sight { _ in }
         #expect(whole.lacks.isEmpty && whole.outages.isEmpty && whole.change == nil)

@@ -25,6 +25,9 @@ extension Authorizer.Settings {
         read.sharesUnruled = settings["allow.everyone.if.no.acl.found"]?.value.lowercased() == "true"
         read.isTrial = settings["authorizer.trial"]?.value.lowercased() == "true"
         if let users = settings["super.users"] { read.superUsers = try principals(users) }
+        for principal in Self.principals(in: settings["super.users"]?.value ?? "") where !principal.utf8.starts(with: "User:".utf8) {
+            warnings.append("\(principal) in super.users matches no client: write User:NAME, with exactly this capitalization")
+        }
         if read.superUsers.isEmpty {
             warnings.append("super.users is empty: only users that an existing ACL authorizes can change ACLs")
         }

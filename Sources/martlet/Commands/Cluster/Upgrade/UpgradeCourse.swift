@@ -54,6 +54,8 @@ struct UpgradeCourse {
     private var phase: Phase
     private var phaseBegan = Duration.zero
     private var now = Duration.zero
+    /// Why the node served no client before its restart. The other nodes go on reporting that until it has registered again.
+    private var formerRefusal: String?
 
     /// - Parameter nodes: those to restart, in order.
     init(nodes: [Int32], progress: UpgradeProgress, rules: Rules) {
@@ -105,7 +107,7 @@ struct UpgradeCourse {
         // Of two nodes, the one that is left is without a majority and may hang up.
         let mayHangUp = excused != nil && sight.nodeCount < 3
         if !mayHangUp, let (node, why) = sight.silent.filter({ $0.key != excused }).min(by: { $0.key < $1.key }) {
-            return "node \(node) does not respond, and is not being restarted: \(why)"
+            return "node \(node) does not respond, and is not being restarted: \(sight.refusal(of: node) ?? why)"
         }
         switch phase {
         case .restarting, .settling: return nil
@@ -128,6 +130,7 @@ struct UpgradeCourse {
             if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
             if let count = sight.leaderships[turn.node], count > 0 { return wait("node \(turn.node) still leads \(count) partitions") }
         }
+        formerRefusal = sight.refusal(of: turn.node)
         enter(.restarting(turn, wasAway: sight.silent[turn.node] != nil))
         return .restart(turn.node)
     }
@@ -141,6 +144,10 @@ struct UpgradeCourse {
         case .succeeded: break
         }
         guard wasAway else { return wait("node \(node) has not restarted, though its command has succeeded") }
+        if sight.silent[node] != nil, let refusal = sight.refusal(of: node) {
+            guard refusal == formerRefusal else { return .stop(doubt: "node \(node) has restarted, but \(refusal)") }
+            return wait("node \(node) has not come back, and with the settings that it registered last \(refusal)")
+        }
         if let why = sight.silent[node] { return wait("node \(node) has not come back: \(why)") }
         if let lack = sight.lacks.first { return wait("node \(node) is back, and the cluster is not healthy: \(lack.text)") }
         enter(.settling(node))

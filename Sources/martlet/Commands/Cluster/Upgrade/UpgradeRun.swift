@@ -24,19 +24,21 @@ struct UpgradeRun {
         return false
     }
 
-    /// - Returns: false if it has stopped at a doubt.
+    /// - Returns: false if it has stopped at a doubt, or has left the cluster degraded.
     mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
         let before = try await client.report().featureLevel
+        let sight: UpgradeSight
         do {
             try file.append(entry)
-            try await takeSteps(file)
+            sight = try await takeSteps(file)
         } catch {
             tell(doubt: "\(error)", file)
             if course.progress == UpgradeProgress() { try file.remove() }
             return false
         }
         try file.remove()
-        Console.line("restarted nodes \(Self.list(course.progress.done)); the cluster is healthy")
+        let outcome = UpgradeOutcome(restarted: course.progress.done, sight)
+        for line in outcome.lines { Console.line(line) }
         // Its connections are to processes that have ended.
         await client.close()
         let report = try await client.report()
@@ -49,10 +51,11 @@ struct UpgradeRun {
                     : "the feature level has risen from \(before) to \(level): nodes can no longer be downgraded to a release that does not support it"
             )
         }
-        return true
+        return outcome.isSuccess
     }
 
-    private mutating func takeSteps(_ file: UpgradeFile) async throws {
+    /// - Returns: the last look at the cluster.
+    private mutating func takeSteps(_ file: UpgradeFile) async throws -> UpgradeSight {
         let began = ContinuousClock.now
         var last: UpgradeCourse.Step?
         while true {
@@ -77,7 +80,7 @@ struct UpgradeRun {
                 Console.line("node \(node): back and in sync; activating")
                 try await client.alterNodeConfigs(node, [ConfigChange(key: NodeState.setting, value: nil)])
             case .done(let node): Console.line("node \(node): done")
-            case .finish: return
+            case .finish: return sight
             case .stop(let doubt): throw KafkaClientError.invalid(doubt)
             }
             last = step

@@ -31,6 +31,14 @@ struct UpgradeSight {
     var outages: [Int32: String] = [:]
     /// In what the cluster is no longer the one that the upgrade was planned for.
     var change: String?
+    /// By node: what is wrong with its security settings. They are not ``lacks``, because a rolling restart is how settings change.
+    var securityProblems: [Int32: [NodeAccount.Problem]] = [:]
+
+    /// Why the node serves no client with the settings that it registered last, and the remedy; nil if it may serve.
+    func refusal(of node: Int32) -> String? {
+        let problem = securityProblems[node]?.first { HealthProblem.Kind($0.kind) == .servesNoClient }
+        return problem.map { "\($0.text): \($0.remedy)" }
+    }
 }
 
 extension UpgradeSight {
@@ -53,7 +61,13 @@ extension UpgradeSight {
                 lack(node, "node \(node) does not respond")
             }
         }
+        // The controller has the newest metadata.
+        let newest = told.first(where: { $0.answer.view.controller == $0.node }) ?? told.first
+        securityProblems = newest?.answer.account.securityProblems ?? [:]
         for (node, answer) in told {
+            for problem in answer.account.problems where HealthProblem.Kind(problem.kind) == .anonymousSuperUser {
+                securityProblems[node, default: []].append(problem)
+            }
             noteChange(answer, of: node, among: nodes, clusterID)
             for other in nodes where other != node && answer.account.hears?.contains(other) != true {
                 lack(other, "node \(node) has no contact with node \(other)")
