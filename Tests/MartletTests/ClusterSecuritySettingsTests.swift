@@ -29,12 +29,12 @@ struct ClusterSecuritySettingsTests {
         #expect(options.node.security?.listeners.map(\.isShared) == [false, true])
     }
 
-    @Test func theListenerForALostPasswordStaysLocalBesideOneAdvertisedHost() throws {
+    @Test func theListenerForALostPasswordIsLocal() throws {
         let options = try options(
             """
             peers: 1@a:3,2@b:3
             listen: SASL_SSL://0.0.0.0:9093,PLAINTEXT://127.0.0.1:9092
-            advertised: a
+            advertised: SASL_SSL://a:9093,PLAINTEXT://127.0.0.1:9092
             tls: {certificate: a, ca: b}
             \(Self.authorizer)
             super.users: User:admin;User:ANONYMOUS
@@ -42,16 +42,6 @@ struct ClusterSecuritySettingsTests {
         #expect(options.listeners.map { $0.advertisedAddress(hostName: "never").address.description } == ["a:9093", "127.0.0.1:9092"])
         #expect(options.node.security?.listeners.map(\.isLoopback) == [true, false])
         #expect(!options.warnings.contains { $0.hasPrefix("UNSAFE") })
-    }
-
-    @Test(arguments: [
-        ("PLAINTEXT://127.0.0.1:1", "a", false), ("PLAINTEXT://127.0.0.1:1,SSL://:2", "PLAINTEXT://a:1", false),
-        ("SSL://127.0.0.1:1,PLAINTEXT://:2", "a", true),
-    ])
-    func aLoopbackListenerKeepsAHostThatAProxyOrItsCertificateNeeds(listen: String, advertised: String, isLocal: Bool) throws {
-        let options = try options("listen: \(listen)\nadvertised: \(advertised)\ntls: {certificate: a, ca: b}")
-        #expect(options.listeners[0].advertisedAddress(hostName: "never").address.description == "a:1")
-        #expect(options.listeners[0].isLocal == isLocal)
     }
 
     @Test func aSuperUserOfAnotherTypeThanUserGetsAWarning() throws {

@@ -17,11 +17,6 @@ struct ListenerOptions {
     var login: LoginRules?
     /// Where the keys come from by which tokens of OAUTHBEARER are checked; nil: it is not among the mechanisms.
     var tokenKeys: TokenKeyOptions?
-    /// It is bound to a loopback address, and the one host that `advertised` gives for all listeners is meant for the others.
-    var staysLocal = false
-
-    /// Whether only clients on this machine use it. Another host that is advertised for this very listener means that a proxy leads to it.
-    var isLocal: Bool { address.host.isLoopbackHost && (staysLocal || (advertised ?? address).host.isLoopbackHost) }
 
     /// Where clients are told to connect: as given; else the listener's own address; else, if it listens on all, the machine's name.
     ///

@@ -136,7 +136,7 @@ struct ListenerSettings {
                         setting,
                         allowed: "a host for all listeners, or NAME://HOST:PORT for each, for instance SSL://broker.example.com:9093")
                 }
-                Self.advertise(forAll: entry.address, &listeners)
+                for index in listeners.indices { listeners[index].advertised = entry.address }
                 return
             }
             guard let index = listeners.firstIndex(where: { $0.name == name }) else {
@@ -144,18 +144,6 @@ struct ListenerSettings {
                     setting, "\(setting.key) names \(name), but the listeners are \(listeners.map(\.name).joined(separator: ", "))")
             }
             listeners[index].advertised = entry.address
-        }
-    }
-
-    private static func advertise(forAll address: HostPort, _ listeners: inout [ListenerOptions]) {
-        let hasRemoteListener = listeners.contains { !$0.address.host.isLoopbackHost }
-        for index in listeners.indices {
-            let isPlaintext = listeners[index].security == .plaintext
-            let staysLocal = listeners.count > 1 && listeners[index].address.host.isLoopbackHost && (hasRemoteListener || isPlaintext)
-            listeners[index].staysLocal = staysLocal
-            // Clients could not reach it at another host. With TLS it keeps the name, which is the one in its certificate.
-            if staysLocal, isPlaintext, !address.host.isLoopbackHost { continue }
-            listeners[index].advertised = address
         }
     }
 

@@ -33,7 +33,8 @@ extension NodeSecurity {
                 compared[prefix + key] =
                     try settings.value(key, of: listener.name)?.value ?? BrokerConfigs.definition(key)?.defaultValue ?? ""
             }
-            let isLoopback = listener.isLocal
+            let isAdvertisedLocally = (listener.advertised ?? listener.address).host.isLoopbackHost
+            let isLoopback = listener.address.host.isLoopbackHost && isAdvertisedLocally
             listeners.append(Listener(listener.name, protection, isLoopback: isLoopback, isShared: !(isLoopback && spansMachines)))
         }
         self.init(listeners: listeners, authorization: options.node.authorization, settings: compared)
