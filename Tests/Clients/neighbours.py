@@ -1,7 +1,7 @@
 """What one misbehaving client costs the others: see scripts/neighbours.
 
 The goals, for each kind of offender: the p99 latency of a producer and of a group member's commits at most triples and stays under 100 ms, /live responds,
-the node's memory stays within its budget, and the log names the offender exactly once. Its group may have ten lines about rebalances.
+the node's memory stays within its budget, and the log names the offender once for each kind of warning. Its group may have ten lines about rebalances.
 """
 
 import argparse
@@ -111,7 +111,7 @@ class Result:
         goals |= {f"{name}: p99 of {P99_MAX_MS} ms or more": beside < P99_MAX_MS for name, beside in self.beside.items()}
         goals["/live took a second or more"] = self.live_ms < 1000
         goals["memory above the budget"] = self.peak_mib <= budget_mib
-        goals[f"the log names the offender {len(self.lines)} times"] = len(self.lines) == 1
+        goals[f"the log names the offender {len(self.lines)} times"] = offenders.is_named_once(self.lines)
         goals[f"the log has {len(self.group_lines)} lines about the offender's group"] = len(self.group_lines) <= GROUP_LINES_MAX
         goals["the offender did not complete a step"] = self.steps > 0
         return [goal for goal, is_met in goals.items() if not is_met]

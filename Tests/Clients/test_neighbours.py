@@ -37,7 +37,7 @@ def test_an_offender_is_logged_once_and_others_are_served(new_node: Callable[...
         for _ in range(2):
             next(offender)
             assert neighbour.produce(offenders.TOPIC, 0, batches.batch([os.urandom(900_000)]))[0] == 0
-        assert len(lines()) == 1
+        assert offenders.is_named_once(lines()), lines()
 
 
 def test_an_idempotent_producer_keeps_its_order_when_some_batches_go_to_a_worker_thread(new_node: Callable[..., Node]) -> None:

@@ -43,7 +43,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         case .idle: "idle for too long"
         case .stalledFrame: "a request stayed incomplete for too long"
         case .slowFrame: "a large request arrived too slowly while other requests waited for its memory"
-        case .noFrameMemory: "a request got no memory, because incomplete requests fill the client's share"
+        case .noFrameMemory: "closed the connection, because incomplete requests fill the client's share of limits.memory.bytes-max"
         case .oversizedRequest(let text): text
         case .frameLength(let length): "a frame of \(length) bytes is not a Kafka request\(Self.guess(length))"
         case .malformedHeader(let text): "malformed request header: \(text)"
@@ -67,7 +67,8 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// Under which limit of the ``OffenderLog`` it is logged.
     var offence: Offence {
         switch self {
-        case .stalledFrame, .slowFrame, .noFrameMemory, Self.authenticationTimeout: .requestMemory
+        case .stalledFrame, .slowFrame, Self.authenticationTimeout: .requestMemory
+        case .noFrameMemory: .closedForMemory
         case .oversizedRequest: .oversizedRequests
         default: .closedConnections
         }

@@ -288,10 +288,13 @@ extension Connection {
 // MARK: - Limits
 
 extension Connection {
+    /// A large request that has begun is read to its end first, or it would hold its memory for the whole throttle time.
+    private var isThrottled: Bool { restsUntil != nil && !memory.holdsLargeFrame }
+
     /// Whether another request may be started.
     private var hasRoom: Bool {
         let limits = door.limits
-        return restsUntil == nil && !isBeingChecked && isWritable && answers.count < limits.requestsInFlightMax
+        return !isThrottled && !isBeingChecked && isWritable && answers.count < limits.requestsInFlightMax
             && answers.requestBytes < limits.requestBytesInFlightMax && answers.heldBytes < limits.answerBytesMax
             && (backlog?.acceptsMore ?? true) && memory.hasRoom
     }
@@ -299,7 +302,7 @@ extension Connection {
     /// Whether its own limits let a paused connection go on: below half of each, so that it does not stop and go with every request.
     private var isRelieved: Bool {
         let limits = door.limits
-        return restsUntil == nil && !isBeingChecked && isWritable && answers.count <= limits.requestsInFlightMax / 2
+        return !isThrottled && !isBeingChecked && isWritable && answers.count <= limits.requestsInFlightMax / 2
             && answers.requestBytes <= limits.requestBytesInFlightMax / 2 && answers.heldBytes <= limits.answerBytesMax / 2
             && (backlog?.acceptsMore ?? true)
     }

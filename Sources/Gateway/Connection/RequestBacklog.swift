@@ -7,6 +7,8 @@ import NIOCore
 ///
 /// They start in order, so the sequence numbers of an idempotent producer reach each partition in order. The connection keeps reading
 /// Produce requests, because a producer with acks=0 may close it at any time and expects what it sent to be appended.
+///
+/// A request is charged to its quotas when it is read. Throttling stops the reading, but never delays a request that holds memory here.
 final class RequestBacklog {
     private let connection: Connection
     private unowned let core: GatewayCore
@@ -30,7 +32,11 @@ final class RequestBacklog {
     }
 
     /// Whether the connection may read another request. Any but a Produce request may change how the next ones are read, or who sends them.
-    var acceptsMore: Bool { requests.last.map { $0.apiKey == .produce } ?? true }
+    /// A client that holds a quarter of the budget is not read ahead, so that its backlogs leave memory for others.
+    var acceptsMore: Bool {
+        if let last = requests.last, last.apiKey != .produce { return false }
+        return !connection.memory.holdsQuarterOfBudget
+    }
 
     func add(_ request: Request) { requests.append(request) }
 
@@ -41,13 +47,8 @@ final class RequestBacklog {
     func unblock() {
         blockingBytes = nil
         while blockingBytes == nil, let request = requests.first {
-            // A throttled client waits here as it would in its socket. The connection may close meanwhile, so look again each second.
-            if connection.isOpen, let end = connection.restsUntil, end > core.now {
-                _ = core.setTimer(at: min(end, core.now + .seconds(1))) { [self] in unblock() }
-                return
-            }
             requests.removeFirst()
-            if connection.isOpen || request.apiKey == .produce { core.start(request) }
+            if connection.isOpen || request.apiKey == .produce { core.start(request, isCharged: true) }
         }
         guard blockingBytes == nil else { return }
         connection.backlog = nil

@@ -204,14 +204,17 @@ extension GatewayCore: RequestServer {
         if let (offence, text) = request.connection.rates.count(request.apiKey, at: request.receivedAt) {
             door.report(offence, of: request.connection, text)
         }
-        if let backlog = request.connection.backlog { backlog.add(request) } else { start(request) }
+        guard let backlog = request.connection.backlog else { return start(request) }
+        beginQuotas(of: request)
+        backlog.add(request)
     }
 
     /// Passes an admitted request to its handler.
-    func start(_ request: Request) {
+    /// - Parameter isCharged: whether `beginQuotas(of:)` was called for it already.
+    func start(_ request: Request, isCharged: Bool = false) {
         releaseHeldHeartbeat(before: request)
         endLongPolls(before: request)
-        beginQuotas(of: request)
+        if !isCharged { beginQuotas(of: request) }
         let start = request.context.quotas.map { _ in now }
         Router.serve(request, on: self)
         if let start { endQuotas(of: request, since: start) }

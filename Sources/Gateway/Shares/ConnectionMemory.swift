@@ -1,4 +1,5 @@
 import Environment
+import Synchronization
 
 /// What one connection holds of the ``NodeBudget``, charged to its client. Confined to the connection's core.
 struct ConnectionMemory {
@@ -36,6 +37,11 @@ struct ConnectionMemory {
     var waitsForFrameMemory: Bool { verdict != .read }
     /// Whether the connection must close, because its client's waiting requests hold too much.
     var isFarOverShare: Bool { verdict == .close }
+
+    /// Whether the incomplete request holds memory that other requests may wait for.
+    var holdsLargeFrame: Bool { frameBytes > budget.freeFrameBytes }
+    /// Whether its client's in-flight requests hold a quarter of the budget or more.
+    var holdsQuarterOfBudget: Bool { share.bytes.load(ordering: .relaxed) >= budget.bytesMax / 4 }
 
     /// Whether the connection may read on.
     var hasRoom: Bool { !waitsForFrameMemory && (budget.hasRoom || budget.hasReserve(for: share, length: frameLength)) }

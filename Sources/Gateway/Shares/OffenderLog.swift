@@ -5,6 +5,8 @@ import Synchronization
 enum Offence: Hashable, Sendable {
     /// It holds memory with requests that it does not finish, or with too many large ones.
     case requestMemory
+    /// The node closes its connections, because their requests get no memory.
+    case closedForMemory
     /// It sends requests with too many names, or with too long ones.
     case oversizedRequests
     case decompression

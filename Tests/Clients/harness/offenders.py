@@ -222,6 +222,12 @@ def lines_about_group(log: str) -> list[str]:
     return [line for line in log.splitlines() if f"group {GROUP} rebalanced" in line]
 
 
+def is_named_once(lines: list[str]) -> bool:
+    """Whether there is one line for the offence. Connections that were closed for lack of memory have one of their own."""
+    closed = sum("share of limits.memory.bytes-max" in line for line in lines)
+    return bool(lines) and closed <= 1 and len(lines) - closed <= 1
+
+
 def lines_about(log: str) -> list[str]:
     """The lines of a node's log that name the offender."""
     return [line for line in log.splitlines() if ADDRESS in line or f"User:{USER}" in line]

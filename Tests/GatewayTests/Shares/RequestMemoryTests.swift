@@ -76,7 +76,20 @@ import Testing
         #expect(slow.allSatisfy { !$0.connection.isOpen })
         #expect(Set(fixture.server.closed.map(\.reason)) == [.noFrameMemory, .stalledFrame])
         #expect(fixture.budget.bytesUsed == 0)
-        #expect(fixture.environment.lines.count { $0.contains("203.0.113.1") && $0.contains("logged once") } == 1)
+        let warnings = fixture.environment.lines.filter { $0.contains("203.0.113.1") && $0.contains("logged once") }
+        #expect(warnings.count == 2)
+        #expect(warnings.count { $0.contains("closed the connection") && $0.contains("limits.memory.bytes-max") } == 1)
+    }
+
+    @Test func aLargeRequestThatHasBegunIsReadToItsEndWhileTheConnectionIsThrottled() {
+        let fixture = fixture()
+        let sender = Sender(fixture, from: "203.0.113.1", id: 5, bytes: 100_000)
+        sender.send(atMost: 50_000)
+        sender.connection.rest(until: Instant.origin + .seconds(1200))
+        sender.send()
+        fixture.settle()
+        #expect(fixture.server.requests.map(\.correlationID) == [5])
+        #expect(!sender.output.isReading)
     }
 
     @Test func requestsThatTogetherExceedTheBudgetAllComplete() {

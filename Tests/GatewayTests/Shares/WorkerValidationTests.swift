@@ -152,6 +152,23 @@ import Testing
         #expect(throttles == [0, 0, 0, 1000])
     }
 
+    @Test func aThrottledProducerHoldsNoMemoryInItsBacklog() throws {
+        let fixture = GatewayFixture(partitions: 1) {
+            $0.replay(.setQuotas(QuotaEntity(clientID: .named(Name("tester"))), [.producedBytes: 1000]))
+        }
+        let client = fixture.connect()
+        try fixture.receive(Self.produce([Self.batch(bytes: 2 << 20)]), version: 9, on: client.connection)
+        #expect(client.connection.backlog != nil)
+        for sequence in 1..<4 as Range<Int32> {
+            let batch = try Self.batch(bytes: 100_000, sequence: sequence, codec: .none)
+            try fixture.receive(Self.produce([batch]), version: 9, on: client.connection)
+        }
+        fixture.settle()
+        #expect(sequences(fixture) == [0, 1], "the request that exceeds the quota is the last one read")
+        #expect(client.connection.requestsInFlight == 0 && !client.output.isReading)
+        #expect(fixture.cores[0].door.budget.bytesUsed == 0)
+    }
+
     @Test func clientsTakeTurnsAtAWorker() {
         final class Order: Sendable { let names = Mutex<[String]>([]) }
         let (lane, order) = (NodeFixtureEnvironment(disk: SimulatedDisk(seed: 1), now: .origin).reads, Order())
