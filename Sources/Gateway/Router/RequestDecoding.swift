@@ -21,10 +21,15 @@ extension CloseReason {
     init(_ error: ProtocolError, decoding request: Request) {
         let name = "\(request.apiKey) v\(request.version)"
         switch error {
-        case .stringTooLong(let bytes):
+        case .invalidLength(let bytes) where bytes > DecodingLimits.kafkaStringBytesMax:
             self = .oversizedRequest("\(name) has a string of \(bytes) bytes; the limit is \(DecodingLimits.kafkaStringBytesMax)")
-        case .elementLimit(let limit):
-            self = .oversizedRequest("\(name) has more than \(limit) elements; see limits.connections.request-work-max")
+        case .tooMuchMemory:
+            let limits = DecodingLimits(requests: request.connection.door.limits)
+            self = .oversizedRequest(
+                """
+                \(name) has too many elements. It may not have more than \(limits.arrayElementsMax) elements in one list, or \
+                \(limits.elementsMax) in all; see limits.connections.request-work-max
+                """)
         default: self = .server("\(name) cannot be decoded: \(error)")
         }
     }

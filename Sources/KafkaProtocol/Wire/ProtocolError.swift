@@ -4,16 +4,14 @@
 public enum ProtocolError: Error, Hashable, Sendable {
     /// The frame ends before the field does.
     case truncated
-    /// A length or count that no valid message carries (negative, or above the limit of its form).
+    /// A length or count that no valid message carries (negative, or above the limit of its form), or a string above
+    /// ``DecodingLimits/stringBytesMax``.
     case invalidLength(Int)
     /// A count of elements that the rest of the frame cannot hold.
     case tooManyElements(Int)
-    /// The decoded arrays would need more memory than the reader may use (``WireReader/arrayBytesMaxDefault(frameBytes:)``).
+    /// The decoded arrays would need more memory than the reader may use (``WireReader/arrayBytesMaxDefault(frameBytes:)``), or have more elements
+    /// than its ``DecodingLimits`` allow.
     case tooMuchMemory
-    /// A string of this many bytes, which is more than ``DecodingLimits/stringBytesMax``.
-    case stringTooLong(Int)
-    /// More elements than this limit of ``DecodingLimits``.
-    case elementLimit(Int)
     /// A null where this version has none.
     case unexpectedNull
     /// A string that is not UTF-8.

@@ -57,7 +57,7 @@ extension WireReader {
 
     private mutating func utf8(_ length: Int) throws(ProtocolError) -> String {
         let start = try take(length)
-        guard length <= limits.stringBytesMax else { throw .stringTooLong(length) }
+        guard length <= limits.stringBytesMax else { throw .invalidLength(length) }
         let bytes = UnsafeRawBufferPointer(start: base + start, count: length)
         guard let string = String(strictUTF8: bytes) else { throw .invalidUTF8 }
         return string

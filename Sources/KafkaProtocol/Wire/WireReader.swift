@@ -68,9 +68,9 @@ public struct WireReader: ~Copyable {
 
     /// Counts the elements of an array or a tagged section against ``limits``.
     mutating func countElements(_ count: Int) throws(ProtocolError) {
-        guard count <= limits.arrayElementsMax else { throw .elementLimit(limits.arrayElementsMax) }
+        guard count <= limits.arrayElementsMax else { throw .tooMuchMemory }
         elements += count
-        guard elements <= limits.elementsMax else { throw .elementLimit(limits.elementsMax) }
+        guard elements <= limits.elementsMax else { throw .tooMuchMemory }
     }
 
     /// Advances by `count` bytes and returns the offset of the first of them.

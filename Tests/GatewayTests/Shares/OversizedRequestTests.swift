@@ -99,7 +99,7 @@ import Testing
         limits.elementsMax = 12
         #expect(try OffsetFetchRequest.decode(prefixOf: bytes, version: 7, limits: limits).topics?.count == 3)
         limits.elementsMax = 11
-        #expect(throws: ProtocolError.elementLimit(11)) { try OffsetFetchRequest.decode(prefixOf: bytes, version: 7, limits: limits) }
+        #expect(throws: ProtocolError.tooMuchMemory) { try OffsetFetchRequest.decode(prefixOf: bytes, version: 7, limits: limits) }
     }
 
     /// In a trial of the ACLs every check is counted and none refuses, so each handler reaches its lists.
