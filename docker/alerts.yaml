@@ -114,13 +114,30 @@ groups:
           summary: "A certificate of node {{ $labels.affected_node }} expires within 30 days."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletWeakerNode
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"serves_no_client|acls_not_enforced"}) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} has weaker security settings than the cluster ({{ $labels.kind }})."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletSecuritySettings
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"listener_missing|security_differs|anonymous_super_user"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The nodes' security settings differ or are unsafe ({{ $labels.kind }})."
+          description: martlet cluster status shows the details and what to do.
+
       # Kinds that have no rule above, for example those of a newer release.
       - alert: MartletOtherProblem
         expr: >-
           max by (job, kind, affected_node) (martlet_health_problems{
             kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|stale_metadata",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
-            kind!~"node_drained|node_leaving|limit_reached|not_archived|not_compacted|certificate_ends"
+            kind!~"node_drained|node_leaving|limit_reached|not_archived|not_compacted|certificate_ends",
+            kind!~"serves_no_client|acls_not_enforced|listener_missing|security_differs|anonymous_super_user"
           }) > 0
         for: 5m
         labels: { severity: warning }
