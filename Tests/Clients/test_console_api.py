@@ -126,7 +126,8 @@ def test_over_tls_a_viewer_has_the_rights_of_their_login_alone(new_cluster: Call
     root.post("create-topic", topic="t")
     root.post("produce", topic="t", value="x")
     node.martlet("groups", "reset-offsets", "g", "--topic", "t", "--to-earliest", "--execute")
-    until("all is well", lambda: root.get("cluster")["isWell"])
+    # The test's own commands are anonymous, and the harness's SSL listener does not require a certificate.
+    until("nothing else is wrong", lambda: {problem["kind"] for problem in root.get("cluster")["findings"]} == {"anonymousSuperUser"})
     assert [group["lag"] for group in root.get("groups")["groups"]] == [1]
     assert alice.get("groups")["groups"] == []
     alice.call("records?name=t", status=403)
