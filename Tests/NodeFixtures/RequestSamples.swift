@@ -202,7 +202,8 @@ package enum RequestSamples {
                         .with {
                             $0.name = "cleanup.policy"
                             $0.configOperation = 2
-                            $0.value = (0..<count).map { String($0, radix: 36) }.joined(separator: ",")
+                            // Half as many, so that the largest sample stays within the limit on strings.
+                            $0.value = (0..<(count + 1) / 2).map { String($0, radix: 36) }.joined(separator: ",")
                         }
                     ]
                 }
