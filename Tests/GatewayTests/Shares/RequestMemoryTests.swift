@@ -135,12 +135,13 @@ import Testing
         let fixture = fixture()
         let paused = Sender(fixture, from: "203.0.113.1", bytes: 1 << 20)
         paused.send(atMost: 600_000)
-        paused.connection.rest(until: fixture.now + .seconds(25))
+        paused.connection.isBeingChecked = true
         paused.send(atMost: 1)
         let large = Sender(fixture, from: "198.51.100.7", id: 5, bytes: 1 << 20)
         large.send()
         advance(fixture, seconds: 25)
-        paused.connection.endRest(at: fixture.now)
+        paused.connection.isBeingChecked = false
+        paused.connection.resumeIfRelieved()
         fixture.settle()
         paused.send()
         large.send()
