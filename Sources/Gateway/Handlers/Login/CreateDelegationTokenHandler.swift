@@ -40,8 +40,8 @@ enum CreateDelegationTokenHandler: RequestHandler {
         let id = "\(KafkaUUID.random(using: &random))"
         let now = core.environment.clock.wallTime
         let end = now.later(by: message.maxLifetimeMs > 0 ? min(message.maxLifetimeMs, rules.lifetimeMax) : rules.lifetimeMax)
-        // Passwords are made slowly.
-        core.offCore { [owner] _ in
+        // Deriving the keys takes milliseconds, so it waits for its client's turn and counts towards its quota.
+        core.shared.validationWorkers.run(for: request, on: core) { [owner] () -> (DelegationToken, [UInt8]) in
             let password = rules.secret.password(of: id)
             let credentials = ScramMechanism.allCases.map { ($0, TokenSecret.credential(for: password, $0)) }
             let token = DelegationToken(
@@ -49,7 +49,8 @@ enum CreateDelegationTokenHandler: RequestHandler {
                 expires: min(end, rules.end(at: now, after: 0)), expiresAtLatest: end, fingerprint: TokenSecret.fingerprint(of: password),
                 credentials: Dictionary(uniqueKeysWithValues: credentials))
             return (token, password)
-        } done: { [owner] token, password in
+        } done: { [owner] created, _ in
+            let (token, password) = created
             core.onController { image in
                 image.createToken(token)
             } done: { result in
