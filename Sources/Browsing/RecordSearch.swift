@@ -5,7 +5,7 @@ import NIOCore
 /// Reads one page of a topic's records, forwards or backwards, from several partitions in the order of their times.
 public struct RecordSearch: Sendable {
     public struct Page: Sendable, Encodable {
-        public var records: [FoundRecord] = []
+        public var records: [BrowsedRecord] = []
         /// Where the next page begins, for each partition that was asked for; nil: there is no more.
         public var next: [Int64]?
         /// Records that were looked at.
@@ -15,7 +15,7 @@ public struct RecordSearch: Sendable {
     /// What was read of one partition.
     private struct Stretch {
         /// In the order of the search.
-        var records: [FoundRecord] = []
+        var records: [BrowsedRecord] = []
         /// Up to here, or down to here, nothing else was found.
         var edge: Int64
     }
@@ -73,8 +73,8 @@ public struct RecordSearch: Sendable {
     }
 
     /// No sort: each partition keeps the order of its offsets whatever its times say, so that the next page can go on from one offset.
-    private func merged(_ one: [FoundRecord], _ other: [FoundRecord]) -> [FoundRecord] {
-        var (one, other, all) = (one[...], other[...], [FoundRecord]())
+    private func merged(_ one: [BrowsedRecord], _ other: [BrowsedRecord]) -> [BrowsedRecord] {
+        var (one, other, all) = (one[...], other[...], [BrowsedRecord]())
         while let a = one.first, let b = other.first {
             let isFirst = isBackwards ? a.timestamp >= b.timestamp : a.timestamp <= b.timestamp
             all.append(isFirst ? one.removeFirst() : other.removeFirst())
@@ -139,13 +139,14 @@ public struct RecordSearch: Sendable {
     }
 
     /// In the order of the search.
-    private func matches(in batch: RecordBatch, _ offsets: Range<Int64>, _ partition: Int32, _ effort: inout Effort) throws -> [FoundRecord]
+    private func matches(in batch: RecordBatch, _ offsets: Range<Int64>, _ partition: Int32, _ effort: inout Effort) throws
+        -> [BrowsedRecord]
     {
         guard batch.hasValidChecksum else {
             throw KafkaClientError.invalid("the batch at offset \(batch.header.baseOffset) of partition \(partition) fails its checksum")
         }
         // Only what may be shown is copied: a small batch can have millions of records or headers.
-        var found = CircularBuffer<FoundRecord>()
+        var found = CircularBuffer<BrowsedRecord>()
         var bytes = 0
         func visit(_ record: RecordView) throws {
             var isMatch = needle == nil
@@ -164,7 +165,7 @@ public struct RecordSearch: Sendable {
             guard isMatch, isBackwards || found.count <= count else { return }
             if found.count > count { found.removeFirst() }
             found.append(
-                try FoundRecord(record, partition: partition, isTransactional: batch.header.isTransactional, bytesMax: shownBytesMax))
+                try BrowsedRecord(record, partition: partition, isTransactional: batch.header.isTransactional, bytesMax: shownBytesMax))
         }
         if !batch.header.isControl {
             var failure: (any Error)?

@@ -42,7 +42,7 @@ public final class ClientListener: Sendable {
     /// - Throws: ``ListenError``.
     public static func start(
         _ configuration: Configuration, cores: EventLoopCores, environment: any NodeEnvironment, limits: ConnectionLimits,
-        registry: ConnectionRegistry, door: @escaping @Sendable (_ core: Int) -> CoreDoor
+        registry: ConnectionRegistry, door: @escaping @Sendable (_ core: Int) -> CoreConnections
     ) async throws -> ClientListener {
         let answerBytesMax = limits.answerBytesMax
         let security = configuration.security
@@ -110,7 +110,7 @@ public final class ClientListener: Sendable {
         }
     }
 
-    /// Accepts no more. Connections already open stay; ``Gateway/CoreDoor/drain(_:)`` ends them.
+    /// Accepts no more. Connections already open stay; ``Gateway/CoreConnections/drain(_:)`` ends them.
     public func close() async throws {
         do {
             try await channel.close()

@@ -12,7 +12,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
 
     private static let countedBytesMin = 16 << 10
 
-    private let door: CoreDoor
+    private let door: CoreConnections
     private let listener: ListenerName
     private let principal: Principal
     private let clock: any Environment.Clock
@@ -20,7 +20,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     private var context: ChannelHandlerContext?
     private var connection: Connection?
 
-    init(door: CoreDoor, listener: ListenerName, principal: Principal, clock: any Environment.Clock, cores: EventLoopCores) {
+    init(door: CoreConnections, listener: ListenerName, principal: Principal, clock: any Environment.Clock, cores: EventLoopCores) {
         self.door = door
         self.listener = listener
         self.principal = principal

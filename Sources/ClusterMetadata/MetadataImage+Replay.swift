@@ -120,11 +120,11 @@ extension MetadataImage {
     private mutating func count(_ partitions: [PartitionRecord]) {
         partitionCount += partitions.count
         for partition in partitions where partition.group >= nextGroup {
-            nextGroup = GroupID(partition.group.rawValue + 1)
+            nextGroup = RaftGroupID(partition.group.rawValue + 1)
         }
     }
 
-    private static func apply(_ changes: [ConfigChange], to configs: inout [String: String]) {
+    private static func apply(_ changes: [ConfigUpdate], to configs: inout [String: String]) {
         for change in changes { configs[change.name] = change.value }
     }
 }

@@ -38,19 +38,19 @@ public struct MetadataImage: Sendable {
     /// The data directories that each node has had, oldest first.
     public internal(set) var directories: [NodeID: [DirectoryRecord]] = [:]
     /// The replicas that a partition was made with, where it has others now.
-    public internal(set) var firstReplicas = TreeDictionary<GroupID, [NodeID]>()
+    public internal(set) var firstReplicas = TreeDictionary<RaftGroupID, [NodeID]>()
     /// Partitions that are on their way to other replicas, and those that they had before.
-    public internal(set) var moves = TreeDictionary<GroupID, [NodeID]>()
+    public internal(set) var moves = TreeDictionary<RaftGroupID, [NodeID]>()
     /// Where the coordinators of consumer groups lie; nil until the controller has placed them.
     public internal(set) var shards: ShardPlacement?
     /// The same of transactions; nil below ``FeatureLevel/transactions``.
     public internal(set) var transactionShards: ShardPlacement?
     /// Nodes that coordinators have left at some time, by the first of their groups: one that comes back has forgotten whom it voted for. Since
     /// ``FeatureLevel/users``.
-    public internal(set) var coordinatorsLeft: [GroupID: Set<NodeID>] = [:]
+    public internal(set) var coordinatorsLeft: [RaftGroupID: Set<NodeID>] = [:]
     /// All coordinators that there are.
     public var coordinators: [ShardPlacement] { [shards, transactionShards].compactMap { $0 } }
-    public internal(set) var nextGroup = GroupID.firstPartition
+    public internal(set) var nextGroup = RaftGroupID.firstPartition
     /// 0 is never given out: tools and logs read it as none.
     public internal(set) var nextProducerID: Int64 = 1
     public internal(set) var partitionCount = 0
@@ -79,7 +79,7 @@ public struct MetadataImage: Sendable {
 
     /// The groups whose replica a node keeps, in no order. Also while they move away from it: they may be sent back, and it would come back as a member that
     /// has forgotten what it acknowledged and whom it voted for, where others still count on both.
-    public func groupsKept(by node: NodeID) -> Set<GroupID> {
+    public func groupsKept(by node: NodeID) -> Set<RaftGroupID> {
         var kept = Set(coordinators.filter { $0.replicas.contains(node) }.flatMap(\.groups))
         for topic in topics.values {
             for partition in topic.partitions where partition.replicas.contains(node) || moves[partition.group]?.contains(node) ?? false {

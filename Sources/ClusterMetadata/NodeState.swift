@@ -20,7 +20,7 @@ extension MetadataImage {
     public var nodesForReplicas: [NodeRecord] { nodesInOrder.filter { state(of: $0.id) != .leaving } }
 
     /// Who shall lead a coordinator shard when all is well: each node its share.
-    public func preferredLeader(of shard: GroupID) -> NodeID? {
+    public func preferredLeader(of shard: RaftGroupID) -> NodeID? {
         let replicas = leaderCandidates(among: shards?.replicas ?? [])
         return replicas.isEmpty ? nil : replicas[Int(shard.rawValue % UInt64(replicas.count))]
     }

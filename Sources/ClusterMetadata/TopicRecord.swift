@@ -20,11 +20,11 @@ public struct TopicRecord: Sendable {
 
 public struct PartitionRecord: Hashable, Sendable {
     /// The Raft group that replicates it; never used again after the topic is deleted.
-    public var group: GroupID
+    public var group: RaftGroupID
     /// The voters' nodes in placement order: the first is the preferred leader.
     public var replicas: [NodeID]
 
-    public init(group: GroupID, replicas: [NodeID]) {
+    public init(group: RaftGroupID, replicas: [NodeID]) {
         self.group = group
         self.replicas = replicas
     }

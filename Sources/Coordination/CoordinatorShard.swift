@@ -15,7 +15,7 @@ public import Replication
 public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     public typealias Record = Logic.Image.Record
 
-    public let group: GroupID
+    public let group: RaftGroupID
     public let logic: Logic
     /// Set once, right after the replica was added to its core; the replica owns this.
     public unowned var replica: Replica!
@@ -31,7 +31,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @usableFromInline var writerCapacity = 256
     @usableFromInline var isStopping = false
     /// Told when the shard wants to be called at another time. Set by who calls it.
-    public var deadlines = DeadlineNews()
+    public var deadlines = DeadlineChanges()
     /// Answers of large decisions that may leave.
     @usableFromInline var leaving = PacedAnswers() { didSet { deadlines.areThere = true } }
     /// The logic's deadline, at hand: it is asked every turn, and changes only with a decision or a role.
@@ -56,7 +56,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// - Parameter image: of the newest checkpoint; what was committed since is replayed.
     @inlinable
     public init(
-        group: GroupID, logic: Logic, image: Logic.Image = Logic.Image(), environment: any NodeEnvironment, mutant: Mutant? = nil
+        group: RaftGroupID, logic: Logic, image: Logic.Image = Logic.Image(), environment: any NodeEnvironment, mutant: Mutant? = nil
     ) {
         self.group = group
         self.logic = logic
@@ -336,7 +336,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// What the newest checkpoint of a shard has; nil: there is none.
     @inlinable
     public static func readCheckpoint(
-        of group: GroupID, from disk: any Disk
+        of group: RaftGroupID, from disk: any Disk
     ) throws(ImageCheckpointError) -> (mark: SnapshotMark, image: Logic.Image)? {
         let directory = directory(of: group)
         guard let checkpoint = try ImageCheckpoint.read(from: disk, directory: directory, magic: magic) else { return nil }
@@ -352,7 +352,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     /// Where a shard's checkpoint lies.
     @inlinable
-    public static func directory(of group: GroupID) -> String { "\(CoordinatorEntry.directory)/\(group)" }
+    public static func directory(of group: RaftGroupID) -> String { "\(CoordinatorEntry.directory)/\(group)" }
 
     /// The shard stands on other nodes now. Its checkpoint stays: should it come back, it goes on from there.
     @inlinable

@@ -2,7 +2,7 @@ import DequeModule
 public import Environment
 
 /// Whether some shard of a core wants to be called at another time than before: most turns need not ask all of them.
-public final class DeadlineNews {
+public final class DeadlineChanges {
     public var areThere = true
     /// The earliest deadline when they were asked last; nil: there was none.
     public var earliest: Instant?

@@ -8,14 +8,14 @@ public struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
 
 /// A Raft group: 0 is the cluster's metadata, 1...4095 coordinate consumer groups; then come partitions, numbered as they are made and never used again; those
 /// from 2^48 on coordinate transactions.
-public struct GroupID: Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct RaftGroupID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var rawValue: UInt64
     public init(_ rawValue: UInt64) { self.rawValue = rawValue }
-    public static let metadata = GroupID(0)
-    public static let firstPartition = GroupID(4096)
-    public static let firstOfTransactions = GroupID(1 << 48)
+    public static let metadata = RaftGroupID(0)
+    public static let firstPartition = RaftGroupID(4096)
+    public static let firstOfTransactions = RaftGroupID(1 << 48)
     public var isPartition: Bool { self >= .firstPartition && self < .firstOfTransactions }
-    public static func < (a: GroupID, b: GroupID) -> Bool { a.rawValue < b.rawValue }
+    public static func < (a: RaftGroupID, b: RaftGroupID) -> Bool { a.rawValue < b.rawValue }
     public var description: String { "\(rawValue)" }
 }
 

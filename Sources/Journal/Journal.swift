@@ -82,7 +82,7 @@ public final class Journal: Sendable {
     public static func open(
         disk: any Disk, directory: String = "journal", lane: any Lane, limits: JournalLimits, random: SeededRandom, mutant: Mutant? = nil,
         clock: (any Environment.Clock)? = nil, client: any JournalClient
-    ) throws(JournalError) -> (journal: Journal, groups: [GroupID: RecoveredGroup]) {
+    ) throws(JournalError) -> (journal: Journal, groups: [RaftGroupID: RecoveredGroup]) {
         var recovery = JournalRecovery(disk: disk, directory: directory, acceptsTornTail: mutant == .tornTailAccepted)
         try recovery.scan()
         let groups = try recovery.groups()
@@ -158,7 +158,7 @@ public final class Journal: Sendable {
 
     /// Takes the next step of a round.
     /// - Parameter groups: no checkpoint can release their entries, so these are copied to the new files.
-    public func continueErasure(moving groups: [GroupID] = []) {
+    public func continueErasure(moving groups: [RaftGroupID] = []) {
         request { shared in
             var step = shared.erasureStep ?? ErasureRound.Step()
             step.groupsToMove.formUnion(groups)

@@ -13,11 +13,11 @@ public struct JournalBatch: Sendable {
     public enum Priority: Sendable { case control, bulk }
 
     enum Operation: Sendable {
-        case hardState(GroupID, HardState)
-        case entries(GroupID, [LogEntry])
-        case released(GroupID, LogPosition)
-        case restarted(GroupID, LogPosition)
-        case removed(GroupID)
+        case hardState(RaftGroupID, HardState)
+        case entries(RaftGroupID, [LogEntry])
+        case released(RaftGroupID, LogPosition)
+        case restarted(RaftGroupID, LogPosition)
+        case removed(RaftGroupID)
     }
 
     /// The core whose batch it is; completions are gathered per core.
@@ -43,14 +43,14 @@ public struct JournalBatch: Sendable {
     public var isEmpty: Bool { operations.isEmpty }
 
     /// A group's new term and vote.
-    public mutating func setHardState(_ group: GroupID, _ state: HardState) {
+    public mutating func setHardState(_ group: RaftGroupID, _ state: HardState) {
         operations.append(.hardState(group, state))
         bytes += 64
         growsTheJournal = true
     }
 
     /// A group's new entries, consecutive; whatever the group has at or above the first of them is void. Nothing happens if there are none.
-    public mutating func append(_ group: GroupID, _ entries: [LogEntry]) {
+    public mutating func append(_ group: RaftGroupID, _ entries: [LogEntry]) {
         guard let first = entries.first else { return }
         invariant(first.index > .zero, "log indexes must start at 1")
         for (offset, entry) in entries.enumerated() {
@@ -63,19 +63,19 @@ public struct JournalBatch: Sendable {
     }
 
     /// Everything of a group up to and with this position is checkpointed elsewhere: the journal may forget it.
-    public mutating func release(_ group: GroupID, through position: LogPosition) {
+    public mutating func release(_ group: RaftGroupID, through position: LogPosition) {
         operations.append(.released(group, position))
         bytes += 64
     }
 
     /// A snapshot was installed and the journaled suffix conflicts with it: the group's log is empty and goes on after this position.
-    public mutating func restart(_ group: GroupID, after position: LogPosition) {
+    public mutating func restart(_ group: RaftGroupID, after position: LogPosition) {
         operations.append(.restarted(group, position))
         bytes += 64
     }
 
     /// The group is gone from this node: nothing of it, hard state included, is kept.
-    public mutating func remove(_ group: GroupID) {
+    public mutating func remove(_ group: RaftGroupID) {
         operations.append(.removed(group))
         bytes += 64
     }

@@ -7,7 +7,7 @@ public protocol JournalClient: Sendable {
     func journaled(core: Int, batches: [UInt64])
     /// The journal has grown beyond its limits, and these groups' entries pin its oldest segments (oldest first): the host checkpoints and
     /// releases them. Told again from time to time while that is so.
-    func checkpointWanted(_ groups: [GroupID])
+    func checkpointWanted(_ groups: [RaftGroupID])
     /// The disk took long to make a flush durable: everybody who wrote has waited for it.
     func syncWasSlow(_ took: Duration)
     /// A write or a sync failed. What was under way may be lost or not; nothing will ever complete again. The node must stop (it may not sync

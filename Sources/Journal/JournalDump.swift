@@ -7,11 +7,11 @@ public enum JournalDump {
     public enum Item: Sendable, Equatable {
         /// The header of a flush, written and synced as one.
         case flush(sequence: UInt64, bytes: Int64, records: Int, oldestSegment: UInt64)
-        case hardState(GroupID, HardState)
-        case entries(GroupID, first: LogPosition, last: LogPosition, bytes: Int)
-        case released(GroupID, LogPosition)
-        case restarted(GroupID, LogPosition)
-        case removed(GroupID)
+        case hardState(RaftGroupID, HardState)
+        case entries(RaftGroupID, first: LogPosition, last: LogPosition, bytes: Int)
+        case released(RaftGroupID, LogPosition)
+        case restarted(RaftGroupID, LogPosition)
+        case removed(RaftGroupID)
         /// Something that is no sound flush or record. At the end of the last segment that is a torn tail, or nothing ever written.
         case damaged(reason: String)
     }
@@ -62,7 +62,7 @@ public enum JournalDump {
             return false
         }
         var reader = FlushReader(header, bytes, segment: scan.segment, position: position)
-        do throws(RecordView.Fault) {
+        do throws(JournalRecordView.Fault) {
             while let (record, position) = try reader.next() {
                 lines.append(Line(file: scan.path, position: position, item: item(record)))
             }
@@ -76,7 +76,7 @@ public enum JournalDump {
         }
     }
 
-    private static func item(_ record: RecordView) -> Item {
+    private static func item(_ record: JournalRecordView) -> Item {
         switch record.kind {
         case .hardState: return .hardState(record.group, record.hardState)
         case .released: return .released(record.group, record.mark)

@@ -11,7 +11,7 @@ public enum JournalError: Error, Sendable, Equatable, CustomStringConvertible {
     /// Written by a newer version, or by none of ours: the bytes are sound and not understood.
     case notUnderstood(file: String, offset: Int64, reason: String)
     /// The records are sound, but together they make no log.
-    case inconsistent(group: GroupID, reason: String)
+    case inconsistent(group: RaftGroupID, reason: String)
     /// Free bytes of the disk have fallen under the reserve (``Environment/JournalLimits/freeBytesReserve``). Nothing was taken.
     case noSpace(free: Int64)
     /// One entry is larger than the format can hold. Nothing was taken.

@@ -89,7 +89,7 @@ extension DiskReport {
     /// A notification between nodes: it gets no response.
     var encoded: ByteBuffer {
         var writer = EntryWriter(capacity: 12)
-        writer.int(QuestionKind.disk.rawValue)
+        writer.int(PeerRequestKind.disk.rawValue)
         for flag in [isSuspect, isSlow, isStalled] { writer.flag(flag) }
         writer.int(latency?.nanosecondsSaturating ?? -1)
         return writer.buffer

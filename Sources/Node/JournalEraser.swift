@@ -68,7 +68,7 @@ struct JournalEraser {
     }
 
     /// Checkpoints the groups. The entries that no checkpoint can release are not known to be committed, and move to the new files.
-    private func release(_ groups: [GroupID]) {
+    private func release(_ groups: [RaftGroupID]) {
         let journal = node.journal
         journal.continueErasure()
         for (core, inbox) in node.replicationInboxes.enumerated() {

@@ -25,18 +25,18 @@ public final class Node: Sendable {
     let inboxes: [Inbox<NodeCore>]
     /// The metadata as the last checkpoint has it, and where that stands.
     let metadataCheckpoint: MetadataCheckpoint?
-    let questions: PeerQuestions
-    let members: NodeMemberDesk
+    let questions: PeerRequests
+    let members: NodePeerClient
     let elections: ElectionLog
     /// What is wrong on this node now.
     public let problems = NodeProblems()
     /// Whether clients' addresses lead to their nodes.
-    public let addresses: AddressDesk
+    public let addresses: AddressProbes
     /// The members that other nodes are now, as they say themselves.
     let met = Mutex<[NodeID: VoterID]>([:])
     /// One at a time brings ``GatewayShared/leaders`` in line with ``nodes``.
     let standing = Mutex<Void>(())
-    private let recovered: Mutex<[GroupID: RecoveredGroup]>
+    private let recovered: Mutex<[RaftGroupID: RecoveredGroup]>
     private let hadEarlierLife: Bool
     private let progress = Mutex(Progress())
 
@@ -83,9 +83,9 @@ public final class Node: Sendable {
         let replicationInboxes = (0..<cores).map { Inbox<ReplicationCore>(host: environment.cores, core: $0) }
         self.replicationInboxes = replicationInboxes
         inboxes = (0..<cores).map { Inbox<NodeCore>(host: environment.cores, core: $0) }
-        questions = PeerQuestions(environment, peers)
-        members = NodeMemberDesk(configuration.id, environment, peers, questions, replicationInboxes)
-        addresses = AddressDesk(environment, questions)
+        questions = PeerRequests(environment, peers)
+        members = NodePeerClient(configuration.id, environment, peers, questions, replicationInboxes)
+        addresses = AddressProbes(environment, questions)
         let elections = ElectionLog(environment)
         self.elections = elections
         gateway = GatewayShared(
@@ -103,7 +103,7 @@ public final class Node: Sendable {
         if let objection = metadataCheckpoint?.image.objection(to: configuration.id, knowing: configuration.features) {
             throw .featureLevel(objection)
         }
-        let client = JournalNews(inboxes: replicationInboxes, environment: environment)
+        let client = JournalListener(inboxes: replicationInboxes, environment: environment)
         do throws(JournalError) {
             let opened = try Journal.open(
                 disk: environment.disk, lane: environment.journalLane, limits: configuration.limits.journal, random: random.fork(),
@@ -124,16 +124,16 @@ public final class Node: Sendable {
     }
 
     /// What the journal had of a group when it was opened; given out once.
-    func takeRecovered(_ group: GroupID) -> RecoveredGroup { recovered.withLock { $0.removeValue(forKey: group) } ?? RecoveredGroup() }
+    func takeRecovered(_ group: RaftGroupID) -> RecoveredGroup { recovered.withLock { $0.removeValue(forKey: group) } ?? RecoveredGroup() }
 
     /// Returns what ``takeRecovered(_:)`` gave, for a group that cannot be opened yet.
-    func restoreRecovered(_ group: GroupID, _ journaled: RecoveredGroup) { recovered.withLock { $0[group] = journaled } }
+    func restoreRecovered(_ group: RaftGroupID, _ journaled: RecoveredGroup) { recovered.withLock { $0[group] = journaled } }
 
     /// Whether the journal had anything of a group that has not been opened yet.
-    func hasRecovered(_ group: GroupID) -> Bool { recovered.withLock { $0[group] != nil } }
+    func hasRecovered(_ group: RaftGroupID) -> Bool { recovered.withLock { $0[group] != nil } }
 
     /// Groups in the journal that nobody has asked for.
-    func unclaimedGroups() -> [GroupID] { recovered.withLock { $0.keys.sorted() } }
+    func unclaimedGroups() -> [RaftGroupID] { recovered.withLock { $0.keys.sorted() } }
 
     /// Whether this node has seen the metadata up to its own registration.
     var isRegistered: Bool { progress.withLock { $0.isRegistered } }
@@ -272,7 +272,7 @@ private final class Counter: Sendable {
 
 extension MetadataImage {
     /// The groups that have a replica on a node.
-    func groups(on node: NodeID) -> [GroupID] {
+    func groups(on node: NodeID) -> [RaftGroupID] {
         coordinators.flatMap { $0.replicas.contains(node) ? $0.groups : [] }
             + topics.values.flatMap { topic in topic.partitions.filter { $0.replicas.contains(node) }.map(\.group) }
     }

@@ -56,7 +56,7 @@ extension NodeCore {
     }
 
     /// The topic was deleted: each node that has a replica removes what the archive holds of it, since any of them may be gone before it is done.
-    func discardArchive(of group: GroupID) {
+    func discardArchive(of group: RaftGroupID) {
         guard let partition = engine.partition(group), partition.hasArchive else { return }
         archiving.discarded.append(partition.settings.place)
     }

@@ -31,7 +31,7 @@ extension NodeCore {
                 ($0.1, $1.0.group) < ($1.1, $0.0.group)
             }?.0
         }
-        let means = CleaningMeans(
+        let means = CompactionBudget(
             keyBytesMax: value("log.cleaner.dedupe.buffer.size").flatMap { Int($0) } ?? 128 << 20,
             freeBytesMin: 2 * node.configuration.limits.journal.freeBytesReserve)
         // One archive at a time, too: each has a table of keys in memory.
@@ -56,7 +56,7 @@ extension NodeCore {
 
     /// Tells those who lead how far this node's replicas are.
     private func tellCleaned(_ partitions: [Partition]) {
-        var news: [NodeID: [(group: GroupID, end: Int64)]] = [:]
+        var news: [NodeID: [(group: RaftGroupID, end: Int64)]] = [:]
         for partition in partitions {
             guard let end = partition.cleanedNews, let leader = partition.leader else { continue }
             news[leader, default: []].append((partition.group, end))
@@ -72,9 +72,9 @@ enum CleaningCoding {
     /// Partitions in one message. The rest is told when these are agreed upon.
     private static let groupsMax = 10_000
 
-    static func encode(_ groups: [(group: GroupID, end: Int64)], by voter: VoterID) -> ByteBuffer {
+    static func encode(_ groups: [(group: RaftGroupID, end: Int64)], by voter: VoterID) -> ByteBuffer {
         var writer = EntryWriter(capacity: 32 + 16 * min(groups.count, groupsMax))
-        writer.int(QuestionKind.cleaned.rawValue)
+        writer.int(PeerRequestKind.cleaned.rawValue)
         writer.int(voter.node.rawValue)
         writer.int(voter.directory)
         writer.list(groups.prefix(groupsMax)) {
@@ -84,12 +84,13 @@ enum CleaningCoding {
         return writer.buffer
     }
 
-    static func decode(_ bytes: ByteBuffer) throws(EntryCodingError) -> (voter: VoterID, groups: [(group: GroupID, end: Int64)]) {
+    static func decode(_ bytes: ByteBuffer) throws(EntryCodingError) -> (voter: VoterID, groups: [(group: RaftGroupID, end: Int64)]) {
         var reader = EntryReader(bytes)
         _ = try reader.int(UInt8.self)
         let voter = VoterID(node: NodeID(try reader.int()), directory: try reader.int())
         return (
-            voter, try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in (GroupID(try reader.int()), try reader.int()) }
+            voter,
+            try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in (RaftGroupID(try reader.int()), try reader.int()) }
         )
     }
 }

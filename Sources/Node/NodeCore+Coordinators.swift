@@ -9,7 +9,7 @@ import Raft
 
 extension NodeCore {
     /// - Parameter former: the replicas that shards had before, by the first of their groups, if they had others.
-    func openShards(of image: MetadataImage, after former: [GroupID: [NodeID]] = [:]) throws(StartError) {
+    func openShards(of image: MetadataImage, after former: [RaftGroupID: [NodeID]] = [:]) throws(StartError) {
         let (groupSettings, transactionSettings) = (groupSettings(image), transactionSettings(image))
         for placement in image.coordinators {
             let founders = placement.founders.isEmpty ? node.founders : placement.founders
@@ -32,7 +32,7 @@ extension NodeCore {
 
     /// What a shard had at its newest checkpoint; nil: there is none.
     func checkpoint<Logic: CoordinatorLogic>(
-        of group: GroupID, _ kind: CoordinatorShard<Logic>.Type
+        of group: RaftGroupID, _ kind: CoordinatorShard<Logic>.Type
     ) throws(StartError) -> (mark: SnapshotMark, image: Logic.Image)? {
         do throws(ImageCheckpointError) {
             return try kind.readCheckpoint(of: group, from: node.environment.disk)
@@ -47,7 +47,7 @@ extension NodeCore {
     private static let lateness: Duration = .milliseconds(-250)
 
     private func openShard(
-        _ group: GroupID, _ first: Configuration, _ settings: GroupSettings, isNewcomer: Bool
+        _ group: RaftGroupID, _ first: Configuration, _ settings: GroupSettings, isNewcomer: Bool
     ) throws(StartError) {
         let checkpoint = try checkpoint(of: group, GroupShard.self)
         let logic = ConsumerGroups(

@@ -6,10 +6,10 @@ import Storage
 // What deleted partitions left behind when the node stopped before all of it was gone.
 
 extension NodeCore {
-    static func directory(of group: GroupID) -> String { "\(Node.partitionsDirectory)/\(group)" }
+    static func directory(of group: RaftGroupID) -> String { "\(Node.partitionsDirectory)/\(group)" }
 
     /// A group was deleted that this core does not drive: what the journal recovered of it, and its files, go.
-    func discard(_ group: GroupID) {
+    func discard(_ group: RaftGroupID) {
         _ = node.takeRecovered(group)
         gateway.shared.leaders.forget(group)
         replication.discard(group) { [environment = node.environment] in
@@ -50,7 +50,7 @@ extension NodeCore {
         guard !hasLookedForLeftovers, node.isRegistered else { return }
         hasLookedForLeftovers = true
         let alive = Set(image.topics.values.flatMap { $0.partitions.map(\.group) })
-        func isGone(_ group: GroupID) -> Bool {
+        func isGone(_ group: RaftGroupID) -> Bool {
             owns(group) && group >= .firstPartition && group < image.nextGroup && !alive.contains(group)
                 // One that still runs here learns of its end from the metadata's own news.
                 && replication.replica(group) == nil
@@ -61,12 +61,12 @@ extension NodeCore {
         for group in gone { discard(group) }
     }
 
-    private func groupsOnDisk() -> [GroupID] {
+    private func groupsOnDisk() -> [RaftGroupID] {
         let disk = node.environment.disk
         do throws(DiskError) {
             guard try disk.exists(Node.partitionsDirectory) else { return [] }
             // The directory of an incoming snapshot has a suffix after the group's id.
-            return try disk.list(Node.partitionsDirectory).compactMap { UInt64($0.prefix { $0 != "." }).map { GroupID($0) } }
+            return try disk.list(Node.partitionsDirectory).compactMap { UInt64($0.prefix { $0 != "." }).map { RaftGroupID($0) } }
         } catch {
             node.environment.log(.warning, "cannot check for leftover files of deleted partitions: \(error)")
             return []

@@ -23,8 +23,8 @@ extension NodeCore {
         replication.forgetLacking()
         let renewed = Set(node.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
         var handOvers = 0
-        var arrived: [GroupID: [NodeID]] = [:]
-        func steer(_ group: GroupID, toward wanted: @autoclosure () -> WantedMembers?) {
+        var arrived: [RaftGroupID: [NodeID]] = [:]
+        func steer(_ group: RaftGroupID, toward wanted: @autoclosure () -> WantedMembers?) {
             guard replication.isLed(group), let wanted = wanted() else { return }
             replication.look(for: wanted.voters, of: group, renewed: renewed)
             guard handOvers < Self.handOversMax else { return }
@@ -85,7 +85,7 @@ extension NodeCore {
     }
 
     /// Has the controller know that partitions have come to their new replicas. Told again with the next step, should it not get there.
-    private func tell(_ arrived: [GroupID: [NodeID]]) {
+    private func tell(_ arrived: [RaftGroupID: [NodeID]]) {
         node.inboxes[node.home].post { core in core.gateway.controller?.perform({ $0.endMoves(arrivedAt: arrived) }, done: { _ in }) }
     }
 
@@ -126,7 +126,7 @@ extension NodeCore {
         let id = node.configuration.id
         let isHasty = node.configuration.mutant == .replicaDeletedDuringReassignment
         let kept = isHasty ? Set(image.groups(on: id)) : image.groupsKept(by: id)
-        var removed: [GroupID] = []
+        var removed: [RaftGroupID] = []
         var suspects: [MemberReport] = []
         for group in replication.groups where group != .metadata && !kept.contains(group) {
             let (isDispensable, isIgnored) = (replication.isDispensable(group), replication.isIgnoredByLeader(group))

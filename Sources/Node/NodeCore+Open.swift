@@ -98,7 +98,7 @@ extension NodeCore {
     }
 
     /// Whether a group has a replica here: also one that shall stand elsewhere, until its group no longer counts on it.
-    func isHere(_ group: GroupID, _ replicas: [NodeID]) -> Bool {
+    func isHere(_ group: RaftGroupID, _ replicas: [NodeID]) -> Bool {
         replicas.contains(node.configuration.id) || node.hasRecovered(group) && node.configuration.mutant != .reassignedReplicaNotOpened
     }
 
@@ -187,7 +187,7 @@ extension NodeCore {
     ///   - isNewcomer: the group lives on other nodes already. What is left of it here makes that void.
     ///   - firstTerm: a new group begins behind it.
     func add(
-        _ group: GroupID, _ machine: any StateMachine, _ mark: SnapshotMark, in directory: String, _ given: RecoveredGroup? = nil,
+        _ group: RaftGroupID, _ machine: any StateMachine, _ mark: SnapshotMark, in directory: String, _ given: RecoveredGroup? = nil,
         isNewcomer: Bool = false, firstTerm: Term = .zero
     ) throws(StartError) -> Replica {
         let journaled = given ?? node.takeRecovered(group)

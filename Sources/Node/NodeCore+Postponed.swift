@@ -9,7 +9,7 @@ import Environment
 extension NodeCore {
     /// Whether a group must not be opened yet; it is opened when the metadata has caught up, if it is here then.
     /// - Parameter isNewcomer: see ``openPartition(_:of:_:isNewcomer:)``.
-    func postpones(_ group: GroupID, isNewcomer: Bool = false) -> Bool {
+    func postpones(_ group: RaftGroupID, isNewcomer: Bool = false) -> Bool {
         guard node.isBehindItself, !node.hasRecovered(group) else { return false }
         postponed[group] = isNewcomer
         return true

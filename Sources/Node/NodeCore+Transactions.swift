@@ -12,7 +12,7 @@ import TransactionCoordinator
 
 extension NodeCore {
     func openTransactionShard(
-        _ group: GroupID, _ first: Configuration, _ settings: TransactionSettings, isNewcomer: Bool
+        _ group: RaftGroupID, _ first: Configuration, _ settings: TransactionSettings, isNewcomer: Bool
     ) throws(StartError) {
         let checkpoint = try checkpoint(of: group, TransactionShard.self)
         let logic = Transactions(
@@ -64,13 +64,13 @@ extension NodeCore {
     }
 
     /// - Parameter done: gets nil if nobody has told: it is asked again.
-    private func hasOpenTransaction(of producer: Int64, in participant: GroupID, done: @escaping (Bool?) -> Void) {
+    private func hasOpenTransaction(of producer: Int64, in participant: RaftGroupID, done: @escaping (Bool?) -> Void) {
         askLeader(
             of: participant, gone: false, OpenTransactionCoding.question(producer, in: participant), read: OpenTransactionCoding.isOpen,
             here: { gateway.hasOpenTransaction(of: producer, in: participant, done: $0) }, done: done)
     }
 
-    private func write(_ end: TransactionEnd, in partition: GroupID, done: @escaping (Bool) -> Void) {
+    private func write(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Bool) -> Void) {
         askLeader(
             of: partition, gone: true, TransactionEndCoding.question(end, in: partition),
             read: { answer throws(EntryCodingError) in try TransactionEndCoding.isWritten(answer) },
@@ -83,7 +83,7 @@ extension NodeCore {
     ///   - here: asks this node.
     ///   - done: gets nil if there was no answer.
     private func askLeader(
-        of participant: GroupID, gone: Bool, _ question: @autoclosure () -> ByteBuffer,
+        of participant: RaftGroupID, gone: Bool, _ question: @autoclosure () -> ByteBuffer,
         read: @escaping @Sendable (ByteBuffer) throws(EntryCodingError) -> Bool?, here: (@escaping (Bool?) -> Void) -> Void,
         done: @escaping (Bool?) -> Void
     ) {
@@ -103,7 +103,7 @@ extension NodeCore {
 
 extension MetadataImage {
     /// Whether a partition was deleted: it has a number that was given out, and no topic has it.
-    fileprivate func isDeleted(_ partition: GroupID) -> Bool {
+    fileprivate func isDeleted(_ partition: RaftGroupID) -> Bool {
         partition.isPartition && partition < nextGroup && !topics.values.contains { $0.partitions.contains { $0.group == partition } }
     }
 }

@@ -46,7 +46,7 @@ extension NodeCore {
         // A full disk does not wait: what may go gives space to what is refused meanwhile.
         let isPressed = due.isRound && !replication.hasSpaceForRecords
         let expiration = producerExpiration
-        var withFiles: [GroupID] = []
+        var withFiles: [RaftGroupID] = []
         publishing.isNeeded = false
         for partition in engine.all {
             if due.isRetention || isPressed { partition.retain(at: wall, isPressed: isPressed) }
@@ -62,7 +62,7 @@ extension NodeCore {
     /// - Returns: when it is to be called again.
     func checkpointAccessChanges(at now: Instant) -> Instant? {
         guard let controller = gateway.controller else { return nil }
-        if controller.takeDueCheckpoint(at: now) { replication.checkpoint([GroupID.metadata]) }
+        if controller.takeDueCheckpoint(at: now) { replication.checkpoint([RaftGroupID.metadata]) }
         return controller.checkpointDue
     }
 

@@ -36,7 +36,7 @@ public final class NodeCore: CoreBody {
     var nextSteering: Instant
     /// The ``ReplicationCore/presenceVersion`` that groups were steered for.
     var steeredPresence = 0
-    var syncNews = SyncNews()
+    var syncNews = LaggingReplicaAnnouncer()
     private var healthWatch = HealthWatch()
     private var securityLog: SecurityLog
     /// The node is about to stop, and leads nothing any more if it can.
@@ -44,9 +44,9 @@ public final class NodeCore: CoreBody {
     /// The controller has been asked to know this node as it is.
     var isRegistering = false
     /// Partitions that are to come here, and whether what an earlier replica has left is gone.
-    var emptied: [GroupID: Bool] = [:]
+    var emptied: [RaftGroupID: Bool] = [:]
     /// Groups that are opened when the metadata has caught up, and whether they are to come as newcomers.
-    var postponed: [GroupID: Bool] = [:]
+    var postponed: [RaftGroupID: Bool] = [:]
     var hasToldOfRemoval = false
 
     init(_ index: Int, of node: Node) throws(StartError) {
@@ -195,5 +195,5 @@ public final class NodeCore: CoreBody {
 
     public var selfRepairCounts: SelfRepairCounts { selfRepair.counts }
 
-    func owns(_ group: GroupID) -> Bool { node.gateway.owner(of: group) == index }
+    func owns(_ group: RaftGroupID) -> Bool { node.gateway.owner(of: group) == index }
 }

@@ -13,15 +13,15 @@ final class SegmentEraser {
     private var next: Instant
     private var lookedAt: Instant
     /// The deleted prefix of each partition that needs no more work.
-    private var erased: [GroupID: DeletedPrefix] = [:]
+    private var erased: [RaftGroupID: DeletedPrefix] = [:]
     /// Partitions whose first segment must be rewritten, and the earliest time at which their records were deleted.
-    private var waiting: [GroupID: Instant] = [:]
+    private var waiting: [RaftGroupID: Instant] = [:]
     /// The same for partitions whose obsolete files cannot be removed.
-    private var failing: [GroupID: Instant] = [:]
+    private var failing: [RaftGroupID: Instant] = [:]
     /// Partitions that were tried since the last look. One that fails must not keep the others waiting.
-    private var tried: Set<GroupID> = []
+    private var tried: Set<RaftGroupID> = []
     /// Waiting partitions whose failure is in the log.
-    private var reported: Set<GroupID> = []
+    private var reported: Set<RaftGroupID> = []
     private var isRewriting = false
     private var isFirstLook = true
     private var isOverdue = false
@@ -38,7 +38,7 @@ final class SegmentEraser {
         // The age of what a previous process deleted is unknown, so it does not wait.
         let since = isFirstLook ? lookedAt + (.zero - times.delay) : lookedAt
         let partitions = engine.all
-        var (stillErased, stillWaiting, stillFailing) = ([GroupID: DeletedPrefix](), [GroupID: Instant](), [GroupID: Instant]())
+        var (stillErased, stillWaiting, stillFailing) = ([RaftGroupID: DeletedPrefix](), [RaftGroupID: Instant](), [RaftGroupID: Instant]())
         for partition in partitions {
             let group = partition.group
             if let prefix = partition.deletedPrefix {
@@ -69,7 +69,7 @@ final class SegmentEraser {
         }
     }
 
-    private func finish(_ group: GroupID, _ result: Result<DeletedPrefix?, RecordLogError>) {
+    private func finish(_ group: RaftGroupID, _ result: Result<DeletedPrefix?, RecordLogError>) {
         isRewriting = false
         switch result {
         case .success(let prefix):

@@ -12,7 +12,7 @@ public enum StartError: Error, Sendable, CustomStringConvertible {
     /// The cluster uses what this release does not know.
     case featureLevel(String)
     /// A group's checkpoint and journal contradict each other, or its files are damaged.
-    case group(GroupID, String)
+    case group(RaftGroupID, String)
 
     public var description: String {
         switch self {

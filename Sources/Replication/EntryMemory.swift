@@ -7,7 +7,7 @@ public struct EntryMemory {
     let bytesMax: Int
     public private(set) var bytes = 0
     /// Groups with applied entries in memory. They take turns in giving back.
-    private var keepers: Deque<GroupID> = []
+    private var keepers: Deque<RaftGroupID> = []
 
     init(bytesMax: Int) { self.bytesMax = max(1, bytesMax) }
 
@@ -30,7 +30,7 @@ public struct EntryMemory {
     }
 
     /// While there is too much, each group in turn gives back the older half of the applied entries that it keeps.
-    mutating func relieve(_ replicas: [GroupID: Replica]) {
+    mutating func relieve(_ replicas: [RaftGroupID: Replica]) {
         while isFull, let group = keepers.popFirst() {
             guard let replica = replicas[group] else { continue }
             replica.isKeeper = false

@@ -62,7 +62,7 @@ struct JournalSubmissions {
     }
 
     /// - Parameter then: called when the journal has durably forgotten the group.
-    mutating func remove(_ group: GroupID, then: @escaping () -> Void) {
+    mutating func remove(_ group: RaftGroupID, then: @escaping () -> Void) {
         with(group) {
             $0.batch.remove(group)
             $0.forgotten.append(then)
@@ -70,11 +70,13 @@ struct JournalSubmissions {
     }
 
     /// The journal's log of the group is void and begins anew.
-    mutating func restart(_ group: GroupID, after position: LogPosition) { with(group) { $0.batch.restart(group, after: position) } }
+    mutating func restart(_ group: RaftGroupID, after position: LogPosition) { with(group) { $0.batch.restart(group, after: position) } }
 
-    mutating func release(_ group: GroupID, through position: LogPosition) { with(group) { $0.batch.release(group, through: position) } }
+    mutating func release(_ group: RaftGroupID, through position: LogPosition) {
+        with(group) { $0.batch.release(group, through: position) }
+    }
 
-    private mutating func with(_ group: GroupID, _ body: (inout Draft) -> Void) {
+    private mutating func with(_ group: RaftGroupID, _ body: (inout Draft) -> Void) {
         if group.isPartition { body(&bulk) } else { body(&control) }
     }
 

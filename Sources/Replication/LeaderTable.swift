@@ -17,7 +17,7 @@ public final class LeaderTable: Sendable {
 
     /// Groups that may have a leader now, and had none.
     public struct News: Sendable {
-        public fileprivate(set) var groups: [GroupID] = []
+        public fileprivate(set) var groups: [RaftGroupID] = []
         /// A node is heard again: all that it leads has a leader.
         public fileprivate(set) var isOfAll = false
 
@@ -25,13 +25,13 @@ public final class LeaderTable: Sendable {
     }
 
     private struct State {
-        var leaders: [GroupID: Leader] = [:]
+        var leaders: [RaftGroupID: Leader] = [:]
         /// Nodes that are not heard from any more.
         var lost: Set<NodeID> = []
         /// Groups that a lost node led: all, and those of them for which nobody else has been elected yet.
         var orphans: [NodeID: (all: Int, left: Int)] = [:]
         /// Groups that nobody can lead and whose readers this node serves: the newest term in which one was led.
-        var caretaken: [GroupID: Term] = [:]
+        var caretaken: [RaftGroupID: Term] = [:]
         /// Cores that have requests waiting for leaders, and what they have not heard yet.
         var watching: [Int: News] = [:]
 
@@ -43,7 +43,7 @@ public final class LeaderTable: Sendable {
             return left > 1 ? nil : (node, all)
         }
 
-        func leader(of group: GroupID) -> Leader? { leaders[group].flatMap { lost.contains($0.node) ? nil : $0 } }
+        func leader(of group: RaftGroupID) -> Leader? { leaders[group].flatMap { lost.contains($0.node) ? nil : $0 } }
     }
 
     private let state = Mutex(State())
@@ -57,7 +57,7 @@ public final class LeaderTable: Sendable {
     }
 
     /// Notes an announcement; one of an older term is ignored.
-    public func announce(_ group: GroupID, _ leader: Leader) {
+    public func announce(_ group: RaftGroupID, _ leader: Leader) {
         var last: (NodeID, groups: Int)?
         change(group) { state in
             let known = state.leaders[group]
@@ -70,14 +70,14 @@ public final class LeaderTable: Sendable {
     }
 
     /// A node leads the group no more, and who does is not known yet: who asks waits.
-    public func resign(_ group: GroupID, from node: NodeID) {
+    public func resign(_ group: RaftGroupID, from node: NodeID) {
         state.withLock { state in
             if state.leaders[group]?.node == node { state.leaders[group] = nil }
         }
     }
 
     /// This node begins or ceases (nil) to serve the readers of a group that nobody can lead.
-    public func caretake(_ group: GroupID, since term: Term?) {
+    public func caretake(_ group: RaftGroupID, since term: Term?) {
         change(group) { state in
             guard state.caretaken[group] != term else { return false }
             state.caretaken[group] = term
@@ -86,10 +86,10 @@ public final class LeaderTable: Sendable {
     }
 
     /// The newest term in which a group was led, whatever became of its leader; nil: none is known.
-    public func lastTerm(of group: GroupID) -> Term? { state.withLock { max($0.caretaken[group], $0.leaders[group]?.term) } }
+    public func lastTerm(of group: RaftGroupID) -> Term? { state.withLock { max($0.caretaken[group], $0.leaders[group]?.term) } }
 
     /// The term to be told to readers that this node serves though it does not lead the group; nil: it does not.
-    public func caretaken(_ group: GroupID) -> Term? { state.withLock { $0.caretaken[group] } }
+    public func caretaken(_ group: RaftGroupID) -> Term? { state.withLock { $0.caretaken[group] } }
 
     /// The node is not heard from any more, or again.
     public func note(_ node: NodeID, isLost: Bool) {
@@ -112,7 +112,7 @@ public final class LeaderTable: Sendable {
 
     /// Tells those who wait, if there may be news for them.
     /// - Parameter group: what the news is of; nil: of all.
-    private func change(_ group: GroupID?, _ body: (inout State) -> Bool) {
+    private func change(_ group: RaftGroupID?, _ body: (inout State) -> Bool) {
         let cores = state.withLock { state -> [Int] in
             guard body(&state), !state.watching.isEmpty else { return [] }
             return state.watching.keys.sorted().filter { core in
@@ -145,7 +145,7 @@ public final class LeaderTable: Sendable {
         }
     }
 
-    public func forget(_ group: GroupID) {
+    public func forget(_ group: RaftGroupID) {
         let last = state.withLock { state in
             state.caretaken[group] = nil
             return state.leaders.removeValue(forKey: group).flatMap { state.release(from: $0.node) }
@@ -153,15 +153,15 @@ public final class LeaderTable: Sendable {
         if let last { replaced(last.0, last.groups) }
     }
 
-    public func leader(of group: GroupID) -> Leader? { state.withLock { $0.leader(of: group) } }
+    public func leader(of group: RaftGroupID) -> Leader? { state.withLock { $0.leader(of: group) } }
 
     /// The place of the first group, from `start` on, that has no leader; nil if all have one.
-    public func firstWithoutLeader(in groups: [GroupID], from start: Int = 0) -> Int? {
+    public func firstWithoutLeader(in groups: [RaftGroupID], from start: Int = 0) -> Int? {
         state.withLock { state in groups[start...].firstIndex { state.leader(of: $0) == nil } }
     }
 
     /// Many at once, under one lock, in the order asked.
-    public func leaders(of groups: some Sequence<GroupID>) -> [Leader?] {
+    public func leaders(of groups: some Sequence<RaftGroupID>) -> [Leader?] {
         state.withLock { state in groups.map { state.leader(of: $0) } }
     }
 }

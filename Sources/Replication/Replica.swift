@@ -5,7 +5,7 @@ public import Raft
 
 /// One group on this node: its Raft member and its state machine. Confined to the core that drives it.
 public final class Replica {
-    public let group: GroupID
+    public let group: RaftGroupID
     public let machine: any StateMachine
     var raft: RaftGroup
     unowned let core: ReplicationCore
@@ -59,7 +59,7 @@ public final class Replica {
     /// Nothing else may write a checkpoint now.
     var isBusyWithSnapshot: Bool { awaitsInstalled || fetch?.isInstalling == true }
 
-    init(group: GroupID, machine: any StateMachine, raft: RaftGroup, checkpointed: SnapshotMark, core: ReplicationCore) {
+    init(group: RaftGroupID, machine: any StateMachine, raft: RaftGroup, checkpointed: SnapshotMark, core: ReplicationCore) {
         self.group = group
         self.machine = machine
         self.raft = raft

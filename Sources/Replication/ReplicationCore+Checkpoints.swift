@@ -9,7 +9,7 @@ extension ReplicationCore {
     /// - Parameters:
     ///   - always: also groups with nothing new, whose machines have files to remove.
     ///   - done: called on the background lane when all of them have run.
-    public func checkpoint(_ groups: [GroupID], always: Bool = false, then done: (@Sendable () -> Void)? = nil) {
+    public func checkpoint(_ groups: [RaftGroupID], always: Bool = false, then done: (@Sendable () -> Void)? = nil) {
         for group in groups {
             guard let replica = replicas[group], !replica.checkpointing, !replica.isBusyWithSnapshot, replica.raft.isAppliedDurable,
                 always || replica.raft.applied > replica.checkpointed.index,
@@ -23,11 +23,11 @@ extension ReplicationCore {
     }
 
     /// Groups with entries applied since their last checkpoint.
-    public var groupsToCheckpoint: [GroupID] {
+    public var groupsToCheckpoint: [RaftGroupID] {
         groups.filter { group in replicas[group].map { $0.raft.applied > $0.checkpointed.index } ?? false }
     }
 
-    private func run(_ checkpoint: Checkpoint, of group: GroupID, _ mark: SnapshotMark) {
+    private func run(_ checkpoint: Checkpoint, of group: RaftGroupID, _ mark: SnapshotMark) {
         let inbox = inbox
         let environment = environment
         environment.backgroundLane.run {
@@ -39,7 +39,7 @@ extension ReplicationCore {
         }
     }
 
-    private func finishCheckpoint(_ group: GroupID, _ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
+    private func finishCheckpoint(_ group: RaftGroupID, _ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
         guard let replica = replicas[group] else { return }
         replica.checkpointing = false
         replica.machine.finishCheckpoint(mark, outcome)

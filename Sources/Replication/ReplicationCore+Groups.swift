@@ -3,10 +3,10 @@ import Raft
 
 extension ReplicationCore {
     /// A group that is driven here.
-    public func replica(_ group: GroupID) -> Replica? { replicas[group] }
+    public func replica(_ group: RaftGroupID) -> Replica? { replicas[group] }
 
     /// All that are driven here, in order.
-    public var groups: [GroupID] { replicas.keys.sorted() }
+    public var groups: [RaftGroupID] { replicas.keys.sorted() }
 
     /// How much of the applied log is dropped from memory.
     ///

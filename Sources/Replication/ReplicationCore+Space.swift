@@ -15,7 +15,7 @@ extension ReplicationCore {
     public var hasSpaceForRecords: Bool { hasSpace(for: 0) }
 
     /// Whether entries from a leader can be journaled. The metadata's are: by them topics are deleted.
-    func takes(_ entries: [LogEntry], of group: GroupID) -> Bool {
+    func takes(_ entries: [LogEntry], of group: RaftGroupID) -> Bool {
         if group == .metadata || entries.isEmpty { return true }
         let bytes = entries.reduce(0) { $0 + $1.payload.readableBytes }
         return group.isPartition ? hasSpace(for: bytes) : hasSpaceForSmall(bytes)

@@ -23,9 +23,9 @@ public final class ReplicationCore {
     /// Set by ``SlowDiskAvoidance``.
     var slowDisks = SlowDisks()
     /// Groups that are not driven here any more, and whose files are still there.
-    public private(set) var leaving: Set<GroupID> = []
+    public private(set) var leaving: Set<RaftGroupID> = []
     /// Replicas that cannot be opened until they are repaired, with the last entry that the journal has of each.
-    public var closedReplicas: [GroupID: LogPosition] = [:]
+    public var closedReplicas: [RaftGroupID: LogPosition] = [:]
     /// Of groups led here, as they were steered last: who shall have a complete replica and has none.
     public internal(set) var lacking: SyncTable.Lacking = [:]
     /// The cluster's, told by whoever reads the metadata.
@@ -38,20 +38,20 @@ public final class ReplicationCore {
     private let peers: any PeerLinks
     private var random: SeededRandom
 
-    private(set) var replicas: [GroupID: Replica] = [:]
+    private(set) var replicas: [RaftGroupID: Replica] = [:]
     private var dirty: [Replica] = []
-    var ticking: [GroupID: Replica] = [:]
+    var ticking: [RaftGroupID: Replica] = [:]
     var nextTick: Instant?
     private var ready = Ready()
     var outbound = Outbound()
-    var leaderNews = LeaderNews()
+    var leaderNews = LeaderAnnouncements()
     var submissions: JournalSubmissions
     public private(set) var entryMemory: EntryMemory
     /// For metrics.
     var tally = ReplicationTally()
 
     /// Replicas that get a snapshot.
-    var fetching: [GroupID: Replica] = [:]
+    var fetching: [RaftGroupID: Replica] = [:]
     /// Those that wait for a place, or have something to do, are looked at in this turn.
     var wantsFetchRound = false
     /// Numbers questions and fetches.
@@ -105,7 +105,7 @@ public final class ReplicationCore {
     /// - Throws: ``RecoveryError`` if what the journal and the checkpoint tell contradicts itself.
     @discardableResult
     public func add(
-        _ group: GroupID, machine: any StateMachine, recovered: Recovered, restartsJournal: Bool = false
+        _ group: RaftGroupID, machine: any StateMachine, recovered: Recovered, restartsJournal: Bool = false
     ) throws(RecoveryError) -> Replica {
         invariant(replicas[group] == nil, "a Raft group must be added only once")
         let raft = try RaftGroup(id: voter, recovered: recovered, limits: limits.raft, random: random.fork(), mutant: mutant)
@@ -124,7 +124,7 @@ public final class ReplicationCore {
 
     /// Ceases to drive a group and forgets it in the journal.
     /// - Parameter livesOn: other nodes have it, and clients still ask who leads it.
-    public func remove(_ group: GroupID, livesOn: Bool = false, at now: Instant) {
+    public func remove(_ group: RaftGroupID, livesOn: Bool = false, at now: Instant) {
         guard let replica = replicas.removeValue(forKey: group) else { return }
         ticking[group] = nil
         entryMemory.forget(replica)
@@ -142,7 +142,7 @@ public final class ReplicationCore {
 
     /// Forgets in the journal what it has of a group that is not driven here and never will be.
     /// - Parameter then: called once that is durable.
-    public func discard(_ group: GroupID, then: @escaping () -> Void) {
+    public func discard(_ group: RaftGroupID, then: @escaping () -> Void) {
         invariant(replicas[group] == nil, "a running Raft group must be removed, not discarded")
         submissions.remove(group, then: then)
         askForTurn()
@@ -378,7 +378,7 @@ public final class ReplicationCore {
         }
     }
 
-    private func route(_ messages: inout [RaftMessage], of group: GroupID) {
+    private func route(_ messages: inout [RaftMessage], of group: RaftGroupID) {
         // Some are for who this node was before it lost its disk: nobody can get them.
         for message in messages where message.to.node != voter.node { outbound.add(message, of: group) }
         messages.removeAll(keepingCapacity: true)

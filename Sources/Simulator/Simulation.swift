@@ -194,11 +194,11 @@ extension SimulatedWorld {
         throw SimulationFailure(.liveness, "followers do not catch up: \((behind.first ?? "the metadata"))")
     }
 
-    private func highWatermarks(of group: GroupID) -> [Int64?] {
+    private func highWatermarks(of group: RaftGroupID) -> [Int64?] {
         nodes.map { node in node.alive?.cores.lazy.compactMap { $0.engine.partition(group)?.highWatermark }.first }
     }
 
-    private func isEverywhere(_ group: GroupID) -> Bool {
+    private func isEverywhere(_ group: RaftGroupID) -> Bool {
         let ends = highWatermarks(of: group)
         return ends.allSatisfy { end in end.map { $0 >= model(group).acknowledgedEnd && $0 == ends[0] } ?? false }
     }
@@ -210,7 +210,7 @@ extension SimulatedWorld {
         return applied.allSatisfy { $0 != nil && $0 == applied[0] }
     }
 
-    func verify(_ group: GroupID) throws(SimulationFailure) {
+    func verify(_ group: RaftGroupID) throws(SimulationFailure) {
         let replicas = replicas(of: group)
         guard replicas.count == nodes.count else {
             throw SimulationFailure(.liveness, "group \(group): only \(replicas.count) replicas are there")

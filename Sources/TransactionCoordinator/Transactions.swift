@@ -31,7 +31,7 @@ public struct TransactionOutcome: Equatable, Sendable {
     public var serial: UInt64
     public var commits: Bool
     public var producer: ProducerIdentity
-    public var participants: [GroupID]
+    public var participants: [RaftGroupID]
     /// What is written under ``producer`` is of the next transaction, which may begin before everybody has written this outcome.
     public var raisesEpoch: Bool
 }
@@ -70,7 +70,7 @@ public final class Transactions: CoordinatorLogic {
     let mutant: Mutant?
 
     struct OpenOutcome {
-        var unwritten: Set<GroupID>
+        var unwritten: Set<RaftGroupID>
         var toldAt: Instant?
     }
 

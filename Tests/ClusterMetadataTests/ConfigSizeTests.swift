@@ -20,14 +20,14 @@ import Testing
 
         func create(_ name: String, _ value: String) -> OperationError.Kind? {
             let id = KafkaUUID(high: 1, low: image.version)
-            let topic = NewTopic(name: name, id: id, configs: [ConfigChange(name: list, value: value)])
+            let topic = TopicCreation(name: name, id: id, configs: [ConfigUpdate(name: list, value: value)])
             let decision = image.createTopics([topic], defaults: TopicDefaults(partitions: 1, replicationFactor: 1), limits: limits)
             for command in decision.commands { image.replay(command) }
             guard case .failure(let error) = decision.value[0] else { return nil }
             return error.kind
         }
 
-        func alter(_ resource: ConfigResource, _ operation: ConfigOperation) -> OperationError.Kind? {
+        func alter(_ resource: ConfigTarget, _ operation: ConfigOperation) -> OperationError.Kind? {
             let alteration = ConfigAlteration(resource: resource, operations: [operation], replacesAll: false)
             let decision = image.alterConfigs([alteration], node: NodeID(1), staticConfigs: [:], limits: limits)
             for command in decision.commands { image.replay(command) }

@@ -68,12 +68,12 @@ struct ConfigTests {
         func value() -> String? { image.brokerValue("num.partitions", node: NodeID(1), staticConfigs: statics) }
         #expect(image.brokerValue("num.partitions", node: NodeID(1), staticConfigs: [:]) == "1")
         #expect(value() == "2")
-        image.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigChange(name: "num.partitions", value: "3")]))
+        image.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: "num.partitions", value: "3")]))
         #expect(value() == "3")
-        image.replay(.setBrokerConfigs(node: NodeID(1), [ConfigChange(name: "num.partitions", value: "4")]))
+        image.replay(.setBrokerConfigs(node: NodeID(1), [ConfigUpdate(name: "num.partitions", value: "4")]))
         #expect(value() == "4")
         #expect(image.brokerValue("num.partitions", node: NodeID(2), staticConfigs: statics) == "3")
-        image.replay(.setBrokerConfigs(node: NodeID(1), [ConfigChange(name: "num.partitions", value: nil)]))
+        image.replay(.setBrokerConfigs(node: NodeID(1), [ConfigUpdate(name: "num.partitions", value: nil)]))
         #expect(value() == "3")
     }
 
@@ -118,7 +118,7 @@ struct ConfigTests {
         }
         #expect(isTold(of: [:]) == [false, false])
         #expect(isTold(of: [name: "5"]) == [true, false])
-        image.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigChange(name: name, value: "7")]))
+        image.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: name, value: "7")]))
         #expect(isTold(of: [:]) == [false, true])
         let topic = TopicRecord(name: "a", id: KafkaUUID(high: 1, low: 2), partitions: [], configs: [:])
         #expect(image.settings(of: topic, node: node, staticConfigs: [:]).decompressedRecordBytesMax == 7)
@@ -134,7 +134,7 @@ struct ConfigTests {
     }
 
     private func alter(
-        _ image: inout MetadataImage, of resource: ConfigResource = .topic("a"), replacesAll: Bool = false, validateOnly: Bool = false,
+        _ image: inout MetadataImage, of resource: ConfigTarget = .topic("a"), replacesAll: Bool = false, validateOnly: Bool = false,
         _ operations: ConfigOperation...
     ) -> OperationError.Kind? {
         let alteration = ConfigAlteration(resource: resource, operations: operations, replacesAll: replacesAll)
@@ -160,7 +160,7 @@ struct ConfigTests {
     @Test("who replaces all settings of a node leaves its state alone")
     func keepingState() {
         var image = Self.imageWithTopic()
-        let node = ConfigResource.node(NodeID(1))
+        let node = ConfigTarget.node(NodeID(1))
         #expect(alter(&image, of: node, set("node.state", "drained"), set("num.partitions", "3")) == nil)
         #expect(alter(&image, of: node, replacesAll: true, set("message.max.bytes", "9")) == nil)
         #expect(image.brokerConfigs[NodeID(1)] == ["node.state": "drained", "message.max.bytes": "9"])
@@ -230,7 +230,7 @@ struct ConfigTests {
     @Test("what is described names every source in order of precedence")
     func synonyms() throws {
         var image = Self.imageWithTopic(["segment.bytes": "3000000"])
-        image.replay(.setBrokerConfigs(node: NodeID(1), [ConfigChange(name: "log.segment.bytes", value: "2000000")]))
+        image.replay(.setBrokerConfigs(node: NodeID(1), [ConfigUpdate(name: "log.segment.bytes", value: "2000000")]))
         let described = image.describe(
             topicConfigs: image.topics["a"]?.configs ?? [:], node: NodeID(1), staticConfigs: ["log.segment.bytes": "1500000"])
         let segment = try #require(described.first { $0.definition.name == "segment.bytes" })

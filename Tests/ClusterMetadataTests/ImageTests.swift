@@ -32,7 +32,7 @@ struct ImageTests {
     @Test("a delta tells exactly the groups that came and went", arguments: 0..<40)
     func deltaIsTheDifference(seed: UInt64) {
         var life = RandomLife(seed: seed)
-        func groups(_ image: MetadataImage) -> Set<GroupID> { Set(image.topics.values.flatMap { $0.partitions.map(\.group) }) }
+        func groups(_ image: MetadataImage) -> Set<RaftGroupID> { Set(image.topics.values.flatMap { $0.partitions.map(\.group) }) }
         for _ in 0..<60 {
             let before = groups(life.image)
             var delta = MetadataDelta()
@@ -52,7 +52,7 @@ struct ImageTests {
     @Test("a group's number is never given out twice", arguments: 0..<20)
     func groupsAreNew(seed: UInt64) {
         var life = RandomLife(seed: seed)
-        var seen: Set<GroupID> = []
+        var seen: Set<RaftGroupID> = []
         for _ in 0..<200 {
             for command in life.next() {
                 var delta = MetadataDelta()

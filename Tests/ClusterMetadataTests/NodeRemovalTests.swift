@@ -12,7 +12,7 @@ struct NodeRemovalTests {
         for id in 1...nodes { image.replay(.registerNode(NodeRecord(id: NodeID(id), directory: 1, rack: racks[id], endpoints: []))) }
         image.replay(.placeShards(ShardPlacement(count: 4, replicas: (1...voters).map { NodeID($0) })))
         let records = partitions.enumerated().map {
-            PartitionRecord(group: GroupID(GroupID.firstPartition.rawValue + UInt64($0)), replicas: $1.map { NodeID($0) })
+            PartitionRecord(group: RaftGroupID(RaftGroupID.firstPartition.rawValue + UInt64($0)), replicas: $1.map { NodeID($0) })
         }
         if !records.isEmpty { image.replay(.createTopic(TopicRecord(name: "t", id: topicID, partitions: records, configs: [:]))) }
     }
@@ -85,7 +85,7 @@ struct NodeRemovalTests {
     @Test(arguments: [3, 4] as [Int32]) mutating func aRemovalThatCannotFinishNeverShrinksTheVoters(nodes: Int32) {
         form(nodes: nodes, voters: nodes, partitions: [Array(1...nodes)])
         let changes = [
-            ConfigChange(name: NodeState.setting, value: "leaving"), ConfigChange(name: NodeRemoval.consentSetting, value: "true"),
+            ConfigUpdate(name: NodeState.setting, value: "leaving"), ConfigUpdate(name: NodeRemoval.consentSetting, value: "true"),
         ]
         image.replay(.setBrokerConfigs(node: NodeID(3), changes))
         plan()
@@ -126,7 +126,7 @@ struct NodeRemovalTests {
     @Test mutating func theArrivalOfAnEarlierMoveDoesNotEndALaterOne() {
         form(nodes: 3, voters: 3, partitions: [[1]])
         image.replay(.moveReplicas(topic: topicID, [ReplicaMove(partition: 0, replicas: [NodeID(2)])]))
-        let arrival = [GroupID.firstPartition: [NodeID(2)]]
+        let arrival = [RaftGroupID.firstPartition: [NodeID(2)]]
         #expect(image.endMoves(arrivedAt: arrival).commands.count == 1)
         image.replay(.moveReplicas(topic: topicID, [ReplicaMove(partition: 0, replicas: [NodeID(1)])]))
         #expect(image.endMoves(arrivedAt: arrival).commands.isEmpty)

@@ -14,7 +14,7 @@ struct PlanTests {
 
     private static func addTopic(_ name: String, _ partitions: Int32, factor: Int16, to image: inout MetadataImage) {
         var random = SeededRandom(seed: 3)
-        let wanted = NewTopic(name: name, id: .random(using: &random), partitions: partitions, replicationFactor: factor)
+        let wanted = TopicCreation(name: name, id: .random(using: &random), partitions: partitions, replicationFactor: factor)
         let decision = image.createTopics([wanted], defaults: TopicDefaults(partitions: 1, replicationFactor: 1), limits: MetadataLimits())
         for command in decision.commands { image.replay(command) }
     }
@@ -80,7 +80,7 @@ struct PlanTests {
     func leaving() {
         var image = Self.cluster(1...4, coordinators: [1, 2, 3])
         Self.addTopic("a", 60, factor: 3, to: &image)
-        image.replay(.setBrokerConfigs(node: NodeID(2), [ConfigChange(name: NodeState.setting, value: "leaving")]))
+        image.replay(.setBrokerConfigs(node: NodeID(2), [ConfigUpdate(name: NodeState.setting, value: "leaving")]))
         #expect(image.unregister(NodeID(2)).value != nil, "it still has replicas")
         Self.settle(&image, living: Set((1...4).map { NodeID($0) }))
         #expect(image.holdings(of: NodeID(2)) == 0)
@@ -91,15 +91,15 @@ struct PlanTests {
     @Test("coordinators do not become fewer than three because a node is away for a moment (seed 3510)")
     func leavingWhileAnotherIsAway() {
         var image = Self.cluster(1...4, coordinators: [2, 3, 4])
-        image.replay(.setBrokerConfigs(node: NodeID(3), [ConfigChange(name: NodeState.setting, value: "leaving")]))
+        image.replay(.setBrokerConfigs(node: NodeID(3), [ConfigUpdate(name: NodeState.setting, value: "leaving")]))
         #expect(image.plan(living: [NodeID(2), NodeID(3), NodeID(4)]).isEmpty)
         Self.settle(&image, living: Set((1...4).map { NodeID($0) }))
         #expect(image.shards?.replicas == [NodeID(2), NodeID(1), NodeID(4)])
         // Where there is nobody else, two must do.
         image.replay(.unregisterNode(NodeID(3)))
-        image.replay(.setBrokerConfigs(node: NodeID(4), [ConfigChange(name: NodeState.setting, value: "leaving")]))
+        image.replay(.setBrokerConfigs(node: NodeID(4), [ConfigUpdate(name: NodeState.setting, value: "leaving")]))
         #expect(image.plan(living: [NodeID(1), NodeID(2), NodeID(4)]).isEmpty, "not without an operator's consent")
-        image.replay(.setBrokerConfigs(node: NodeID(4), [ConfigChange(name: NodeRemoval.consentSetting, value: "true")]))
+        image.replay(.setBrokerConfigs(node: NodeID(4), [ConfigUpdate(name: NodeRemoval.consentSetting, value: "true")]))
         Self.settle(&image, living: [NodeID(1), NodeID(2), NodeID(4)])
         #expect(image.shards?.replicas == [NodeID(2), NodeID(1)])
     }

@@ -78,15 +78,15 @@ struct RandomLife {
             endpoints: endpoints)
     }
 
-    private mutating func topic() -> NewTopic {
-        NewTopic(
+    private mutating func topic() -> TopicCreation {
+        TopicCreation(
             name: name(), id: .random(using: &random), partitions: Int32.random(in: -2...7, using: &random),
             replicationFactor: Int16.random(in: -1...4, using: &random),
-            configs: random.chance(0.3) ? [ConfigChange(name: "retention.ms", value: "\(Int64.random(in: -2...9, using: &random))")] : [])
+            configs: random.chance(0.3) ? [ConfigUpdate(name: "retention.ms", value: "\(Int64.random(in: -2...9, using: &random))")] : [])
     }
 
     private mutating func alteration() -> ConfigAlteration {
-        let resources: [ConfigResource] = [
+        let resources: [ConfigTarget] = [
             .topic(name()), .node(NodeID(Int32.random(in: 1...6, using: &random))), .clusterDefaults,
             .group("g\(Int.random(in: 0..<6, using: &random))"),
         ]

@@ -27,7 +27,7 @@ struct SecurityTests {
         }
 
         mutating func allowDowngrade() {
-            let change = ConfigChange(name: ClusterSecurity.downgradeSetting, value: "true")
+            let change = ConfigUpdate(name: ClusterSecurity.downgradeSetting, value: "true")
             image.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [change]))
         }
 

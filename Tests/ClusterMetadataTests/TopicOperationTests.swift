@@ -13,18 +13,19 @@ struct TopicOperationTests {
         return image
     }
 
-    private static func topic(_ name: String, _ partitions: Int32 = 1, _ factor: Int16 = 1, _ configs: [ConfigChange] = []) -> NewTopic {
+    private static func topic(_ name: String, _ partitions: Int32 = 1, _ factor: Int16 = 1, _ configs: [ConfigUpdate] = []) -> TopicCreation
+    {
         var random = SeededRandom(seed: UInt64(name.utf8.reduce(7) { $0 &* 31 &+ Int($1) }.magnitude))
-        return NewTopic(name: name, id: .random(using: &random), partitions: partitions, replicationFactor: factor, configs: configs)
+        return TopicCreation(name: name, id: .random(using: &random), partitions: partitions, replicationFactor: factor, configs: configs)
     }
 
     private let defaults = TopicDefaults(partitions: 2, replicationFactor: 1)
 
-    private func outcome(_ topic: NewTopic, in image: MetadataImage) -> Result<TopicRecord, OperationError> {
+    private func outcome(_ topic: TopicCreation, in image: MetadataImage) -> Result<TopicRecord, OperationError> {
         image.createTopics([topic], defaults: defaults, limits: MetadataLimits()).value[0]
     }
 
-    private func kind(_ topic: NewTopic, in image: MetadataImage = image(nodes: 1)) -> OperationError.Kind? {
+    private func kind(_ topic: TopicCreation, in image: MetadataImage = image(nodes: 1)) -> OperationError.Kind? {
         if case .failure(let error) = outcome(topic, in: image) { error.kind } else { nil }
     }
 
@@ -40,9 +41,9 @@ struct TopicOperationTests {
         #expect(kind(Self.topic("a", .max)) == .limitExceeded)
         #expect(kind(Self.topic("a", 1, 0)) == .invalidReplicationFactor)
         #expect(kind(Self.topic("a", 1, 2)) == .invalidReplicationFactor)
-        #expect(kind(Self.topic("a", 1, 1, [ConfigChange(name: "no.such", value: "1")])) == .invalidConfig)
-        #expect(kind(Self.topic("a", 1, 1, [ConfigChange(name: "retention.ms", value: nil)])) == .invalidConfig)
-        let twice = [ConfigChange(name: "retention.ms", value: "1"), ConfigChange(name: "retention.ms", value: "2")]
+        #expect(kind(Self.topic("a", 1, 1, [ConfigUpdate(name: "no.such", value: "1")])) == .invalidConfig)
+        #expect(kind(Self.topic("a", 1, 1, [ConfigUpdate(name: "retention.ms", value: nil)])) == .invalidConfig)
+        let twice = [ConfigUpdate(name: "retention.ms", value: "1"), ConfigUpdate(name: "retention.ms", value: "2")]
         #expect(kind(Self.topic("a", 1, 1, twice)) == .invalidRequest)
     }
 

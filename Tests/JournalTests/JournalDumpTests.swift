@@ -11,7 +11,7 @@ import Testing
         var limits = JournalLimits()
         limits.growthBytes = 0
         let opened = try JournalTests.open(disk, limits: limits)
-        let group = GroupID(7)
+        let group = RaftGroupID(7)
         let state = HardState(term: Term(2), vote: nil)
         func submit(_ fill: (inout JournalBatch) -> Void) throws {
             var batch = JournalBatch(core: 0, id: nil, priority: .control)

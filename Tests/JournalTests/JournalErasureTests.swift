@@ -6,8 +6,8 @@ import Simulator
 import Testing
 
 @Suite struct JournalErasureTests {
-    private let released = GroupID(7)
-    private let kept = GroupID(8)
+    private let released = RaftGroupID(7)
+    private let kept = RaftGroupID(8)
     private let state = HardState(term: Term(3), vote: nil)
     private let limits: JournalLimits = {
         var limits = JournalLimits()

@@ -13,11 +13,11 @@ struct JournalModel: Equatable {
     }
 
     enum Operation {
-        case hardState(GroupID, HardState)
-        case append(GroupID, [LogEntry])
-        case release(GroupID, LogPosition)
-        case restart(GroupID, LogPosition)
-        case remove(GroupID)
+        case hardState(RaftGroupID, HardState)
+        case append(RaftGroupID, [LogEntry])
+        case release(RaftGroupID, LogPosition)
+        case restart(RaftGroupID, LogPosition)
+        case remove(RaftGroupID)
 
         func add(to batch: inout JournalBatch) {
             switch self {
@@ -30,11 +30,11 @@ struct JournalModel: Equatable {
         }
     }
 
-    var groups: [GroupID: Group] = [:]
+    var groups: [RaftGroupID: Group] = [:]
 
     init() {}
 
-    init(_ recovered: [GroupID: RecoveredGroup], where belongs: (GroupID) -> Bool) {
+    init(_ recovered: [RaftGroupID: RecoveredGroup], where belongs: (RaftGroupID) -> Bool) {
         for (id, group) in recovered where belongs(id) {
             groups[id] = Group(hardState: group.hardState, released: group.released, entries: group.entries)
         }

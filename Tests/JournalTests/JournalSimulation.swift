@@ -59,7 +59,7 @@ struct JournalSimulation {
         _ = try open()
     }
 
-    private static func isControl(_ group: GroupID) -> Bool { group < GroupID(4) }
+    private static func isControl(_ group: RaftGroupID) -> Bool { group < RaftGroupID(4) }
 
     /// One incarnation of the node.
     private mutating func live() throws {
@@ -99,7 +99,7 @@ struct JournalSimulation {
     }
 
     private mutating func compare(
-        _ groups: [GroupID: RecoveredGroup], _ history: History, named name: String, where belongs: (GroupID) -> Bool
+        _ groups: [RaftGroupID: RecoveredGroup], _ history: History, named name: String, where belongs: (RaftGroupID) -> Bool
     ) throws -> History {
         let found = JournalModel(groups, where: belongs)
         guard let count = history.states.indices[history.completed...].first(where: { history.states[$0] == found }) else {
@@ -145,7 +145,7 @@ struct JournalSimulation {
         var batch = JournalBatch(core: 0, id: id, priority: isControl ? .control : .bulk)
         var model = isControl ? control.newest : bulk.newest
         for _ in 0..<Int.random(in: 0...4, using: &random) {
-            let group = GroupID(UInt64.random(in: isControl ? 0...3 : 4...12, using: &random))
+            let group = RaftGroupID(UInt64.random(in: isControl ? 0...3 : 4...12, using: &random))
             let operation = operation(group, model.groups[group] ?? .init())
             operation.add(to: &batch)
             model.apply(operation)
@@ -167,7 +167,7 @@ struct JournalSimulation {
         }
     }
 
-    private mutating func operation(_ id: GroupID, _ group: JournalModel.Group) -> JournalModel.Operation {
+    private mutating func operation(_ id: RaftGroupID, _ group: JournalModel.Group) -> JournalModel.Operation {
         let last = group.lastIndex.rawValue
         let released = group.released.index.rawValue
         let term = Term(max(1, group.entries.last?.term.rawValue ?? group.released.term.rawValue))

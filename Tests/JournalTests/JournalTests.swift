@@ -9,7 +9,7 @@ import Testing
     /// Opens a journal on a disk with a lane that the test steps.
     struct Opened {
         var journal: Journal
-        var groups: [GroupID: RecoveredGroup]
+        var groups: [RaftGroupID: RecoveredGroup]
         var lane = ManualLane()
         var client = TestClient()
     }
@@ -30,7 +30,7 @@ import Testing
 
     static func position(_ index: UInt64, _ term: UInt64 = 1) -> LogPosition { LogPosition(index: LogIndex(index), term: Term(term)) }
 
-    private let group = GroupID(7)
+    private let group = RaftGroupID(7)
 
     private func batch(_ id: UInt64?, _ fill: (inout JournalBatch) -> Void) -> JournalBatch {
         var batch = JournalBatch(core: 0, id: id, priority: .bulk)
@@ -102,13 +102,13 @@ import Testing
             batch(1) {
                 $0.setHardState(group, HardState(term: Term(1), vote: nil))
                 $0.append(group, [Self.entry(1)])
-                $0.append(GroupID(8), [Self.entry(1)])
+                $0.append(RaftGroupID(8), [Self.entry(1)])
             })
         try opened.journal.submit(batch(2) { $0.remove(group) })
         opened.lane.drain()
         #expect(opened.journal.uncheckpointedBytes < 200)
         let groups = try Self.open(disk.crash()).groups
-        #expect(groups.keys.map(\.self) == [GroupID(8)])
+        #expect(groups.keys.map(\.self) == [RaftGroupID(8)])
     }
 
     @Test func oneSyncCoversAllThatWaits() throws {
@@ -116,7 +116,7 @@ import Testing
         let opened = try Self.open(disk)
         let before = disk.statistics
         for index in 1...100 as ClosedRange<UInt64> {
-            try opened.journal.submit(batch(index) { $0.append(GroupID(index), [Self.entry(1)]) })
+            try opened.journal.submit(batch(index) { $0.append(RaftGroupID(index), [Self.entry(1)]) })
         }
         opened.lane.drain()
         #expect(disk.statistics.syncs - before.syncs == 1)
@@ -131,10 +131,10 @@ import Testing
         let opened = try Self.open(disk, limits: limits)
         for index in 1...4 as ClosedRange<UInt64> {
             var bulk = JournalBatch(core: 0, id: index, priority: .bulk)
-            bulk.append(GroupID(5000), [Self.entry(index, 1, String(repeating: "b", count: 900))])
+            bulk.append(RaftGroupID(5000), [Self.entry(index, 1, String(repeating: "b", count: 900))])
             try opened.journal.submit(bulk)
             var control = JournalBatch(core: 0, id: 10 + index, priority: .control)
-            control.append(GroupID(1), [Self.entry(index, 1, String(repeating: "c", count: 400))])
+            control.append(RaftGroupID(1), [Self.entry(index, 1, String(repeating: "c", count: 400))])
             try opened.journal.submit(control)
         }
         opened.lane.step()
@@ -305,7 +305,7 @@ import Testing
         limits.uncheckpointedBytesMax = 30_000
         limits.totalBytesMax = 60_000
         let opened = try Self.open(disk, limits: limits)
-        let idle = GroupID(9)
+        let idle = RaftGroupID(9)
         let state = HardState(term: Term(4), vote: VoterID(node: NodeID(1), directory: 5))
         try opened.journal.submit(
             batch(1000) {
@@ -335,28 +335,28 @@ import Testing
         let opened = try Self.open(SimulatedDisk(seed: 21), limits: limits)
         // Groups 1...9 have ten entries each, group 10 has eleven, of which one is overwritten.
         for index in 1...9 as ClosedRange<UInt64> {
-            try opened.journal.submit(batch(index) { $0.append(GroupID(index), (1...10).map { Self.entry($0, 1) }) })
+            try opened.journal.submit(batch(index) { $0.append(RaftGroupID(index), (1...10).map { Self.entry($0, 1) }) })
         }
-        try opened.journal.submit(batch(10) { $0.append(GroupID(10), (1...10).map { Self.entry($0, 1) }) })
+        try opened.journal.submit(batch(10) { $0.append(RaftGroupID(10), (1...10).map { Self.entry($0, 1) }) })
         opened.lane.drain()
         #expect(opened.client.takeWanted() == [], "the limit may be reached")
-        try opened.journal.submit(batch(11) { $0.append(GroupID(10), (10...12).map { Self.entry($0, 2) }) })
+        try opened.journal.submit(batch(11) { $0.append(RaftGroupID(10), (10...12).map { Self.entry($0, 2) }) })
         for index in 12...40 as ClosedRange<UInt64> {
-            try opened.journal.submit(batch(index) { $0.release(GroupID(77), through: Self.position(index)) })
+            try opened.journal.submit(batch(index) { $0.release(RaftGroupID(77), through: Self.position(index)) })
             opened.lane.drain()
         }
         // 102 entries; back to 75 takes 27: group 10 and the first two of the others.
         let wanted = try #require(opened.client.takeWanted().first)
-        #expect(wanted == [GroupID(10), GroupID(1), GroupID(2)])
+        #expect(wanted == [RaftGroupID(10), RaftGroupID(1), RaftGroupID(2)])
         try opened.journal.submit(
             batch(50) {
-                $0.release(GroupID(10), through: LogPosition(index: LogIndex(11), term: Term(2)))
+                $0.release(RaftGroupID(10), through: LogPosition(index: LogIndex(11), term: Term(2)))
                 for group in wanted.dropFirst() { $0.release(group, through: Self.position(10)) }
             })
         opened.lane.drain()
         _ = opened.client.takeWanted()
         for index in 60...100 as ClosedRange<UInt64> {
-            try opened.journal.submit(batch(index) { $0.release(GroupID(77), through: Self.position(index)) })
+            try opened.journal.submit(batch(index) { $0.release(RaftGroupID(77), through: Self.position(index)) })
             opened.lane.drain()
         }
         #expect(opened.client.takeWanted() == [])
@@ -369,19 +369,21 @@ import Testing
         limits.reappendBytesMax = 100
         let opened = try Self.open(SimulatedDisk(seed: 16), limits: limits)
         for index in 1...18 as ClosedRange<UInt64> {
-            try opened.journal.submit(batch(index) { $0.append(GroupID(index), [Self.entry(1, 1, String(repeating: "x", count: 1000))]) })
+            try opened.journal.submit(
+                batch(index) { $0.append(RaftGroupID(index), [Self.entry(1, 1, String(repeating: "x", count: 1000))]) })
         }
         opened.lane.drain()
         #expect(opened.client.takeWanted() == [])
         for index in 19...24 as ClosedRange<UInt64> {
-            try opened.journal.submit(batch(index) { $0.append(GroupID(index), [Self.entry(1, 1, String(repeating: "x", count: 1000))]) })
+            try opened.journal.submit(
+                batch(index) { $0.append(RaftGroupID(index), [Self.entry(1, 1, String(repeating: "x", count: 1000))]) })
             opened.lane.drain()
         }
         let told = opened.client.takeWanted()
         #expect(told.count == 1, "once, until it is looked again")
         let wanted = try #require(told.last)
         #expect(!wanted.isEmpty)
-        #expect(wanted == (1...UInt64(wanted.count)).map { GroupID($0) })
+        #expect(wanted == (1...UInt64(wanted.count)).map { RaftGroupID($0) })
         try opened.journal.submit(batch(100) { for group in wanted { $0.release(group, through: Self.position(1)) } })
         opened.lane.drain()
         #expect(opened.journal.uncheckpointedBytes < 20_000)

@@ -7,21 +7,21 @@ final class TestClient: JournalClient {
     struct Heard: Sendable {
         var completed: [Int: [UInt64]] = [:]
         var failure: String?
-        var wanted: [[GroupID]] = []
+        var wanted: [[RaftGroupID]] = []
     }
 
     private let heard = Mutex(Heard())
 
     func journaled(core: Int, batches: [UInt64]) { heard.withLock { $0.completed[core, default: []] += batches } }
 
-    func checkpointWanted(_ groups: [GroupID]) { heard.withLock { $0.wanted.append(groups) } }
+    func checkpointWanted(_ groups: [RaftGroupID]) { heard.withLock { $0.wanted.append(groups) } }
 
     func journalFailed(_ reason: String) { heard.withLock { $0.failure = $0.failure ?? reason } }
 
     func completed(core: Int = 0) -> [UInt64] { heard.withLock { $0.completed[core] ?? [] } }
 
     /// What was wanted, telling by telling, since this was asked last.
-    func takeWanted() -> [[GroupID]] {
+    func takeWanted() -> [[RaftGroupID]] {
         heard.withLock { heard in
             defer { heard.wanted = [] }
             return heard.wanted

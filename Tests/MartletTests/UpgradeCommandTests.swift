@@ -43,19 +43,19 @@ struct UpgradeCommandTests {
     }
 
     /// Of three nodes, of which the last one's answer is changed.
-    private func sight(_ change: (inout UpgradeSight.Answer) -> Void) -> UpgradeSight {
+    private func sight(_ change: (inout UpgradeObservation.Answer) -> Void) -> UpgradeObservation {
         let all: [Int32] = [1, 2, 3]
         var response = MetadataResponse()
         response.controllerId = 1
         response.topics = [.with { $0.partitions = [.with { ($0.leaderId, $0.replicaNodes, $0.isrNodes) = (1, all, all) }] }]
-        var answers: [(node: Int32, answer: Result<UpgradeSight.Answer, KafkaClientError>)] = []
+        var answers: [(node: Int32, answer: Result<UpgradeObservation.Answer, KafkaClientError>)] = []
         for node in all {
-            var answer = UpgradeSight.Answer(view: ClusterView(response), account: NodeAccount(), state: .active)
+            var answer = UpgradeObservation.Answer(view: ClusterView(response), account: NodeAccount(), state: .active)
             (answer.account.node, answer.account.hears) = (node, all.filter { $0 != node })
             if node == 3 { change(&answer) }
             answers.append((node, .success(answer)))
         }
-        return UpgradeSight(clusterID: response.clusterId, answers)
+        return UpgradeObservation(clusterID: response.clusterId, answers)
     }
 
     @Test(arguments: ["disk_full", "slow_disk", "damaged_data", "limit_reached"])
@@ -79,14 +79,14 @@ struct UpgradeCommandTests {
     }
 
     @Test func aRestartedNodeThatServesNoClientStopsItAtOnce() {
-        var answer = UpgradeSight.Answer(view: ClusterView(MetadataResponse()), account: NodeAccount(), state: .active)
+        var answer = UpgradeObservation.Answer(view: ClusterView(MetadataResponse()), account: NodeAccount(), state: .active)
         answer.account.securityProblems[2] = [NodeAccount.Problem(kind: "serves_no_client", text: "the text", remedy: "the remedy")]
-        var refusing = UpgradeSight(nodeCount: 3)
-        refusing.securityProblems = UpgradeSight(clusterID: nil, [(node: 1, answer: .success(answer))]).securityProblems
+        var refusing = UpgradeObservation(nodeCount: 3)
+        refusing.securityProblems = UpgradeObservation(clusterID: nil, [(node: 1, answer: .success(answer))]).securityProblems
         refusing.silent[2] = "connection refused"
         let rules = UpgradeCourse.Rules(patience: .seconds(300), settleTime: .seconds(1))
         var course = UpgradeCourse(nodes: [2], progress: UpgradeProgress(), rules: rules)
-        var steps = [course.next(UpgradeSight(nodeCount: 3), command: .succeeded, at: .zero)]
+        var steps = [course.next(UpgradeObservation(nodeCount: 3), command: .succeeded, at: .zero)]
         steps.append(course.next(refusing, command: .succeeded, at: .seconds(1)))
         #expect(steps == [.restart(2), .stop(doubt: "node 2 has restarted, but the text: the remedy")])
 

@@ -50,8 +50,8 @@ struct UpgradeCourseTests {
             nodes[index].staysDown = random.chance(faults)
         }
 
-        mutating func look() -> UpgradeSight {
-            var sight = UpgradeSight(nodeCount: nodes.count)
+        mutating func look() -> UpgradeObservation {
+            var sight = UpgradeObservation(nodeCount: nodes.count)
             for (index, node) in nodes.enumerated() {
                 let id = Int32(index)
                 if node.life == .down || node.wasAway { sight.silent[id] = "away" } else if node.isActive { sight.active.insert(id) }

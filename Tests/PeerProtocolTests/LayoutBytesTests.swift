@@ -42,7 +42,7 @@ import Testing
         for (kind, expected) in kinds {
             let message = RaftMessage(from: Self.one, to: Self.two, term: Term(3), kind: kind)
             try expect(
-                PeerFrame(messages: [PeerFrame.Message(group: GroupID(4), message: message)]),
+                PeerFrame(messages: [PeerFrame.Message(group: RaftGroupID(4), message: message)]),
                 hex("00", "02", long(4), Self.between, long(3), expected, "01", "01"))
         }
     }
@@ -58,13 +58,13 @@ import Testing
             (.answer(.behind), hex("01", "03")),
         ]
         for (content, expected) in contents {
-            let message = SnapshotMessage(group: GroupID(4), from: Self.one, to: Self.two, number: 9, content: content)
+            let message = SnapshotMessage(group: RaftGroupID(4), from: Self.one, to: Self.two, number: 9, content: content)
             try expect(PeerFrame(.bulk, snapshots: [message]), hex("01", "01", "02", long(4), Self.between, long(9), expected, "01"))
         }
     }
 
     @Test func notes() throws {
-        let leader = LeaderNote(group: GroupID(4), leader: NodeID(1), term: Term(3))
+        let leader = LeaderNote(group: RaftGroupID(4), leader: NodeID(1), term: Term(3))
         let notes: [(PeerNote, String)] = [
             (.leaders([leader]), hex("00", "02", long(4), "00000001", long(3))),
             (.request(number: 9, Self.bytes), hex("01", long(9), "036162")),

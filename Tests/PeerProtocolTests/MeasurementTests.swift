@@ -22,12 +22,12 @@ import Testing
 
     @Test func heartbeatsOfFiftyGroups() throws {
         let heartbeat = RaftMessage.Kind.heartbeat(Heartbeat(commit: LogIndex(12345), readRound: 7, quiesce: false))
-        try Self.measure("heartbeats of 50 groups", PeerFrame(messages: (0..<50).map { Self.message(GroupID($0), heartbeat) }))
+        try Self.measure("heartbeats of 50 groups", PeerFrame(messages: (0..<50).map { Self.message(RaftGroupID($0), heartbeat) }))
     }
 
     @Test func nothingButALife() throws { try Self.measure("an empty frame", PeerFrame()) }
 
-    private static func message(_ group: GroupID, _ kind: RaftMessage.Kind) -> PeerFrame.Message {
+    private static func message(_ group: RaftGroupID, _ kind: RaftMessage.Kind) -> PeerFrame.Message {
         let (from, to) = (VoterID(node: NodeID(1), directory: 77), VoterID(node: NodeID(2), directory: 78))
         return PeerFrame.Message(group: group, message: RaftMessage(from: from, to: to, term: Term(3), kind: kind))
     }

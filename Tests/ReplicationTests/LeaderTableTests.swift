@@ -19,7 +19,7 @@ struct LeaderTableTests {
         let told = Told()
         let table = LeaderTable(cores: OneCore()) { node, groups in told.lines.withLock { $0.append("\(node): \(groups)") } }
         func lead(_ group: UInt64, _ node: Int32, _ term: UInt64) {
-            table.announce(GroupID(group), LeaderTable.Leader(node: NodeID(node), term: Term(term)))
+            table.announce(RaftGroupID(group), LeaderTable.Leader(node: NodeID(node), term: Term(term)))
         }
         for group in UInt64(1)...3 { lead(group, 3, 1) }
         lead(4, 1, 1)
@@ -27,7 +27,7 @@ struct LeaderTableTests {
         lead(1, 1, 2)
         lead(1, 2, 3)
         lead(2, 3, 2)
-        table.forget(GroupID(2))
+        table.forget(RaftGroupID(2))
         #expect(told.lines.withLock { $0 } == [])
         lead(3, 2, 2)
         lead(3, 1, 3)
@@ -43,13 +43,13 @@ struct LeaderTableTests {
     /// Who only is not heard here, because a link is cut, goes on leading what it led.
     @Test func whoGoesOnLeadingIsNotReplaced() {
         let table = LeaderTable(cores: OneCore())
-        for group in UInt64(1)...3 { table.announce(GroupID(group), LeaderTable.Leader(node: NodeID(3), term: Term(1))) }
+        for group in UInt64(1)...3 { table.announce(RaftGroupID(group), LeaderTable.Leader(node: NodeID(3), term: Term(1))) }
         #expect(!table.isReplaced(NodeID(3)) && !table.isReplaced(NodeID(2)))
         table.note(NodeID(3), isLost: true)
-        table.announce(GroupID(1), LeaderTable.Leader(node: NodeID(1), term: Term(2)))
+        table.announce(RaftGroupID(1), LeaderTable.Leader(node: NodeID(1), term: Term(2)))
         #expect(!table.isReplaced(NodeID(3)))
         // The third has its only replica there.
-        table.announce(GroupID(2), LeaderTable.Leader(node: NodeID(2), term: Term(2)))
+        table.announce(RaftGroupID(2), LeaderTable.Leader(node: NodeID(2), term: Term(2)))
         #expect(table.isReplaced(NodeID(3)))
         table.note(NodeID(3), isLost: false)
         #expect(!table.isReplaced(NodeID(3)))

@@ -20,7 +20,7 @@ import Testing
 
     /// What a member does that gets the head of a group: asks for its next part, or for the first again when it is gone.
     private struct Fetcher {
-        let group: GroupID
+        let group: RaftGroupID
         var here = 0
         var isDone = false
 
@@ -49,7 +49,7 @@ import Testing
     @Test(arguments: 1...4, [nil, Mutant.fetchedHeadEvicted])
     func everyFollowerGetsACompleteHeadHoweverFewAreKept(max: Int, mutant: Mutant?) {
         var heads = Self.heads(max: max, mutant: mutant)
-        var fetchers = (1...6 as ClosedRange<UInt64>).map { Fetcher(group: GroupID($0)) }
+        var fetchers = (1...6 as ClosedRange<UInt64>).map { Fetcher(group: RaftGroupID($0)) }
         var now = Instant.origin
         for _ in 0..<100 {
             for place in fetchers.indices where !fetchers[place].isDone {
@@ -64,10 +64,10 @@ import Testing
     @Test func aHeadWhoseFetcherIsGoneMakesPlace() {
         var heads = Self.heads(max: 1)
         var now = Instant.origin
-        var stopped = Fetcher(group: GroupID(1))
+        var stopped = Fetcher(group: RaftGroupID(1))
         stopped.ask(&heads, total: 20, at: now)
         now = now + .seconds(1)
-        var next = Fetcher(group: GroupID(2))
+        var next = Fetcher(group: RaftGroupID(2))
         next.ask(&heads, total: 20, at: now)
         #expect(next.here == 0)
         now = now + .seconds(60)
@@ -78,12 +78,12 @@ import Testing
     @Test func memoryForOthersIsBounded() {
         var heads = Self.heads(max: 2)
         for number in 1...5 as ClosedRange<UInt64> {
-            var fetcher = Fetcher(group: GroupID(number))
+            var fetcher = Fetcher(group: RaftGroupID(number))
             fetcher.ask(&heads, total: 4, at: Instant(nanoseconds: Int64(number)))
             #expect(fetcher.isDone)
         }
         let now = Instant(nanoseconds: 6)
-        let kept = (1...5 as ClosedRange<UInt64>).filter { heads.firstPart(of: GroupID($0), atLeast: .zero, now: now) != nil }
+        let kept = (1...5 as ClosedRange<UInt64>).filter { heads.firstPart(of: RaftGroupID($0), atLeast: .zero, now: now) != nil }
         #expect(kept == [4, 5])
         heads.tidy(at: now + .seconds(60))
         #expect(heads.isEmpty)
@@ -91,12 +91,12 @@ import Testing
 
     @Test func anAskWithoutSenseGetsNothing() {
         var heads = Self.heads(max: 1)
-        heads.insert(ByteBuffer(repeating: 1, count: 8), of: GroupID(1), at: Self.mark(1), now: .origin)
+        heads.insert(ByteBuffer(repeating: 1, count: 8), of: RaftGroupID(1), at: Self.mark(1), now: .origin)
         for from in [-1, 8, 9, Int.max, Int.min] {
-            let part = heads.part(of: GroupID(1), at: Self.mark(1).position, from: from, now: .origin)
+            let part = heads.part(of: RaftGroupID(1), at: Self.mark(1).position, from: from, now: .origin)
             #expect(part == nil)
         }
-        let other = heads.part(of: GroupID(1), at: Self.mark(2).position, from: 0, now: .origin)
+        let other = heads.part(of: RaftGroupID(1), at: Self.mark(2).position, from: 0, now: .origin)
         #expect(other == nil)
     }
 }

@@ -175,7 +175,7 @@ import Testing
         limits.snapshots.fetchesMax = 1
         let (leader, new) = try pair(100, limits: limits, mutant: mutant)
         // Their ids are lower than that of the idle group.
-        let groups = [GroupID(5), GroupID(6)]
+        let groups = [RaftGroupID(5), RaftGroupID(6)]
         let busy = try groups.map { try #require(try leader.add($0).replica) }
         let copies = try groups.map { try new.add($0) }
         for _ in 0..<5 { leader.turn() }

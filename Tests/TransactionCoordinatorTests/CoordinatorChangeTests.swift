@@ -23,7 +23,7 @@ import Testing
         #expect(host.join(producer(1), [5000, 5001]) == .none)
         host.changeLeader()
         let shown = host.logic.shown.transactions["t"]
-        #expect(shown?.phase == .ongoing && shown?.participants == [GroupID(5000), GroupID(5001)])
+        #expect(shown?.phase == .ongoing && shown?.participants == [RaftGroupID(5000), RaftGroupID(5001)])
     }
 
     @Test func aCompletedTransactionHasNoPartitions() {
@@ -31,7 +31,7 @@ import Testing
         host.changeLeader()
         #expect(host.join(producer(1), [6000]) == .none)
         _ = host.end(producer(1), commits: true, raisesEpoch: true)
-        #expect(host.told.last?.participants == [GroupID(6000)])
+        #expect(host.told.last?.participants == [RaftGroupID(6000)])
         host.write()
         host.changeLeader()
         #expect(host.initialize() == .success(producer(3)), "no marker is needed")
@@ -67,7 +67,7 @@ import Testing
         host.level = 10
         if changesLeader { host.changeLeader() }
         #expect(host.end(producer(1), commits: true, raisesEpoch: true) == .success(producer(2)))
-        #expect(host.told.last?.participants == [GroupID(5000), GroupID(5001)] && host.told.last?.serial == 2)
+        #expect(host.told.last?.participants == [RaftGroupID(5000), RaftGroupID(5001)] && host.told.last?.serial == 2)
         #expect(host.committed.transactions["t"]?.carried == [])
     }
 

@@ -19,7 +19,7 @@ final class TestTransactions {
     /// Transactions that a new leader was not sure of, in order.
     private(set) var doubted: [DoubtfulTransaction] = []
     /// Whether a participant has records of one; nil: it does not answer.
-    var hasRecords: (DoubtfulTransaction, GroupID) -> Bool? = { _, _ in false }
+    var hasRecords: (DoubtfulTransaction, RaftGroupID) -> Bool? = { _, _ in false }
     /// The cluster's feature level.
     var level: Int16
     /// The wall clock at the origin of ``now``, in milliseconds.
@@ -127,7 +127,7 @@ final class TestTransactions {
     }
 
     func join(_ producer: ProducerIdentity, _ groups: [UInt64], of name: String = "t") -> ErrorCode {
-        let answer: TransactionAnswer? = ask { $0.join(name, producer, Set(groups.map { GroupID($0) }), reply: $1, &$2) }
+        let answer: TransactionAnswer? = ask { $0.join(name, producer, Set(groups.map { RaftGroupID($0) }), reply: $1, &$2) }
         switch answer {
         case nil: return .unknownServerError
         case .success: return .none

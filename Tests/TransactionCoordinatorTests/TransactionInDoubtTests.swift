@@ -21,9 +21,9 @@ import Testing
 
         var verified: Result<TransactionAnswer, CoordinatorError>?
         host.perform { $0.participants("t", second, reply: { verified = $0 }, &$1) }
-        try #require(try verified?.get().get() == OpenTransaction(number: 2, participants: [GroupID(5000)]))
+        try #require(try verified?.get().get() == OpenTransaction(number: 2, participants: [RaftGroupID(5000)]))
         host.advance(.seconds(10))
-        let isAborted = host.told.contains { $0.serial == 2 && !$0.commits && $0.participants == [GroupID(5000)] }
+        let isAborted = host.told.contains { $0.serial == 2 && !$0.commits && $0.participants == [RaftGroupID(5000)] }
         #expect(isAborted == (mutant == nil))
     }
 }

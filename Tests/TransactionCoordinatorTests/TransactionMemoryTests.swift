@@ -14,7 +14,7 @@ import Testing
     }
 
     private func join(_ name: String, _ producer: ProducerIdentity, partitions: UInt64) -> ErrorCode? {
-        let participants = Set((0..<partitions).map { GroupID(5000 + $0) })
+        let participants = Set((0..<partitions).map { RaftGroupID(5000 + $0) })
         let answer: TransactionAnswer? = host.ask { $0.join(name, producer, participants, reply: $1, &$2) }
         guard case .failure(let code)? = answer else { return answer == nil ? nil : ErrorCode.none }
         return code

@@ -17,11 +17,11 @@ import Testing
         #expect(host.join(producer(0), [5000]) == .none, "again")
         #expect(host.end(producer(0), commits: commits) == .success(producer(0)))
         #expect(host.phase() == (commits ? .committing : .aborting))
-        #expect(host.told.map(\.participants) == [[GroupID(7), GroupID(5000)]] && host.told[0].commits == commits)
+        #expect(host.told.map(\.participants) == [[RaftGroupID(7), RaftGroupID(5000)]] && host.told[0].commits == commits)
         #expect(host.end(producer(0), commits: commits) == .failure(.concurrentTransactions))
-        host.perform { $0.written("t", 1, by: [GroupID(7)], &$1) }
+        host.perform { $0.written("t", 1, by: [RaftGroupID(7)], &$1) }
         #expect(host.phase() == (commits ? .committing : .aborting), "one has not written it")
-        host.perform { $0.written("t", 1, by: [GroupID(7), GroupID(5000)], &$1) }
+        host.perform { $0.written("t", 1, by: [RaftGroupID(7), RaftGroupID(5000)], &$1) }
         #expect(host.phase() == (commits ? .committed : .aborted))
         #expect(host.end(producer(0), commits: commits) == .success(producer(0)), "once more the same")
         #expect(host.end(producer(0), commits: !commits) == .failure(.invalidTxnState), "once more the other")
@@ -54,13 +54,13 @@ import Testing
         let first = producer(0)
         func join() {
             host.perform {
-                $0.join("t", first, [GroupID(7)], reply: { if case .success(let answer) = $0 { early.append(answer) } }, &$1)
+                $0.join("t", first, [RaftGroupID(7)], reply: { if case .success(let answer) = $0 { early.append(answer) } }, &$1)
             }
         }
         join()
         #expect(early.isEmpty)
         host.write()
-        #expect(early == [.success(OpenTransaction(number: 2, participants: [GroupID(7)]))] && host.phase() == .ongoing)
+        #expect(early == [.success(OpenTransaction(number: 2, participants: [RaftGroupID(7)]))] && host.phase() == .ongoing)
         _ = host.end(producer(0), commits: true)
         join()
         host.advance(.seconds(2))
@@ -82,7 +82,7 @@ import Testing
         #expect(host.join(producer(1), [5001]) == .unknownServerError, "somebody else waits for the outcome")
         #expect(host.end(producer(1), commits: true, raisesEpoch: true) == nil, "so does the end")
         host.write()
-        #expect(host.told.last?.participants == [GroupID(5000), GroupID(5001)] && host.told.last?.serial == 2)
+        #expect(host.told.last?.participants == [RaftGroupID(5000), RaftGroupID(5001)] && host.told.last?.serial == 2)
         host.write()
         #expect(host.phase() == .committed)
         #expect(host.end(producer(2), commits: true, raisesEpoch: true) == .failure(.invalidTxnState), "without a transaction")
@@ -106,9 +106,9 @@ import Testing
         host.write()
         if hasBegun { #expect(host.join(producer(1), [5000]) == .none) }
         host.changeLeader()
-        host.hasRecords = { _, participant in participant == GroupID(5000) ? nil : false }
+        host.hasRecords = { _, participant in participant == RaftGroupID(5000) ? nil : false }
         host.advance(.seconds(5))
-        #expect(host.doubted.last?.participants == [GroupID(5000)] && host.doubted.last?.number == 2, "one has not answered")
+        #expect(host.doubted.last?.participants == [RaftGroupID(5000)] && host.doubted.last?.number == 2, "one has not answered")
         host.hasRecords = { _, _ in hasBegun }
         host.advance(.seconds(2))
         #expect(host.phase() == (hasBegun ? .aborting : .committed))
@@ -125,7 +125,7 @@ import Testing
         _ = host.join(producer(1), [5000, 5001])
         host.changeLeader()
         #expect(host.end(producer(1), commits: true, raisesEpoch: true) == .success(producer(2)))
-        #expect(host.told.last?.participants == [GroupID(7), GroupID(5000), GroupID(5001)])
+        #expect(host.told.last?.participants == [RaftGroupID(7), RaftGroupID(5000), RaftGroupID(5001)])
         host.write()
         _ = host.join(producer(2), [5000])
         host.changeLeader()
@@ -181,7 +181,7 @@ import Testing
         _ = host.initialize()
         _ = host.join(producer(0), [5000, 5001])
         _ = host.end(producer(0), commits: true)
-        host.perform { $0.written("t", 1, by: [GroupID(5000)], &$1) }
+        host.perform { $0.written("t", 1, by: [RaftGroupID(5000)], &$1) }
         host.advance(Transactions.retryPause)
         #expect(host.told.map(\.participants.count) == [2, 1])
         host.changeLeader()

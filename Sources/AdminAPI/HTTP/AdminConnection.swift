@@ -18,7 +18,7 @@ final class AdminConnection: ChannelDuplexHandler {
     /// How long the other side has to take the last answer and close.
     private static let farewellMax: Duration = .seconds(2)
 
-    private let desk: AdminDesk
+    private let desk: AdminRouter
     private let hasCertificate: Bool
     /// The request that is being read.
     private var partial: (request: AdminRequest, head: HTTPRequestHead)?
@@ -36,7 +36,7 @@ final class AdminConnection: ChannelDuplexHandler {
     private var consoleAnswer: EventLoopPromise<AdminResponse>?
     private var isOfConsole = false
 
-    init(_ desk: AdminDesk, hasCertificate: Bool) {
+    init(_ desk: AdminRouter, hasCertificate: Bool) {
         self.desk = desk
         self.hasCertificate = hasCertificate
     }

@@ -44,10 +44,10 @@ public final class AdminServer: Sendable {
     private let threads: MultiThreadedEventLoopGroup
     private let channel: any Channel
     private let listener: NIOLoopBound<AdminListener>
-    private let desk: AdminDesk
+    private let desk: AdminRouter
 
     private init(
-        _ threads: MultiThreadedEventLoopGroup, _ channel: any Channel, _ listener: NIOLoopBound<AdminListener>, _ desk: AdminDesk
+        _ threads: MultiThreadedEventLoopGroup, _ channel: any Channel, _ listener: NIOLoopBound<AdminListener>, _ desk: AdminRouter
     ) {
         self.threads = threads
         self.channel = channel
@@ -64,7 +64,7 @@ public final class AdminServer: Sendable {
         let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let secure = try configuration.secure?(threads)
         let loop = threads.next()
-        let desk = AdminDesk(configuration, loop: loop)
+        let desk = AdminRouter(configuration, loop: loop)
         let listener = try await loop.submit {
             NIOLoopBound(
                 AdminListener(connectionsMax: configuration.limits.connectionsMax, slots: desk.slots, logger: logger), eventLoop: loop)
@@ -96,7 +96,7 @@ public final class AdminServer: Sendable {
         }
     }
 
-    private static func serve(_ channel: any Channel, _ desk: AdminDesk, hasCertificate: Bool) throws {
+    private static func serve(_ channel: any Channel, _ desk: AdminRouter, hasCertificate: Bool) throws {
         var limits = NIOHTTPDecoderLimitConfiguration()
         limits.maxHeaderFieldSize = desk.limits.headerBytesMax
         limits.maxHeaderListSize = desk.limits.headBytesMax

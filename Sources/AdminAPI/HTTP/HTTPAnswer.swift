@@ -42,7 +42,7 @@ public struct HTTPAnswer: Hashable, Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     try secure?(channel) { answered.fail($0) }
                     try channel.pipeline.syncOperations.addHTTPClientHandlers()
-                    try channel.pipeline.syncOperations.addHandler(HTTPQuestion(path, host: named, bearerToken: bearerToken, answered))
+                    try channel.pipeline.syncOperations.addHandler(HTTPExchange(path, host: named, bearerToken: bearerToken, answered))
                 }
             }
             .connect(host: host, port: port)

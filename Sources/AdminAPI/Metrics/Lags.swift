@@ -11,7 +11,7 @@ import Storage
 struct Lags: Sendable {
     /// Of a partition that groups have committed offsets of. Each stands here once.
     struct Ends: Sendable {
-        var group: GroupID
+        var group: RaftGroupID
         var start: Int64 = 0
         /// -1: nothing is known of the partition now.
         var end: Int64 = -1
@@ -51,7 +51,7 @@ struct Lags: Sendable {
     }
 
     /// Tells where partitions begin and end: to be read after the committed offsets, so that no lag is negative.
-    mutating func setEnds(_ ends: (GroupID) -> (start: Int64, end: Int64)?) {
+    mutating func setEnds(_ ends: (RaftGroupID) -> (start: Int64, end: Int64)?) {
         for place in partitions.indices {
             if let (start, end) = ends(partitions[place].group) { (partitions[place].start, partitions[place].end) = (start, end) }
         }
@@ -59,8 +59,10 @@ struct Lags: Sendable {
 
     /// Works out ``records``, and the times that are known already.
     /// - Returns: what is not known: places in partitions, and where their times belong.
-    mutating func measure(_ groups: [GroupFigures], known: [RecordPlace: Int64], max: Int) -> (places: [RecordPlace], entries: [Int]) {
-        var (places, entries): ([RecordPlace], [Int]) = ([], [])
+    mutating func measure(_ groups: [GroupFigures], known: [PartitionOffset: Int64], max: Int) -> (
+        places: [PartitionOffset], entries: [Int]
+    ) {
+        var (places, entries): ([PartitionOffset], [Int]) = ([], [])
         var (left, number) = (max, 0)
         for group in groups {
             for topic in group.offsets.topics where left > 0 {
@@ -78,7 +80,7 @@ struct Lags: Sendable {
                     let next = Swift.max(topic.partitions[index].offset.offset, partitions[partition].start)
                     let lag = Swift.max(0, partitions[partition].end - next)
                     if lag > 0 {
-                        let place = RecordPlace(group: partitions[partition].group, offset: next)
+                        let place = PartitionOffset(group: partitions[partition].group, offset: next)
                         if let time = known[place] {
                             times.append(time)
                         } else {

@@ -17,7 +17,7 @@ struct Survey: Sendable {
     /// Groups that get no series of their own, because each series would repeat a very long name.
     let groupsWithLongNames: [GroupFigures]
     /// Taken after the committed offsets that stand in ``groups``.
-    var partitions: [GroupID: PartitionReport] = [:]
+    var partitions: [RaftGroupID: PartitionReport] = [:]
     /// Later still.
     var lags: Lags
 

@@ -2,7 +2,7 @@ import Coordination
 import NIOCore
 
 /// What a node asks of the one that leads the metadata.
-enum ControllerQuestion {
+enum ControllerRequest {
     /// Take these commands, if yours is the version that they were decided on.
     case propose(version: UInt64, commands: [ByteBuffer])
     /// Which version is the newest?
@@ -40,7 +40,7 @@ enum ControllerQuestion {
 }
 
 /// What it answers. Whether commands were taken is not told: the log tells it.
-enum ControllerAnswer: UInt8 {
+enum ControllerResponse: UInt8 {
     /// The newest committed version; what was decided on another is void.
     case stands = 1
     /// This node does not lead the metadata.
@@ -59,10 +59,10 @@ enum ControllerAnswer: UInt8 {
         return writer.buffer
     }
 
-    static func decode(_ bytes: ByteBuffer) throws(EntryCodingError) -> (ControllerAnswer, version: UInt64) {
+    static func decode(_ bytes: ByteBuffer) throws(EntryCodingError) -> (ControllerResponse, version: UInt64) {
         var reader = EntryReader(bytes)
         let kind: UInt8 = try reader.int()
-        guard let answer = ControllerAnswer(rawValue: kind) else {
+        guard let answer = ControllerResponse(rawValue: kind) else {
             throw EntryCodingError(description: "a controller response of unknown kind \(kind): sent by a newer Martlet")
         }
         return (answer, try reader.int())

@@ -24,7 +24,7 @@ struct Delegation {
     struct Message {
         var to: NodeID
         var number: UInt64
-        var question: ControllerQuestion
+        var question: ControllerRequest
     }
 
     private struct Attempt {
@@ -129,7 +129,7 @@ struct Delegation {
         attempt.number = nextNumber
         nextNumber += 1
         let question =
-            attempt.commands.isEmpty ? .confirm : ControllerQuestion.propose(version: attempt.version, commands: attempt.commands)
+            attempt.commands.isEmpty ? .confirm : ControllerRequest.propose(version: attempt.version, commands: attempt.commands)
         return Message(to: leader, number: attempt.number, question: question)
     }
 
@@ -141,7 +141,7 @@ struct Delegation {
         return min(operation.deadline, again > now ? again : now + Self.patience)
     }
 
-    mutating func answered(_ number: UInt64, _ answer: ControllerAnswer, version: UInt64) {
+    mutating func answered(_ number: UInt64, _ answer: ControllerResponse, version: UInt64) {
         guard let attempt, attempt.number == number, attempt.seen == 0 else { return }
         switch answer {
         // Commands that were not taken show in the log as others in their place.

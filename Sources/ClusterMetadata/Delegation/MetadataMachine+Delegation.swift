@@ -55,7 +55,7 @@ extension MetadataMachine {
     /// The leader's answer to a question of this node.
     public func answered(_ number: UInt64, _ bytes: ByteBuffer) {
         do throws(EntryCodingError) {
-            let (answer, version) = try ControllerAnswer.decode(bytes)
+            let (answer, version) = try ControllerResponse.decode(bytes)
             delegation.answered(number, answer, version: version)
             replica.wakeCore()
         } catch {
@@ -65,10 +65,10 @@ extension MetadataMachine {
 
     /// A question of another node.
     public func asked(_ bytes: ByteBuffer, reply: @escaping (ByteBuffer) -> Void) {
-        guard isLeading else { return reply(ControllerAnswer.notController.encoded(version: 0)) }
+        guard isLeading else { return reply(ControllerResponse.notController.encoded(version: 0)) }
         let (version, commands): (UInt64?, [MetadataCommand])
         do throws(EntryCodingError) {
-            switch try ControllerQuestion(decoding: bytes) {
+            switch try ControllerRequest(decoding: bytes) {
             case .confirm: (version, commands) = (nil, [])
             case .propose(let seen, let encoded):
                 var decoded: [MetadataCommand] = []
@@ -77,16 +77,16 @@ extension MetadataMachine {
             }
         } catch {
             environment.log(.warning, "metadata: cannot decode a request from another node: \(error)")
-            return reply(ControllerAnswer.unreadable.encoded(version: 0))
+            return reply(ControllerResponse.unreadable.encoded(version: 0))
         }
         perform { image in
             MetadataDecision(image.version == version ? commands : [], image.version)
         } done: { result in
             switch result {
-            case .success(let version): reply(ControllerAnswer.stands.encoded(version: version))
-            case .failure(.refused(.diskFull)): reply(ControllerAnswer.diskFull.encoded(version: 0))
-            case .failure(.refused(.raft(.uncommittedBytesLimit))): reply(ControllerAnswer.overloaded.encoded(version: 0))
-            case .failure: reply(ControllerAnswer.notController.encoded(version: 0))
+            case .success(let version): reply(ControllerResponse.stands.encoded(version: version))
+            case .failure(.refused(.diskFull)): reply(ControllerResponse.diskFull.encoded(version: 0))
+            case .failure(.refused(.raft(.uncommittedBytesLimit))): reply(ControllerResponse.overloaded.encoded(version: 0))
+            case .failure: reply(ControllerResponse.notController.encoded(version: 0))
             }
         }
     }

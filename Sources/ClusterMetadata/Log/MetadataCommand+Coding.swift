@@ -136,7 +136,7 @@ extension MetadataCommand {
                     ReplicaMove(partition: try reader.int(), replicas: try reader.nodes())
                 })
         case .endMoves:
-            self = .endMoves(try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in GroupID(try reader.int()) })
+            self = .endMoves(try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in RaftGroupID(try reader.int()) })
         case .placeShards: self = .placeShards(try reader.placement())
         case .placeTransactionShards: self = .placeTransactionShards(try reader.foundedPlacement(first: .firstOfTransactions))
         case .createTopic: self = .createTopic(try reader.topic())

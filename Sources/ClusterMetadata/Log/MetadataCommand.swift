@@ -25,13 +25,13 @@ public enum MetadataCommand: Sendable {
     /// Other replicas for partitions: their leaders bring the members of their groups there.
     case moveReplicas(topic: KafkaUUID, [ReplicaMove])
     /// Groups of partitions that have come to the replicas they shall have.
-    case endMoves([GroupID])
+    case endMoves([RaftGroupID])
     /// nil removes a setting.
-    case setTopicConfigs(topic: KafkaUUID, [ConfigChange])
+    case setTopicConfigs(topic: KafkaUUID, [ConfigUpdate])
     /// `node` is a node, or ``MetadataImage/clusterDefaults``.
-    case setBrokerConfigs(node: NodeID, [ConfigChange])
+    case setBrokerConfigs(node: NodeID, [ConfigUpdate])
     /// nil removes a setting; a group without settings has no entry.
-    case setGroupConfigs(group: String, [ConfigChange])
+    case setGroupConfigs(group: String, [ConfigUpdate])
     /// nil: the user can no longer log in by that mechanism. Since ``FeatureLevel/users``.
     case setCredential(user: String, ScramMechanism, ScramCredential?)
     /// Since ``FeatureLevel/rules``, as the next one.
@@ -69,7 +69,7 @@ public struct ReplicaMove: Hashable, Sendable {
     }
 }
 
-public struct ConfigChange: Hashable, Sendable {
+public struct ConfigUpdate: Hashable, Sendable {
     public var name: String
     public var value: String?
 

@@ -105,7 +105,7 @@ extension MetadataImage {
             (try reader.text(), try reader.settings())
         }
         for (group, settings) in groups { groupConfigs[group] = settings }
-        nextGroup = GroupID(try reader.int())
+        nextGroup = RaftGroupID(try reader.int())
         nextProducerID = try reader.int()
         version = try reader.int()
         if format >= 2, try reader.flag() { shards = try reader.placement() }
@@ -114,7 +114,7 @@ extension MetadataImage {
             (
                 NodeID(try reader.int()),
                 try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
-                    DirectoryRecord(directory: try reader.int(), since: GroupID(try reader.int()))
+                    DirectoryRecord(directory: try reader.int(), since: RaftGroupID(try reader.int()))
                 }
             )
         }

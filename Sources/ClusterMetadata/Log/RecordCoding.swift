@@ -83,7 +83,7 @@ extension EntryWriter {
         }
     }
 
-    mutating func change(_ change: ConfigChange) {
+    mutating func change(_ change: ConfigUpdate) {
         text(change.name)
         optionalText(change.value)
     }
@@ -112,7 +112,7 @@ extension EntryReader {
 
     mutating func partitions() throws(EntryCodingError) -> [PartitionRecord] {
         try list { (reader: inout EntryReader) throws(EntryCodingError) in
-            PartitionRecord(group: GroupID(try reader.int()), replicas: try reader.nodes())
+            PartitionRecord(group: RaftGroupID(try reader.int()), replicas: try reader.nodes())
         }
     }
 
@@ -120,15 +120,15 @@ extension EntryReader {
         try list { (reader: inout EntryReader) throws(EntryCodingError) in NodeID(try reader.int()) }
     }
 
-    mutating func replicas() throws(EntryCodingError) -> [(GroupID, [NodeID])] {
-        try list { (reader: inout EntryReader) throws(EntryCodingError) in (GroupID(try reader.int()), try reader.nodes()) }
+    mutating func replicas() throws(EntryCodingError) -> [(RaftGroupID, [NodeID])] {
+        try list { (reader: inout EntryReader) throws(EntryCodingError) in (RaftGroupID(try reader.int()), try reader.nodes()) }
     }
 
     mutating func placement() throws(EntryCodingError) -> ShardPlacement {
         ShardPlacement(count: try int(), replicas: try nodes())
     }
 
-    mutating func foundedPlacement(first: GroupID) throws(EntryCodingError) -> ShardPlacement {
+    mutating func foundedPlacement(first: RaftGroupID) throws(EntryCodingError) -> ShardPlacement {
         var placement = try placement()
         placement.first = first
         placement.founders = try list { (reader: inout EntryReader) throws(EntryCodingError) in
@@ -201,9 +201,9 @@ extension EntryReader {
         return value
     }
 
-    mutating func changes() throws(EntryCodingError) -> [ConfigChange] {
+    mutating func changes() throws(EntryCodingError) -> [ConfigUpdate] {
         try list { (reader: inout EntryReader) throws(EntryCodingError) in
-            ConfigChange(name: try reader.text(), value: try reader.optionalText())
+            ConfigUpdate(name: try reader.text(), value: try reader.optionalText())
         }
     }
 }

@@ -11,14 +11,14 @@ public struct MetadataDelta: Sendable {
     }
 
     public var created: [Created] = []
-    public var removed: [GroupID] = []
+    public var removed: [RaftGroupID] = []
     /// Partitions that shall have other replicas.
     public var moved: [Created] = []
     /// Names of topics deleted just now.
     public var topicsDeleted: [String] = []
     public var shardsPlaced = false
     /// The replicas that coordinators had before, by the first of their groups; none: they are new.
-    public var formerShardReplicas: [GroupID: [NodeID]] = [:]
+    public var formerShardReplicas: [RaftGroupID: [NodeID]] = [:]
     /// Topics whose settings changed.
     public var topicsConfigured: Set<KafkaUUID> = []
     /// Broker settings changed: every topic may resolve to others.

@@ -1,7 +1,7 @@
 public import Environment
 
 /// What has settings.
-public enum ConfigResource: Hashable, Sendable {
+public enum ConfigTarget: Hashable, Sendable {
     case topic(String)
     case node(NodeID)
     /// All nodes that do not say otherwise.
@@ -12,12 +12,12 @@ public enum ConfigResource: Hashable, Sendable {
 
 /// Changes to the settings of one resource; all of them happen or none.
 public struct ConfigAlteration: Sendable {
-    public var resource: ConfigResource
+    public var resource: ConfigTarget
     public var operations: [ConfigOperation]
     /// AlterConfigs: what is not named goes back to its default. IncrementalAlterConfigs: it stays (KIP-339).
     public var replacesAll: Bool
 
-    public init(resource: ConfigResource, operations: [ConfigOperation], replacesAll: Bool) {
+    public init(resource: ConfigTarget, operations: [ConfigOperation], replacesAll: Bool) {
         self.resource = resource
         self.operations = operations
         self.replacesAll = replacesAll

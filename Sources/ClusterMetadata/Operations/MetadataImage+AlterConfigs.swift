@@ -40,12 +40,12 @@ extension MetadataImage {
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
         if case .clusterDefaults = alteration.resource { try checkDowngrade(in: configs) }
         let names = Set(configs.keys).union(table.current.keys).sorted()
-        let changes = names.filter { configs[$0] != table.current[$0] }.map { ConfigChange(name: $0, value: configs[$0]) }
+        let changes = names.filter { configs[$0] != table.current[$0] }.map { ConfigUpdate(name: $0, value: configs[$0]) }
         return changes.isEmpty ? nil : table.command(changes)
     }
 
     private func table(
-        of resource: ConfigResource, _ node: NodeID, _ staticConfigs: [String: String], _ hasArchive: Bool, _ limits: MetadataLimits
+        of resource: ConfigTarget, _ node: NodeID, _ staticConfigs: [String: String], _ hasArchive: Bool, _ limits: MetadataLimits
     ) throws(OperationError) -> ConfigTable {
         switch resource {
         case .topic(let name):
@@ -102,7 +102,7 @@ private struct ConfigTable {
     /// What a setting is when it is not set.
     let fallback: (String) -> String?
     let problemTogether: ([String: String]) -> ConfigProblem?
-    let command: ([ConfigChange]) -> MetadataCommand
+    let command: ([ConfigUpdate]) -> MetadataCommand
 
     /// Why a setting cannot change here, and what to do instead; nil if it can.
     private func fixed(_ definition: ConfigDefinition) -> String? {

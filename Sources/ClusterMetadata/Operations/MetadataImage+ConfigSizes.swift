@@ -10,7 +10,7 @@ extension MetadataImage {
 
     /// - Parameter current: the resource's settings before the change.
     func checkSize(
-        of configs: [String: String], for resource: ConfigResource, current: [String: String], _ limits: MetadataLimits
+        of configs: [String: String], for resource: ConfigTarget, current: [String: String], _ limits: MetadataLimits
     ) throws(OperationError) {
         switch resource {
         case .topic:

@@ -6,7 +6,7 @@ extension MetadataImage {
     /// - Parameter validateOnly: decide and answer, but change nothing.
     /// - Returns: for each topic, in order, what it became or why it did not.
     public func createTopics(
-        _ wanted: [NewTopic], defaults: TopicDefaults, limits: MetadataLimits, validateOnly: Bool = false
+        _ wanted: [TopicCreation], defaults: TopicDefaults, limits: MetadataLimits, validateOnly: Bool = false
     ) -> MetadataDecision<[Result<TopicRecord, OperationError>]> {
         var after = self
         var partitionsLeft = limits.partitionsPerRequestMax
@@ -26,7 +26,7 @@ extension MetadataImage {
     }
 
     private func record(
-        of topic: NewTopic, defaults: TopicDefaults, limits: MetadataLimits, partitionsLeft: inout Int
+        of topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, partitionsLeft: inout Int
     ) throws(OperationError) -> TopicRecord {
         if let problem = TopicName.problem(topic.name) { throw OperationError(.invalidTopicName, problem) }
         guard !TopicName.isInternal(topic.name) else {
@@ -53,7 +53,7 @@ extension MetadataImage {
     }
 
     /// The `position`-th group not used yet. Groups are 64 bits wide and given out one by one: they do not run out.
-    func group(after position: Int) -> GroupID { GroupID(nextGroup.rawValue + UInt64(position)) }
+    func group(after position: Int) -> RaftGroupID { RaftGroupID(nextGroup.rawValue + UInt64(position)) }
 
     func tooMany(_ count: Int, _ limits: MetadataLimits) -> OperationError {
         OperationError(
@@ -65,7 +65,7 @@ extension MetadataImage {
     // MARK: - Replicas
 
     private func placed(
-        _ topic: NewTopic, defaults: TopicDefaults, limits: MetadataLimits, partitionsLeft: Int
+        _ topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, partitionsLeft: Int
     ) throws(OperationError) -> [[NodeID]] {
         guard topic.partitions == -1 || topic.partitions > 0 else {
             throw OperationError(
@@ -95,11 +95,11 @@ extension MetadataImage {
             )
         }
         // Counting on from the groups given out so far spreads small topics as evenly as large ones.
-        let first = Int(nextGroup.rawValue - GroupID.firstPartition.rawValue)
+        let first = Int(nextGroup.rawValue - RaftGroupID.firstPartition.rawValue)
         return (0..<count).map { placement.replicas(replicationFactor, position: first + $0) }
     }
 
-    private func assigned(_ topic: NewTopic) throws(OperationError) -> [[NodeID]] {
+    private func assigned(_ topic: TopicCreation) throws(OperationError) -> [[NodeID]] {
         guard topic.partitions == -1, topic.replicationFactor == -1 else {
             throw OperationError(
                 .invalidRequest, "With a manual partition assignment, the number of partitions and the replication factor must be -1")
@@ -148,7 +148,8 @@ extension MetadataImage {
 
     // MARK: - Settings
 
-    private func configs(of topic: NewTopic, _ defaults: TopicDefaults, _ limits: MetadataLimits) throws(OperationError) -> [String: String]
+    private func configs(of topic: TopicCreation, _ defaults: TopicDefaults, _ limits: MetadataLimits) throws(OperationError) -> [String:
+        String]
     {
         var configs: [String: String] = [:]
         for change in topic.configs {

@@ -52,7 +52,7 @@ extension MetadataImage {
     }
 
     /// Ends the reassignments whose Raft groups have reached these replicas, unless a partition has been reassigned again since.
-    public func endMoves(arrivedAt replicas: [GroupID: [NodeID]]) -> MetadataDecision<Void> {
+    public func endMoves(arrivedAt replicas: [RaftGroupID: [NodeID]]) -> MetadataDecision<Void> {
         let ended = topics.values.flatMap { topic in
             topic.partitions.filter { replicas[$0.group] == $0.replicas && moves[$0.group] != nil }.map(\.group)
         }

@@ -4,7 +4,7 @@ public import Environment
 // the same request. Placing one partition stands for placing all, so that a check costs no more than the request's size.
 extension MetadataImage {
     /// - Returns: the partitions that the topic would have; 0 if it would be rejected.
-    public func partitionsCreated(by topic: NewTopic, defaults: TopicDefaults, limits: MetadataLimits) -> Int {
+    public func partitionsCreated(by topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits) -> Int {
         var probe = topic
         var count = topic.assignments.count
         if topic.assignments.isEmpty {

@@ -42,7 +42,7 @@ public final class Connection {
     /// False once it is closed, by whichever side. Answers given after that are dropped.
     public private(set) var isOpen = true
 
-    let door: CoreDoor
+    let door: CoreConnections
     private let output: any ConnectionOutput
     private var splitter = FrameSplitter()
     private var answers = AnswerQueue()
@@ -74,7 +74,7 @@ public final class Connection {
     var isAwaitingHearing = false
     var index = 0
 
-    init(id: ConnectionID, remote: String, listener: ListenerName, door: CoreDoor, output: any ConnectionOutput, at now: Instant) {
+    init(id: ConnectionID, remote: String, listener: ListenerName, door: CoreConnections, output: any ConnectionOutput, at now: Instant) {
         self.id = id
         self.remote = remote
         self.listener = listener
@@ -310,7 +310,7 @@ extension Connection {
     /// Whether its client has yet to log in.
     private var isNewcomer: Bool { login.map { !$0.hasEnded } ?? false }
 
-    /// Serves what a newcomer has sent. Called by the core, see ``CoreDoor/hearSoon(_:)``.
+    /// Serves what a newcomer has sent. Called by the core, see ``CoreConnections/hearSoon(_:)``.
     func hear(at now: Instant) {
         if isOpen, !isPaused, finishing == nil { serveFrames(at: now) }
         if isReadingStopped { door.flushSoon(self) }

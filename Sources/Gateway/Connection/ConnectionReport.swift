@@ -17,7 +17,7 @@ public struct ConnectionReport: Sendable, Encodable {
     public var silentMs: Int64
 }
 
-extension CoreDoor {
+extension CoreConnections {
     /// The connections of this core, at most so many.
     public func report(atMost count: Int, at now: Instant) -> [ConnectionReport] { all.prefix(max(0, count)).map { $0.report(at: now) } }
 }

@@ -3,13 +3,13 @@ import Synchronization
 
 /// Partitions whose logs cannot be compacted on this node, and why: for `martlet doctor`. Any thread.
 public final class CompactionTroubles: Sendable {
-    private let troubles = Mutex<[GroupID: String]>([:])
+    private let troubles = Mutex<[RaftGroupID: String]>([:])
 
     init() {}
 
     /// - Parameter trouble: nil: there is none any more.
-    public func note(_ trouble: String?, of partition: GroupID) { troubles.withLock { $0[partition] = trouble } }
+    public func note(_ trouble: String?, of partition: RaftGroupID) { troubles.withLock { $0[partition] = trouble } }
 
     /// In order of partition.
-    var all: [(partition: GroupID, trouble: String)] { troubles.withLock { $0.sorted { $0.key < $1.key }.map { ($0.key, $0.value) } } }
+    var all: [(partition: RaftGroupID, trouble: String)] { troubles.withLock { $0.sorted { $0.key < $1.key }.map { ($0.key, $0.value) } } }
 }

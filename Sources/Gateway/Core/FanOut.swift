@@ -27,7 +27,7 @@ extension GatewayCore {
     func fanOut<Item: Sendable, Value: Sendable>(
         _ items: [Item], for request: Request, partition: (Item) -> (topic: String, index: Int32),
         refuse: (TopicRecord) -> ErrorCode? = { _ in nil }, isSearch: (Item) -> Bool = { _ in false },
-        _ operation: @escaping @Sendable (any StorageEngine, GroupID, Item, @escaping (Result<Value, StorageError>) -> Void) -> Void,
+        _ operation: @escaping @Sendable (any StorageEngine, RaftGroupID, Item, @escaping (Result<Value, StorageError>) -> Void) -> Void,
         done: @escaping ([PartitionOutcome<Value>]) -> Void
     ) {
         guard request.context.take(work: items.count) else { return done(items.map { _ in .unknown(.policyViolation) }) }

@@ -25,7 +25,7 @@ typealias GroupOperation<Value> = CoordinatorOperation<ConsumerGroups, Value>
 
 /// What a coordinator is asked, and how.
 struct CoordinatorCall<Logic: HostedLogic, Value: Sendable> {
-    var shard: GroupID
+    var shard: RaftGroupID
     /// About how much it logs.
     var bytes = 0
     /// Whether it may go on when the disk is below its reserve.
@@ -90,7 +90,7 @@ extension GatewayCore {
     }
 
     /// Those of a kind of coordinator that this node leads, as far as it has heard.
-    func shardsLedHere(of placement: ShardPlacement?) -> [GroupID] {
+    func shardsLedHere(of placement: ShardPlacement?) -> [RaftGroupID] {
         guard let shards = placement?.groups else { return [] }
         return zip(shards, shared.leaders.leaders(of: shards)).filter { $1?.node == shared.node }.map(\.0)
     }

@@ -26,7 +26,7 @@ extension GatewayCore {
 
     /// Has a partition that this node leads, or a coordinator of consumer groups, write the outcome of a transaction.
     /// - Parameter done: whether it is written.
-    public func endTransaction(_ end: TransactionEnd, in participant: GroupID, done: @escaping (Bool) -> Void) {
+    public func endTransaction(_ end: TransactionEnd, in participant: RaftGroupID, done: @escaping (Bool) -> Void) {
         on(
             shared.owner(of: participant),
             { core, done in
@@ -45,7 +45,7 @@ extension GatewayCore {
 
     /// Whether a producer has something of a transaction without an outcome in a partition that this node leads, or with a coordinator of consumer groups.
     /// - Parameter done: gets nil if this node cannot tell.
-    public func hasOpenTransaction(of producer: Int64, in participant: GroupID, done: @escaping (Bool?) -> Void) {
+    public func hasOpenTransaction(of producer: Int64, in participant: RaftGroupID, done: @escaping (Bool?) -> Void) {
         on(
             shared.owner(of: participant),
             { core, done in

@@ -22,7 +22,7 @@ public final class GatewayCore {
     public let inbox: Inbox<GatewayCore>
     /// The metadata group's machine, on the core that owns it.
     public weak var controller: MetadataMachine?
-    public private(set) var door: CoreDoor!
+    public private(set) var door: CoreConnections!
 
     private var timers = Timers()
     /// When the next turn comes at the latest; nil in the midst of one, whose end looks at all timers.
@@ -54,7 +54,7 @@ public final class GatewayCore {
         self.cachedImage = shared.metadata.current
         self.decodingLimits = DecodingLimits(requests: shared.limits.connections)
         self.authorizer = shared.authorization.map { Authorizer($0) }
-        self.door = CoreDoor(
+        self.door = CoreConnections(
             core: index, environment: shared.environment, limits: shared.limits.connections, budget: budget, server: self)
     }
 
@@ -114,7 +114,7 @@ public final class GatewayCore {
 
     /// Runs `body` with the storage engine of the core that owns the partition; `done` gets its answer here.
     func onStorage<Value: Sendable>(
-        of group: GroupID, _ body: @escaping @Sendable (any StorageEngine, @escaping (Value) -> Void) -> Void,
+        of group: RaftGroupID, _ body: @escaping @Sendable (any StorageEngine, @escaping (Value) -> Void) -> Void,
         done: @escaping (Value) -> Void
     ) {
         on(shared.owner(of: group), { core, done in body(core.engine, done) }, done: done)

@@ -16,7 +16,7 @@ public final class GatewayShared: Sendable {
     public let sync = SyncTable()
     /// The other nodes, as this one hears them.
     let nodes: PeerTable
-    let members: any MemberDesk
+    let members: any PeerClient
     /// The node's static settings (Kafka's names), as given at start.
     public let staticConfigs: [String: String]
     public let certificates = NodeCertificates()
@@ -48,7 +48,7 @@ public final class GatewayShared: Sendable {
 
     public init(
         node: NodeID, environment: any NodeEnvironment, limits: Limits, metadata: MetadataCell, leaders: LeaderTable,
-        nodes: PeerTable = PeerTable(), members: any MemberDesk = NoMembers(), staticConfigs: [String: String],
+        nodes: PeerTable = PeerTable(), members: any PeerClient = NoMembers(), staticConfigs: [String: String],
         logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
         health: NodeHealth = NodeHealth(), mutant: Mutant? = nil
     ) {
@@ -99,7 +99,7 @@ public final class GatewayShared: Sendable {
     var logDirectory: String { staticConfigs["log.dirs"] ?? staticConfigs["log.dir"] ?? "" }
 
     /// The core that drives a group. Groups are numbered as they are made, so the partitions of a topic spread evenly.
-    public func owner(of group: GroupID) -> Int { Self.owner(of: group, cores: inboxes.count) }
+    public func owner(of group: RaftGroupID) -> Int { Self.owner(of: group, cores: inboxes.count) }
 
-    public static func owner(of group: GroupID, cores: Int) -> Int { Int(group.rawValue % UInt64(cores)) }
+    public static func owner(of group: RaftGroupID, cores: Int) -> Int { Int(group.rawValue % UInt64(cores)) }
 }

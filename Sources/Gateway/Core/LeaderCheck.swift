@@ -5,7 +5,7 @@ import Replication
 /// true a moment ago would cost them a second: librdkafka tries the node that it is told for so long. Confined to its core.
 final class LeaderCheck {
     private unowned let core: GatewayCore
-    private let groups: [GroupID]
+    private let groups: [RaftGroupID]
     private let deadline: Instant
     private let done: () -> Void
     /// Nodes that have not answered yet.
@@ -17,19 +17,19 @@ final class LeaderCheck {
     /// Until it is asked anew, when a node leads no more: the news is on its way.
     private static let retry: Duration = .milliseconds(2)
 
-    private init(_ groups: [GroupID], on core: GatewayCore, until deadline: Instant, _ done: @escaping () -> Void) {
+    private init(_ groups: [RaftGroupID], on core: GatewayCore, until deadline: Instant, _ done: @escaping () -> Void) {
         (self.groups, self.core, self.deadline, self.done) = (groups, core, deadline, done)
     }
 
     /// Calls `done` when every group has a leader that says so itself, at the latest at the deadline.
-    static func begin(_ groups: [GroupID], on core: GatewayCore, until deadline: Instant, _ done: @escaping () -> Void) {
+    static func begin(_ groups: [RaftGroupID], on core: GatewayCore, until deadline: Instant, _ done: @escaping () -> Void) {
         LeaderCheck(groups, on: core, until: deadline, done).look()
     }
 
     private func look() { core.whenLed(groups, within: max(.zero, deadline - core.now)) { [self] in ask() } }
 
     private func ask() {
-        var led: [NodeID: [GroupID]] = [:]
+        var led: [NodeID: [RaftGroupID]] = [:]
         for (group, leader) in zip(groups, core.shared.leaders.leaders(of: groups)) {
             if let leader, leader.node != core.shared.node { led[leader.node, default: []].append(group) }
         }
@@ -43,7 +43,7 @@ final class LeaderCheck {
         giveUp.append { [unowned core] in core.cancelTimer(timer) }
     }
 
-    private func heard(_ led: [GroupID], of groups: [GroupID], from node: NodeID) {
+    private func heard(_ led: [RaftGroupID], of groups: [RaftGroupID], from node: NodeID) {
         guard groups.allSatisfy(led.contains) else { return again() }
         open.remove(node)
         guard open.isEmpty else { return }

@@ -4,13 +4,13 @@ import Replication
 /// A request that waits until some groups have leaders, or for a deadline. Confined to its core.
 final class LeaderWait {
     fileprivate let number: UInt64
-    fileprivate let groups: [GroupID]
+    fileprivate let groups: [RaftGroupID]
     /// Of the group that is looked for; those before it have been found.
     fileprivate var place: Int
     fileprivate var timer: Timers.ID?
     fileprivate let done: () -> Void
 
-    fileprivate init(_ number: UInt64, _ groups: [GroupID], at place: Int, _ done: @escaping () -> Void) {
+    fileprivate init(_ number: UInt64, _ groups: [RaftGroupID], at place: Int, _ done: @escaping () -> Void) {
         (self.number, self.groups, self.place, self.done) = (number, groups, place, done)
     }
 }
@@ -18,15 +18,15 @@ final class LeaderWait {
 /// The waits of one core, by the group that each looks for: the first of its groups that has no leader. An election so costs as much as there are waits
 /// that it moves on, however many there are.
 struct LeaderWaits {
-    private var sought: [GroupID: [UInt64: LeaderWait]] = [:]
+    private var sought: [RaftGroupID: [UInt64: LeaderWait]] = [:]
     private var nextNumber: UInt64 = 0
     /// Whether the core hears of new leaders.
     fileprivate var isWatching = false
 
     fileprivate var isEmpty: Bool { sought.isEmpty }
-    fileprivate var groupsSought: [GroupID] { sought.keys.sorted() }
+    fileprivate var groupsSought: [RaftGroupID] { sought.keys.sorted() }
 
-    fileprivate mutating func add(_ groups: [GroupID], at place: Int, _ done: @escaping () -> Void) -> LeaderWait {
+    fileprivate mutating func add(_ groups: [RaftGroupID], at place: Int, _ done: @escaping () -> Void) -> LeaderWait {
         nextNumber += 1
         let wait = LeaderWait(nextNumber, groups, at: place, done)
         seek(wait)
@@ -45,7 +45,7 @@ struct LeaderWaits {
 
     /// A group may have a leader: those that look for it look on.
     /// - Returns: those that have no other to look for, the oldest first.
-    fileprivate mutating func found(_ group: GroupID, in leaders: LeaderTable) -> [LeaderWait] {
+    fileprivate mutating func found(_ group: RaftGroupID, in leaders: LeaderTable) -> [LeaderWait] {
         guard let waits = sought.removeValue(forKey: group) else { return [] }
         return waits.sorted { $0.key < $1.key }.map(\.value).filter { wait in
             // When all were found, one of them may have been lost again.
@@ -60,7 +60,7 @@ struct LeaderWaits {
 
 extension GatewayCore {
     /// Calls `done` once every group has a leader that serves, at the latest after `timeout`. What it then finds it must tell its client.
-    func whenLed(_ groups: [GroupID], within timeout: Duration, _ done: @escaping () -> Void) {
+    func whenLed(_ groups: [RaftGroupID], within timeout: Duration, _ done: @escaping () -> Void) {
         guard shared.leaders.firstWithoutLeader(in: groups) != nil else { return done() }
         shared.leaders.watch(core: index)
         leaderWaits.isWatching = true

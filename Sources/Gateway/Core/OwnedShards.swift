@@ -16,14 +16,14 @@ public struct OwnedShards<Logic: CoordinatorLogic> {
     public private(set) var all: [Shard] = []
     /// By number of the group: asked for with every request.
     @usableFromInline var byNumber: [Shard?] = []
-    @usableFromInline let first: GroupID
-    @usableFromInline let deadlines = DeadlineNews()
+    @usableFromInline let first: RaftGroupID
+    @usableFromInline let deadlines = DeadlineChanges()
 
     /// - Parameter first: the lowest number that one can have.
-    public init(first: GroupID = GroupID(1)) { self.first = first }
+    public init(first: RaftGroupID = RaftGroupID(1)) { self.first = first }
 
     @inlinable
-    public subscript(_ group: GroupID) -> Shard? {
+    public subscript(_ group: RaftGroupID) -> Shard? {
         guard group >= first, group.rawValue - first.rawValue < UInt64(byNumber.count) else { return nil }
         return byNumber[Int(group.rawValue - first.rawValue)]
     }
@@ -38,7 +38,7 @@ public struct OwnedShards<Logic: CoordinatorLogic> {
         all.sort { $0.group < $1.group }
     }
 
-    public mutating func remove(_ group: GroupID) {
+    public mutating func remove(_ group: RaftGroupID) {
         guard self[group] != nil else { return }
         byNumber[Int(group.rawValue - first.rawValue)] = nil
         all.removeAll { $0.group == group }

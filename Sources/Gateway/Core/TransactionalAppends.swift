@@ -17,7 +17,7 @@ struct TransactionalAppends {
 
     struct Place: Hashable {
         var producer: Int64
-        var partition: GroupID
+        var partition: RaftGroupID
     }
 
     struct Waiting {
@@ -35,7 +35,7 @@ struct TransactionalAppends {
     var joins: [TransactionJoin] = []
 
     /// A turn brings few: they are not sorted.
-    mutating func join(_ name: String, _ producer: ProducerIdentity, _ partition: GroupID, adds: Bool) {
+    mutating func join(_ name: String, _ producer: ProducerIdentity, _ partition: RaftGroupID, adds: Bool) {
         if let place = joins.lastIndex(where: { $0.producer == producer && $0.adds == adds && $0.name.hasSameBytes(as: name) }) {
             joins[place].participants.append(partition)
         } else {
@@ -51,7 +51,7 @@ extension GatewayCore {
     ///   - name: the transactional id.
     ///   - adds: see ``TransactionJoin/adds``.
     func append(
-        _ batch: AppendBatch, of name: String, to partition: GroupID, adds: Bool, done: @escaping (TransactionalAppends.Outcome) -> Void
+        _ batch: AppendBatch, of name: String, to partition: RaftGroupID, adds: Bool, done: @escaping (TransactionalAppends.Outcome) -> Void
     ) {
         let place = TransactionalAppends.Place(producer: batch.producerID, partition: partition)
         let waiting = TransactionalAppends.Waiting(batch: batch, name: name, adds: adds, done: done)
@@ -131,7 +131,7 @@ extension GatewayCore {
     }
 
     /// The outcome of a producer's transaction is in the log of a partition: what has waited for it comes right behind.
-    func outcomeWritten(of producer: Int64, in partition: GroupID) {
+    func outcomeWritten(of producer: Int64, in partition: RaftGroupID) {
         let place = TransactionalAppends.Place(producer: producer, partition: partition)
         guard let number = transactionalAppends.early.removeValue(forKey: place),
             let all = transactionalAppends.waiting.removeValue(forKey: place), let first = all.first

@@ -8,7 +8,7 @@ public final class RebalanceMeter {
     /// From the generation to its assignment.
     public private(set) var syncs = DurationHistogram()
 
-    private var news = RebalanceNews()
+    private var news = RebalanceLog()
     private var restless = RestlessGroups()
     private let log: (String) -> Void
 

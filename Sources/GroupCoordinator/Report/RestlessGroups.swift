@@ -1,6 +1,6 @@
 /// Keeps a group that rebalances without pause from filling the log. Times are milliseconds since the epoch.
 ///
-/// It counts only logged rebalances, so ``RebalanceNews`` bounds the number of its entries.
+/// It counts only logged rebalances, so ``RebalanceLog`` bounds the number of its entries.
 struct RestlessGroups {
     private struct Entry {
         var lines = 0

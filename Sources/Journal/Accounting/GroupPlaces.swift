@@ -3,9 +3,9 @@ import Raft
 
 /// What lives of one group, and where.
 struct GroupPlaces: Sendable {
-    let group: GroupID
+    let group: RaftGroupID
     /// Records of entries by index; their segments never fall, since later indexes are written later and a group's log is re-appended whole.
-    var entries: [RecordPlace] = []
+    var entries: [JournalRecordPlace] = []
     var hardState: (state: HardState, segment: UInt64)?
     /// The newest release or restart.
     var released: (position: LogPosition, segment: UInt64)?
@@ -14,7 +14,7 @@ struct GroupPlaces: Sendable {
     /// The segment that listed this group last, so that it does so once.
     var listedBy: UInt64 = 0
 
-    init(group: GroupID) { self.group = group }
+    init(group: RaftGroupID) { self.group = group }
 
     /// Bytes of the records that `entries` names.
     var entryBytes: Int64 { entries.reduce(0) { $0 + Int64($1.length) } }

@@ -9,10 +9,10 @@ extension JournalLimits {
 extension JournalIndex {
     /// What to write again so that the oldest segment can go.
     enum Reappend {
-        case hardState(GroupID, HardState)
-        case released(GroupID, LogPosition)
+        case hardState(RaftGroupID, HardState)
+        case released(RaftGroupID, LogPosition)
         /// A group's whole log, as it lies in these records.
-        case entries(GroupID, [RecordPlace])
+        case entries(RaftGroupID, [JournalRecordPlace])
     }
 
     /// What to re-append now: nothing while the journal is small; then what is cheap to move out of the oldest segment; at the cap all that may
@@ -47,13 +47,13 @@ extension JournalIndex {
 
     /// The groups to checkpoint when there is more than the limits want; else none. Not more than are needed to come back to three quarters of the
     /// limit, and at most 256.
-    func checkpointWanted(limits: JournalLimits) -> [GroupID] {
+    func checkpointWanted(limits: JournalLimits) -> [RaftGroupID] {
         let oldest = pinning(limits: limits)
         return oldest.isEmpty ? largest(limits: limits) : oldest
     }
 
     /// The groups with most entries, when there are too many of those: to replay one costs the same, however small it is.
-    private func largest(limits: JournalLimits) -> [GroupID] {
+    private func largest(limits: JournalLimits) -> [RaftGroupID] {
         guard uncheckpointedEntries > limits.uncheckpointedEntriesMax else { return [] }
         let excess = uncheckpointedEntries - limits.uncheckpointedEntriesMax / 4 * 3
         // Smaller ones could not make up for it, being at most 256; unless all are small.
@@ -62,7 +62,7 @@ extension JournalIndex {
         if candidates.isEmpty { candidates = places.compactMap { $0 }.filter { $0.entryCount > 0 } }
         candidates.sort { ($1.entryCount, $0.group) < ($0.entryCount, $1.group) }
         var found = 0
-        var result: [GroupID] = []
+        var result: [RaftGroupID] = []
         for places in candidates {
             if found >= excess || result.count == 256 { break }
             result.append(places.group)
@@ -72,11 +72,11 @@ extension JournalIndex {
     }
 
     /// The groups whose entries pin the oldest segments, when there are too many bytes.
-    private func pinning(limits: JournalLimits) -> [GroupID] {
+    private func pinning(limits: JournalLimits) -> [RaftGroupID] {
         let total = totalBytes
         guard uncheckpointedBytes > limits.uncheckpointedBytesMax || total > limits.totalBytesWanted else { return [] }
         let excess = max(uncheckpointedBytes - limits.uncheckpointedBytesMax / 4 * 3, total - limits.totalBytesWanted / 4 * 3)
-        var result: [GroupID] = []
+        var result: [RaftGroupID] = []
         var found: Int64 = 0
         for segment in segments where found < excess {
             for places in living(in: segment) where places.entries.first?.segment == segment.number {

@@ -9,7 +9,7 @@ struct JournalIndex: Sendable {
     /// Groups by slot; a slot whose group was removed is nil until another group takes it. Slots, because a hash for every step of every record is
     /// what the writer's time would go to.
     private(set) var places: [GroupPlaces?] = []
-    private var slotOf: [GroupID: Int] = [:]
+    private var slotOf: [RaftGroupID: Int] = [:]
     private var freeSlots: [Int] = []
     /// Oldest first, numbered without gaps.
     private(set) var segments: [SegmentUse] = []
@@ -73,7 +73,7 @@ struct JournalIndex: Sendable {
     }
 
     /// Notes a record at `position` of the newest segment.
-    mutating func note(_ content: FlushWriter.Placed.Content, of group: GroupID, position: Int64, length: Int) {
+    mutating func note(_ content: FlushWriter.Placed.Content, of group: RaftGroupID, position: Int64, length: Int) {
         let slot = slot(group)
         guard var places = places[slot] else { return }
         // Taken out, so that its arrays have one owner and are changed in place.
@@ -88,7 +88,7 @@ struct JournalIndex: Sendable {
             lives(Self.hardStateLength, slot, &places)
         case .entries(let first, let last):
             truncate(&places, from: first)
-            places.entries.append(RecordPlace(segment: segment, position: position, length: length, first: first, last: last))
+            places.entries.append(JournalRecordPlace(segment: segment, position: position, length: length, first: first, last: last))
             uncheckpointedBytes += Int64(length)
             lives(length, slot, &places)
         case .released(let mark):
@@ -118,7 +118,7 @@ struct JournalIndex: Sendable {
     private static let hardStateLength = RecordFormat.headerBytes + RecordFormat.hardStateBytes
     private static let markLength = RecordFormat.headerBytes + RecordFormat.markBytes
 
-    private mutating func slot(_ group: GroupID) -> Int {
+    private mutating func slot(_ group: RaftGroupID) -> Int {
         if let slot = slotOf[group] { return slot }
         let slot = freeSlots.popLast() ?? places.count
         if slot == places.count { places.append(nil) }
@@ -153,7 +153,7 @@ struct JournalIndex: Sendable {
         if let first = places.entries.first, first.first <= index { places.entries[0].first = index.next }
     }
 
-    private mutating func entriesDied(_ place: RecordPlace) {
+    private mutating func entriesDied(_ place: JournalRecordPlace) {
         uncheckpointedBytes -= Int64(place.length)
         died(place.segment, place.length)
     }

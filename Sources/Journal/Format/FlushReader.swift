@@ -24,11 +24,11 @@ struct FlushReader {
     var recordPosition: Int64 { position + Int64(offset) }
 
     /// The next record and its position in the segment; nil after the last.
-    mutating func next() throws(RecordView.Fault) -> (record: RecordView, position: Int64)? {
+    mutating func next() throws(JournalRecordView.Fault) -> (record: JournalRecordView, position: Int64)? {
         guard left > 0 else { return nil }
         guard offset <= bytes.count else { throw .damaged("a flush has fewer records than its header declares") }
         let at = recordPosition
-        let record = try RecordView(
+        let record = try JournalRecordView(
             UnsafeRawBufferPointer(rebasing: bytes[offset...]), generation: header.generation, segment: segment, position: at,
             checksumWaived: checksumWaived)
         left -= 1

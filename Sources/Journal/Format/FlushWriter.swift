@@ -17,7 +17,7 @@ struct FlushWriter {
             case removed
         }
 
-        var group: GroupID
+        var group: RaftGroupID
         var content: Content
         /// From the first byte of the flush.
         var offset: Int
@@ -137,7 +137,7 @@ struct FlushWriter {
             scratch.store(RecordFormat.version, at: start + 9)
             scratch.store(0 as UInt16, at: start + 10)
             let body = start + RecordFormat.headerBytes
-            let group: GroupID
+            let group: RaftGroupID
             let content: Placed.Content
             switch operation {
             case .hardState(let id, let state):
@@ -184,7 +184,7 @@ struct FlushWriter {
             placed.append(Placed(group: group, content: content, offset: recordOffset, length: length))
         }
 
-        private func head(_ start: Int, _ kind: RecordFormat.Kind, count: UInt32, _ group: GroupID, _ index: LogIndex) {
+        private func head(_ start: Int, _ kind: RecordFormat.Kind, count: UInt32, _ group: RaftGroupID, _ index: LogIndex) {
             scratch.store(kind.rawValue, at: start + 8)
             scratch.store(count, at: start + 12)
             scratch.store(group.rawValue, at: start + 16)

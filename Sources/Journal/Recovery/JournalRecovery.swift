@@ -102,8 +102,8 @@ struct JournalRecovery {
     }
 
     /// Second pass: reads what lives.
-    func groups() throws(JournalError) -> [GroupID: RecoveredGroup] {
-        var wanted: [EntryReader.Wanted] = []
+    func groups() throws(JournalError) -> [RaftGroupID: RecoveredGroup] {
+        var wanted: [LiveEntryReader.Wanted] = []
         var counts = [Int](repeating: 0, count: index.places.count)
         for (slot, places) in index.places.enumerated() {
             guard let places else { continue }
@@ -113,7 +113,7 @@ struct JournalRecovery {
                     throw .inconsistent(group: places.group, reason: "entry \(next) is missing: the next is \(place.first)")
                 }
                 next = place.last.next
-                wanted.append(EntryReader.Wanted(place: place, slot: slot, group: places.group))
+                wanted.append(LiveEntryReader.Wanted(place: place, slot: slot, group: places.group))
             }
             if let first = places.entries.first {
                 // The indexes were found consecutive, over records that lie in memory's reach: the difference fits.
@@ -126,10 +126,10 @@ struct JournalRecovery {
             entries.reserveCapacity(count)
             return entries
         }
-        var reader = EntryReader(disk: disk, directory: directory)
+        var reader = LiveEntryReader(disk: disk, directory: directory)
         try reader.read(wanted) { slot, entry in entries[slot].append(entry) }
 
-        var result: [GroupID: RecoveredGroup] = [:]
+        var result: [RaftGroupID: RecoveredGroup] = [:]
         for (slot, places) in index.places.enumerated() {
             guard let places else { continue }
             var recovered = RecoveredGroup()

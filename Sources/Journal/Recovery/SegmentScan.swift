@@ -10,7 +10,7 @@ struct SegmentScan {
 
     /// A record of a whole flush.
     struct Found {
-        var group: GroupID
+        var group: RaftGroupID
         var content: FlushWriter.Placed.Content
         var position: Int64
         var length: Int
@@ -77,7 +77,7 @@ struct SegmentScan {
         do { bytes = try window.bytes(at: position, count: length) } catch { throw JournalError(error) }
         guard let bytes else { return "a flush is truncated" }
         var reader = FlushReader(header, bytes, segment: segment, position: position, checksumWaived: acceptsTornTail)
-        do throws(RecordView.Fault) {
+        do throws(JournalRecordView.Fault) {
             while let (record, position) = try reader.next() {
                 found.append(Found(group: record.group, content: record.content, position: position, length: record.length))
             }
@@ -117,7 +117,7 @@ struct SegmentScan {
     private static let searchBytes = 1 << 20
 }
 
-extension RecordView {
+extension JournalRecordView {
     /// What the accounting needs to know of it.
     var content: FlushWriter.Placed.Content {
         switch kind {

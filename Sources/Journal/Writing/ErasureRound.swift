@@ -8,9 +8,9 @@ public struct ErasureStatus: Sendable, Equatable {
     /// Rounds that have ended since the journal was opened.
     public var rounds = 0
     /// The Raft groups whose entries kept the old files in use at the last step, oldest first.
-    public var pinning: [GroupID] = []
+    public var pinning: [RaftGroupID] = []
     /// The Raft groups whose entries the last round copied to the new files. They need a checkpoint as soon as they apply anything.
-    public var moved: [GroupID] = []
+    public var moved: [RaftGroupID] = []
 
     public init() {}
 }
@@ -28,12 +28,12 @@ struct ErasureRound: Sendable {
     /// What the host asks of the next flush.
     struct Step: Sendable {
         var beginsRound = false
-        var groupsToMove: Set<GroupID> = []
+        var groupsToMove: Set<RaftGroupID> = []
     }
 
     private(set) var phase = Phase.idle
     private(set) var status = ErasureStatus()
-    private var moved: Set<GroupID> = []
+    private var moved: Set<RaftGroupID> = []
 
     /// Raft groups in ``ErasureStatus/pinning``. The others follow when these are released.
     private static let pinningMax = 256
@@ -70,11 +70,11 @@ struct ErasureRound: Sendable {
     /// What to write again so that the old segments become empty: all hard states and marks, and the entries of the given groups.
     /// - Parameter bytesMax: stops after so many bytes.
     /// - Parameter freeBytes: the entries of a group that does not fit stay where they are.
-    mutating func moves(of groups: Set<GroupID>, in index: JournalIndex, bytesMax: Int64, freeBytes: Int64) -> [JournalIndex.Reappend] {
+    mutating func moves(of groups: Set<RaftGroupID>, in index: JournalIndex, bytesMax: Int64, freeBytes: Int64) -> [JournalIndex.Reappend] {
         guard case .emptying(let below) = phase else { return [] }
         var result: [JournalIndex.Reappend] = []
         var bytes: Int64 = 0
-        var seen: Set<GroupID> = []
+        var seen: Set<RaftGroupID> = []
         status.pinning = []
         for segment in index.segments where segment.number < below {
             for places in index.living(in: segment) where seen.insert(places.group).inserted {

@@ -33,7 +33,7 @@ struct JournalWriter: Sendable {
     /// Flushes until moving things out of the oldest segment is tried again, after there was nothing to move.
     private var reappendPause = 0
     /// The groups to checkpoint, until somebody has been told, and in how many flushes they are looked for again.
-    private var checkpointNews: [GroupID] = []
+    private var checkpointNews: [RaftGroupID] = []
     private var checkpointPause = 0
 
     /// What ``write(_:)`` wrote and ``sync(_:)`` makes durable.
@@ -316,7 +316,7 @@ struct JournalWriter: Sendable {
     }
 
     private func operations(for moves: [JournalIndex.Reappend]) throws(JournalError) -> [JournalBatch.Operation] {
-        var reader = EntryReader(disk: disk, directory: directory)
+        var reader = LiveEntryReader(disk: disk, directory: directory)
         var result: [JournalBatch.Operation] = []
         for move in moves {
             switch move {
@@ -324,7 +324,7 @@ struct JournalWriter: Sendable {
             case .released(let group, let mark): result.append(.released(group, mark))
             case .entries(let group, let places):
                 var entries: [LogEntry] = []
-                try reader.read(places.map { EntryReader.Wanted(place: $0, slot: 0, group: group) }) { entries.append($1) }
+                try reader.read(places.map { LiveEntryReader.Wanted(place: $0, slot: 0, group: group) }) { entries.append($1) }
                 result.append(.entries(group, entries))
             }
         }
@@ -347,7 +347,7 @@ struct JournalWriter: Sendable {
     }
 
     /// The groups to checkpoint, if they were found out since this was asked last.
-    mutating func takeCheckpointNews() -> [GroupID] {
+    mutating func takeCheckpointNews() -> [RaftGroupID] {
         if checkpointNews.isEmpty { return [] }
         defer { checkpointNews = [] }
         return checkpointNews

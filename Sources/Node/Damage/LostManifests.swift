@@ -25,7 +25,7 @@ final class LostManifests {
     }
 
     private let link: RepairLink
-    private var lost: [GroupID: Lost] = [:]
+    private var lost: [RaftGroupID: Lost] = [:]
     /// Since the node started.
     private(set) var foundCount: UInt64 = 0
 
@@ -34,9 +34,9 @@ final class LostManifests {
 
     init(link: RepairLink) { self.link = link }
 
-    func contains(_ group: GroupID) -> Bool { lost[group] != nil }
+    func contains(_ group: RaftGroupID) -> Bool { lost[group] != nil }
 
-    func add(_ group: GroupID, at place: ArchivePlace, _ journaled: RecoveredGroup, cause: RecordLogError, _ core: NodeCore) {
+    func add(_ group: RaftGroupID, at place: ArchivePlace, _ journaled: RecoveredGroup, cause: RecordLogError, _ core: NodeCore) {
         core.node.environment.log(.error, "partition \(place.topic)-\(place.partition) cannot be opened on this node: \(cause)")
         foundCount += 1
         lost[group] = Lost(topic: place.topic, partition: place.partition, cause: cause.description, released: journaled.released)
@@ -65,14 +65,14 @@ final class LostManifests {
     }
 
     /// - Returns: nil if the partition is not in the current metadata.
-    private func record(of group: GroupID, _ core: NodeCore) -> PartitionRecord? {
+    private func record(of group: RaftGroupID, _ core: NodeCore) -> PartitionRecord? {
         guard let entry = lost[group], core.node.hasRecovered(group),
             let record = core.gateway.metadata.partition(entry.topic, entry.partition), record.group == group
         else { return nil }
         return record
     }
 
-    private func request(_ group: GroupID, _ core: NodeCore) {
+    private func request(_ group: RaftGroupID, _ core: NodeCore) {
         // Deleting the topic takes the group's Raft state, and removes its files.
         guard let entry = lost[group], core.node.hasRecovered(group) else { return end(group, core) }
         let others = record(of: group, core)?.replicas.filter { $0 != core.node.configuration.id } ?? []
@@ -91,7 +91,7 @@ final class LostManifests {
         }
     }
 
-    private func install(_ copy: ManifestCopy, _ group: GroupID, _ core: NodeCore) {
+    private func install(_ copy: ManifestCopy, _ group: RaftGroupID, _ core: NodeCore) {
         let (environment, inbox) = (core.node.environment, core.node.inboxes[core.index])
         environment.backgroundLane.run {
             let result = Result { () throws(DiskError) in try copy.install(on: environment.disk, directory: NodeCore.directory(of: group)) }
@@ -102,7 +102,7 @@ final class LostManifests {
         }
     }
 
-    private func installed(_ group: GroupID, _ result: Result<Void, DiskError>, _ core: NodeCore) {
+    private func installed(_ group: RaftGroupID, _ result: Result<Void, DiskError>, _ core: NodeCore) {
         if case .failure(let error) = result { return retry(group, core, after: error.description) }
         guard let entry = lost[group], let record = record(of: group, core) else { return retry(group, core) }
         end(group, core)
@@ -112,7 +112,7 @@ final class LostManifests {
         core.shareTail()
     }
 
-    private func retry(_ group: GroupID, _ core: NodeCore, after failure: String? = nil) {
+    private func retry(_ group: RaftGroupID, _ core: NodeCore, after failure: String? = nil) {
         guard var entry = lost[group] else { return }
         if let failure, failure != entry.cause {
             core.node.environment.log(.warning, "partition \(entry.topic)-\(entry.partition): cannot replace the manifest yet: \(failure)")
@@ -124,7 +124,7 @@ final class LostManifests {
         core.node.environment.cores.wake(core: core.index)
     }
 
-    private func end(_ group: GroupID, _ core: NodeCore) {
+    private func end(_ group: RaftGroupID, _ core: NodeCore) {
         lost[group] = nil
         core.replication.closedReplicas[group] = nil
         core.node.environment.cores.wake(core: core.index)

@@ -8,9 +8,9 @@ import Storage
 enum RepairCoding {
     private enum Kind: UInt8 { case records, manifest, noHealthyCopy, unavailable }
 
-    static func encode(_ request: RepairRequest, of group: GroupID) -> ByteBuffer {
+    static func encode(_ request: RepairRequest, of group: RaftGroupID) -> ByteBuffer {
         var writer = EntryWriter(capacity: 48)
-        writer.int(QuestionKind.repair.rawValue)
+        writer.int(PeerRequestKind.repair.rawValue)
         writer.int(group.rawValue)
         switch request {
         case .records(let offsets, let cleanedUpTo, let bytesMax):
@@ -25,9 +25,9 @@ enum RepairCoding {
         return writer.buffer
     }
 
-    static func request(_ bytes: ByteBuffer) throws(EntryCodingError) -> (group: GroupID, request: RepairRequest) {
+    static func request(_ bytes: ByteBuffer) throws(EntryCodingError) -> (group: RaftGroupID, request: RepairRequest) {
         var reader = try reader(of: bytes)
-        let group = GroupID(try reader.int())
+        let group = RaftGroupID(try reader.int())
         switch Kind(rawValue: try reader.int()) {
         case .records:
             let (first, end, cleanedUpTo): (Int64, Int64, Int64) = (try reader.int(), try reader.int(), try reader.int())
@@ -40,7 +40,7 @@ enum RepairCoding {
 
     static func encode(_ response: RepairResponse) -> ByteBuffer {
         var writer = EntryWriter()
-        writer.int(QuestionKind.repair.rawValue)
+        writer.int(PeerRequestKind.repair.rawValue)
         switch response {
         case .records(let batches, let end):
             writer.int(Kind.records.rawValue)
@@ -71,7 +71,7 @@ enum RepairCoding {
     private static func reader(of bytes: ByteBuffer) throws(EntryCodingError) -> EntryReader {
         var reader = EntryReader(bytes)
         let kind = try reader.int(UInt8.self)
-        guard kind == QuestionKind.repair.rawValue else { throw EntryCodingError(description: "unexpected message kind \(kind)") }
+        guard kind == PeerRequestKind.repair.rawValue else { throw EntryCodingError(description: "unexpected message kind \(kind)") }
         return reader
     }
 }

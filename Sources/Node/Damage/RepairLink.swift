@@ -8,7 +8,7 @@ import Storage
 final class RepairLink: RepairPeers {
     private struct Pending {
         var deadline: Instant
-        /// The number under which ``PeerQuestions`` awaits the response; nil if the request was not sent.
+        /// The number under which ``PeerRequests`` awaits the response; nil if the request was not sent.
         var number: UInt64?
         var done: (RepairResponse) -> Void
     }
@@ -20,7 +20,7 @@ final class RepairLink: RepairPeers {
 
     init(_ node: Node, core: Int) { (self.node, self.core) = (node, core) }
 
-    func send(_ request: RepairRequest, of group: GroupID, to peer: NodeID, done: @escaping (RepairResponse) -> Void) {
+    func send(_ request: RepairRequest, of group: RaftGroupID, to peer: NodeID, done: @escaping (RepairResponse) -> Void) {
         nextID += 1
         let (id, inbox, now) = (nextID, node.inboxes[core], node.environment.clock.now)
         pending[id] = Pending(deadline: now, done: done)

@@ -11,8 +11,8 @@ import TransactionCoordinator
 final class Scrubber {
     private let limits: ScrubLimits
     /// The Raft groups that this pass has not begun, last first.
-    private var waiting: [GroupID] = []
-    private var current: (group: GroupID, scrub: PartitionScrub)?
+    private var waiting: [RaftGroupID] = []
+    private var current: (group: RaftGroupID, scrub: PartitionScrub)?
     private var passBegan: Instant?
     /// Nil while a step is running.
     private var due: Instant?
@@ -56,7 +56,7 @@ final class Scrubber {
         waiting = core.replication.groups.shuffled(using: &random)
     }
 
-    private func begin(_ group: GroupID, _ core: NodeCore) {
+    private func begin(_ group: RaftGroupID, _ core: NodeCore) {
         if let partition = core.engine.partition(group) {
             let scrub = PartitionScrub(partition)
             current = (group, scrub)
@@ -75,7 +75,7 @@ final class Scrubber {
         }
     }
 
-    private func step(_ scrub: PartitionScrub, of group: GroupID, _ core: NodeCore) {
+    private func step(_ scrub: PartitionScrub, of group: RaftGroupID, _ core: NodeCore) {
         scrub.step(bytesMax: Self.stepBytes) { [self, unowned core] outcome in
             switch outcome {
             case .read(let bytes): return rest(after: bytes, core)
@@ -86,7 +86,7 @@ final class Scrubber {
         }
     }
 
-    private func rewriteCheckpoint(of group: GroupID, _ core: NodeCore) {
+    private func rewriteCheckpoint(of group: RaftGroupID, _ core: NodeCore) {
         rewrittenCount += 1
         core.replication.checkpoint([group], always: true)
     }
@@ -101,7 +101,7 @@ final class Scrubber {
 
     /// Blocks.
     /// - Returns: nil if the checkpoint of the metadata or of a coordinator shard is intact.
-    private static func checkpointFailure(of group: GroupID, isTransactions: Bool, on disk: any Disk) -> String? {
+    private static func checkpointFailure(of group: RaftGroupID, isTransactions: Bool, on disk: any Disk) -> String? {
         do throws(ImageCheckpointError) {
             let exists =
                 if group == .metadata {

@@ -7,7 +7,7 @@ import NIOCore
 enum AddressCoding {
     static func question(_ addresses: [ClientAddress]) -> ByteBuffer {
         var writer = EntryWriter()
-        writer.int(QuestionKind.addresses.rawValue)
+        writer.int(PeerRequestKind.addresses.rawValue)
         writer.list(addresses) {
             $0.text($1.endpoint.listener)
             $0.text($1.endpoint.host)
@@ -28,14 +28,14 @@ enum AddressCoding {
 
     static func answer(_ troubles: [String]) -> ByteBuffer {
         var writer = EntryWriter()
-        writer.int(QuestionKind.addresses.rawValue)
+        writer.int(PeerRequestKind.addresses.rawValue)
         writer.list(troubles) { $0.text($1) }
         return writer.buffer
     }
 
     static func troubles(_ answer: ByteBuffer) throws(EntryCodingError) -> [String] {
         var reader = EntryReader(answer)
-        guard try reader.int(UInt8.self) == QuestionKind.addresses.rawValue else {
+        guard try reader.int(UInt8.self) == PeerRequestKind.addresses.rawValue else {
             throw EntryCodingError(description: "the response belongs to a different request")
         }
         return try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in try reader.text() }

@@ -10,7 +10,7 @@ import NIOCore
 enum GroupLeaveCoding {
     static func question(_ leave: GroupLeave) -> ByteBuffer {
         var writer = EntryWriter()
-        writer.int(QuestionKind.leave.rawValue)
+        writer.int(PeerRequestKind.leave.rawValue)
         writer.text(leave.client.clientID)
         writer.text(leave.client.host)
         writer.int(leave.version)
@@ -46,7 +46,7 @@ enum GroupLeaveCoding {
     /// - Parameter response: nil: the members could not leave.
     static func answer(_ response: LeaveGroupResponse?) -> ByteBuffer {
         var writer = EntryWriter()
-        writer.int(QuestionKind.leave.rawValue)
+        writer.int(PeerRequestKind.leave.rawValue)
         writer.flag(response != nil)
         guard let response else { return writer.buffer }
         writer.int(response.errorCode.rawValue)
@@ -62,7 +62,7 @@ enum GroupLeaveCoding {
     static func response(_ answer: ByteBuffer) throws(EntryCodingError) -> LeaveGroupResponse? {
         var reader = EntryReader(answer)
         let kind = try reader.int(UInt8.self)
-        guard kind == QuestionKind.leave.rawValue else { throw EntryCodingError(description: "unexpected response kind \(kind)") }
+        guard kind == PeerRequestKind.leave.rawValue else { throw EntryCodingError(description: "unexpected response kind \(kind)") }
         guard try reader.flag() else { return nil }
         var response = LeaveGroupResponse()
         response.errorCode = ErrorCode(rawValue: try reader.int(Int16.self))

@@ -34,13 +34,13 @@ extension Node {
         case .answer(let number, let answer):
             if let awaits = questions.close(number) { return awaits(answer) }
             // One that nobody waits for any more.
-            guard number < PeerQuestions.first else { return }
+            guard number < PeerRequests.first else { return }
             inboxes[home].post { core in core.gateway.controller?.answered(number, answer) }
         }
     }
 
     private func take(_ question: ByteBuffer, number: UInt64, from peer: NodeID) {
-        switch QuestionKind(of: question) {
+        switch PeerRequestKind(of: question) {
         case .logEnds: tellLogEnds(question, number: number, to: peer)
         case .recordTimes: tellTimes(question, number: number, to: peer)
         case .memberReport, .refound, .led: members.asked(question, number: number, by: peer)

@@ -5,9 +5,9 @@ import Storage
 
 /// How a coordinator of transactions has another node's partition write an outcome.
 enum TransactionEndCoding {
-    static func question(_ end: TransactionEnd, in partition: GroupID) -> ByteBuffer {
+    static func question(_ end: TransactionEnd, in partition: RaftGroupID) -> ByteBuffer {
         var writer = EntryWriter(capacity: 48)
-        writer.int(QuestionKind.endTransaction.rawValue)
+        writer.int(PeerRequestKind.endTransaction.rawValue)
         writer.int(partition.rawValue)
         writer.int(end.producerID)
         writer.int(end.producerEpoch)
@@ -19,10 +19,10 @@ enum TransactionEndCoding {
         return writer.buffer
     }
 
-    static func end(_ question: ByteBuffer) throws(EntryCodingError) -> (partition: GroupID, TransactionEnd) {
+    static func end(_ question: ByteBuffer) throws(EntryCodingError) -> (partition: RaftGroupID, TransactionEnd) {
         var reader = EntryReader(question)
         _ = try reader.int(UInt8.self)
-        let partition = GroupID(try reader.int())
+        let partition = RaftGroupID(try reader.int())
         var end = TransactionEnd(
             producerID: try reader.int(), producerEpoch: try reader.int(), commits: try reader.flag(), serial: try reader.int(),
             coordinatorEpoch: try reader.int())
@@ -32,7 +32,7 @@ enum TransactionEndCoding {
 
     static func answer(_ isWritten: Bool) -> ByteBuffer {
         var writer = EntryWriter(capacity: 2)
-        writer.int(QuestionKind.endTransaction.rawValue)
+        writer.int(PeerRequestKind.endTransaction.rawValue)
         writer.flag(isWritten)
         return writer.buffer
     }
@@ -40,7 +40,9 @@ enum TransactionEndCoding {
     static func isWritten(_ answer: ByteBuffer) throws(EntryCodingError) -> Bool {
         var reader = EntryReader(answer)
         let kind = try reader.int(UInt8.self)
-        guard kind == QuestionKind.endTransaction.rawValue else { throw EntryCodingError(description: "unexpected response kind \(kind)") }
+        guard kind == PeerRequestKind.endTransaction.rawValue else {
+            throw EntryCodingError(description: "unexpected response kind \(kind)")
+        }
         return try reader.flag()
     }
 }

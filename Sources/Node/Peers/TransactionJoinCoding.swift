@@ -9,7 +9,7 @@ import TransactionCoordinator
 enum TransactionJoinCoding {
     static func question(_ join: TransactionJoin) -> ByteBuffer {
         var writer = EntryWriter(capacity: 64)
-        writer.int(QuestionKind.joinTransaction.rawValue)
+        writer.int(PeerRequestKind.joinTransaction.rawValue)
         writer.text(join.name)
         writer.int(join.producer.id)
         writer.int(join.producer.epoch)
@@ -23,14 +23,14 @@ enum TransactionJoinCoding {
         _ = try reader.int(UInt8.self)
         let name = try reader.text()
         let producer = ProducerIdentity(id: try reader.int(), epoch: try reader.int())
-        let participants = try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in GroupID(try reader.int()) }
+        let participants = try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in RaftGroupID(try reader.int()) }
         return TransactionJoin(name, producer, participants, adds: try reader.flag())
     }
 
     /// - Parameter number: nil: the transaction is not coordinated here.
     static func answer(_ number: TransactionNumber?) -> ByteBuffer {
         var writer = EntryWriter(capacity: 16)
-        writer.int(QuestionKind.joinTransaction.rawValue)
+        writer.int(PeerRequestKind.joinTransaction.rawValue)
         writer.flag(number != nil)
         switch number {
         case nil: break
@@ -45,7 +45,9 @@ enum TransactionJoinCoding {
     static func number(_ answer: ByteBuffer) throws(EntryCodingError) -> TransactionNumber? {
         var reader = EntryReader(answer)
         let kind = try reader.int(UInt8.self)
-        guard kind == QuestionKind.joinTransaction.rawValue else { throw EntryCodingError(description: "unexpected response kind \(kind)") }
+        guard kind == PeerRequestKind.joinTransaction.rawValue else {
+            throw EntryCodingError(description: "unexpected response kind \(kind)")
+        }
         guard try reader.flag() else { return nil }
         let error = ErrorCode(rawValue: try reader.int(Int16.self))
         return error.isNone ? .success(try reader.int()) : .failure(error)

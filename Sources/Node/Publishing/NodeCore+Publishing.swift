@@ -10,11 +10,11 @@ struct PublishingSchedule {
     /// Whether any partition here is to be published.
     var isNeeded = false
     var partitions: [Partition] = []
-    var streams: [GroupID: PublishedStream] = [:]
+    var streams: [RaftGroupID: PublishedStream] = [:]
     /// Since when this node leads.
-    var begun: [GroupID: Instant] = [:]
+    var begun: [RaftGroupID: Instant] = [:]
     /// After a failure.
-    var pauses: [GroupID: PublishingPause] = [:]
+    var pauses: [RaftGroupID: PublishingPause] = [:]
     var nextRound = Instant.origin
     var nextNumber = 0
 
@@ -74,7 +74,7 @@ extension NodeCore {
         publishing.begun = publishing.begun.filter { groups.contains($0.key) }
     }
 
-    private func endPublishing(_ group: GroupID) { publishing.streams.removeValue(forKey: group)?.stream.close() }
+    private func endPublishing(_ group: RaftGroupID) { publishing.streams.removeValue(forKey: group)?.stream.close() }
 
     private func publish(_ partition: Partition, at now: Instant) {
         let group = partition.group
@@ -114,7 +114,7 @@ extension NodeCore {
             number: number, target: published, stream: stream, log: PublishedLog(from: partition.publishedTo))
     }
 
-    private func take(_ read: Result<ReadOutcome, StorageError>, from offset: Int64, of group: GroupID, _ number: Int) {
+    private func take(_ read: Result<ReadOutcome, StorageError>, from offset: Int64, of group: RaftGroupID, _ number: Int) {
         guard publishing.streams[group]?.number == number else { return }
         let outcome: ReadOutcome
         switch read {
@@ -138,7 +138,7 @@ extension NodeCore {
         }
     }
 
-    private func take(_ event: PublishingEvent, of group: GroupID, _ number: Int) {
+    private func take(_ event: PublishingEvent, of group: RaftGroupID, _ number: Int) {
         guard publishing.streams[group]?.number == number else { return }
         switch event {
         case .taken(let offset):
@@ -152,13 +152,13 @@ extension NodeCore {
     }
 
     /// What is not stored is sent again, later.
-    private func breakOff(_ group: GroupID, _ why: String) {
+    private func breakOff(_ group: RaftGroupID, _ why: String) {
         if let log = publishing.streams[group]?.log { engine.partition(group)?.notePublished(to: log.stored) }
         endPublishing(group)
         pausePublishing(group, why)
     }
 
-    private func pausePublishing(_ group: GroupID, _ why: String) {
+    private func pausePublishing(_ group: RaftGroupID, _ why: String) {
         let isNews = publishing.pauses[group] == nil
         publishing.pauses[group, default: PublishingPause()].begin(at: node.environment.clock.now)
         guard let partition = engine.partition(group), isNews else { return }

@@ -8,7 +8,7 @@ import Replication
 struct DepartureCheck {
     private var poll: MemberPoll?
     /// The state of each local replica when the poll began.
-    private var asked: [GroupID: MemberReport] = [:]
+    private var asked: [RaftGroupID: MemberReport] = [:]
 
     /// Raft groups in one request. The rest are checked once these are deleted.
     private static let groupsMax = 1000
@@ -16,7 +16,7 @@ struct DepartureCheck {
     /// Evaluates the previous call's poll, and starts the next.
     /// - Parameter suspects: the local replicas that appear to have been removed.
     /// - Returns: the Raft groups that are proved to have removed them.
-    mutating func confirm(_ suspects: [MemberReport], on node: Node) -> Set<GroupID> {
+    mutating func confirm(_ suspects: [MemberReport], on node: Node) -> Set<RaftGroupID> {
         let reports = poll?.finish() ?? [:]
         let removed = Set(
             suspects.filter { replica in

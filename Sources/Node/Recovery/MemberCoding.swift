@@ -7,22 +7,22 @@ import Replication
 /// How nodes ask each other for the members of groups that they have.
 enum MemberCoding {
     enum Question {
-        case report([GroupID])
-        case led([GroupID])
-        case refound(GroupID, after: Term)
+        case report([RaftGroupID])
+        case led([RaftGroupID])
+        case refound(RaftGroupID, after: Term)
     }
 
     static func encode(_ question: Question) -> ByteBuffer {
         var writer = EntryWriter()
         switch question {
         case .report(let groups):
-            writer.int(QuestionKind.memberReport.rawValue)
+            writer.int(PeerRequestKind.memberReport.rawValue)
             writer.groups(groups)
         case .led(let groups):
-            writer.int(QuestionKind.led.rawValue)
+            writer.int(PeerRequestKind.led.rawValue)
             writer.groups(groups)
         case .refound(let group, let term):
-            writer.int(QuestionKind.refound.rawValue)
+            writer.int(PeerRequestKind.refound.rawValue)
             writer.int(group.rawValue)
             writer.int(term.rawValue)
         }
@@ -31,20 +31,20 @@ enum MemberCoding {
 
     static func question(_ bytes: ByteBuffer) throws(EntryCodingError) -> Question {
         var reader = EntryReader(bytes)
-        switch QuestionKind(rawValue: try reader.int()) {
+        switch PeerRequestKind(rawValue: try reader.int()) {
         case .memberReport: return .report(try reader.groups())
         case .led: return .led(try reader.groups())
-        default: return .refound(GroupID(try reader.int()), after: Term(try reader.int()))
+        default: return .refound(RaftGroupID(try reader.int()), after: Term(try reader.int()))
         }
     }
 
-    static func encode(_ groups: [GroupID]) -> ByteBuffer {
+    static func encode(_ groups: [RaftGroupID]) -> ByteBuffer {
         var writer = EntryWriter()
         writer.groups(groups)
         return writer.buffer
     }
 
-    static func groups(_ bytes: ByteBuffer) throws(EntryCodingError) -> [GroupID] {
+    static func groups(_ bytes: ByteBuffer) throws(EntryCodingError) -> [RaftGroupID] {
         var reader = EntryReader(bytes)
         return try reader.groups()
     }
@@ -66,7 +66,7 @@ enum MemberCoding {
         var reader = EntryReader(bytes)
         return try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
             MemberReport(
-                group: GroupID(try reader.int()), member: try reader.voter(),
+                group: RaftGroupID(try reader.int()), member: try reader.voter(),
                 voters: try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in try reader.voter() },
                 last: LogPosition(index: LogIndex(try reader.int()), term: Term(try reader.int())), isLed: try reader.flag())
         }
@@ -74,7 +74,7 @@ enum MemberCoding {
 }
 
 extension EntryWriter {
-    fileprivate mutating func groups(_ groups: [GroupID]) { list(groups) { $0.int($1.rawValue) } }
+    fileprivate mutating func groups(_ groups: [RaftGroupID]) { list(groups) { $0.int($1.rawValue) } }
 
     fileprivate mutating func voter(_ voter: VoterID) {
         int(voter.node.rawValue)
@@ -83,8 +83,8 @@ extension EntryWriter {
 }
 
 extension EntryReader {
-    fileprivate mutating func groups() throws(EntryCodingError) -> [GroupID] {
-        try list { (reader: inout EntryReader) throws(EntryCodingError) in GroupID(try reader.int()) }
+    fileprivate mutating func groups() throws(EntryCodingError) -> [RaftGroupID] {
+        try list { (reader: inout EntryReader) throws(EntryCodingError) in RaftGroupID(try reader.int()) }
     }
 
     fileprivate mutating func voter() throws(EntryCodingError) -> VoterID { VoterID(node: NodeID(try int()), directory: try int()) }

@@ -11,7 +11,7 @@ struct MemberPoll: Sendable {
     private let responses: Responses
     private let cancellations: [@Sendable () -> Void]
 
-    init(of groups: [GroupID], on nodes: [NodeID], _ members: NodeMemberDesk) {
+    init(of groups: [RaftGroupID], on nodes: [NodeID], _ members: NodePeerClient) {
         let responses = Responses()
         self.responses = responses
         cancellations = nodes.sorted().map { node in
@@ -20,7 +20,7 @@ struct MemberPoll: Sendable {
     }
 
     /// Stops waiting, and returns what has arrived.
-    func finish() -> [GroupID: [MemberReport]] {
+    func finish() -> [RaftGroupID: [MemberReport]] {
         for cancel in cancellations { cancel() }
         return Dictionary(grouping: responses.reports.withLock { $0 }, by: \.group)
     }

@@ -38,7 +38,7 @@ public struct RecoverySurvey: Sendable {
     }
 
     private struct Leaderless {
-        var group: GroupID
+        var group: RaftGroupID
         var name: String
         var replicas: [NodeID]
     }
@@ -66,7 +66,7 @@ public struct RecoverySurvey: Sendable {
         return Array(found.sorted { $0.group < $1.group }.prefix(Self.groupsMax))
     }
 
-    private static func describe(_ leaderless: [Leaderless], _ reports: [GroupID: [MemberReport]]) -> String? {
+    private static func describe(_ leaderless: [Leaderless], _ reports: [RaftGroupID: [MemberReport]]) -> String? {
         var names: [String] = []
         var emptied: Set<NodeID> = []
         for candidate in leaderless {
@@ -99,11 +99,11 @@ public struct RecoverySurvey: Sendable {
 
 /// Asks a node for its advertised addresses. The response begins like the request, which distinguishes it from an earlier release's response.
 enum EndpointCoding {
-    static var request: ByteBuffer { ByteBuffer(integer: QuestionKind.endpoints.rawValue) }
+    static var request: ByteBuffer { ByteBuffer(integer: PeerRequestKind.endpoints.rawValue) }
 
     static func response(_ endpoints: [Endpoint]) -> ByteBuffer {
         var writer = EntryWriter()
-        writer.int(QuestionKind.endpoints.rawValue)
+        writer.int(PeerRequestKind.endpoints.rawValue)
         writer.list(endpoints) {
             $0.text($1.listener)
             $0.text($1.host)
@@ -114,7 +114,7 @@ enum EndpointCoding {
 
     static func endpoints(_ response: ByteBuffer) throws(EntryCodingError) -> [Endpoint] {
         var reader = EntryReader(response)
-        guard try reader.int(UInt8.self) == QuestionKind.endpoints.rawValue else {
+        guard try reader.int(UInt8.self) == PeerRequestKind.endpoints.rawValue else {
             throw EntryCodingError(description: "the response belongs to a different request")
         }
         return try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in

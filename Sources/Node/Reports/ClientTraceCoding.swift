@@ -7,7 +7,7 @@ import NIOCore
 enum ClientTraceCoding {
     static func question(_ clients: [LostClient]) -> ByteBuffer {
         var writer = EntryWriter()
-        writer.int(QuestionKind.clientTraces.rawValue)
+        writer.int(PeerRequestKind.clientTraces.rawValue)
         writer.list(clients) {
             $0.text($1.client.clientID)
             $0.text($1.client.address)

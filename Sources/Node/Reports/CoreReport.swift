@@ -7,7 +7,7 @@ public import TransactionCoordinator
 /// What one core tells of itself, for metrics.
 public struct CoreReport: Sendable {
     public var connections: Int
-    public var traffic: DoorTraffic
+    public var traffic: ClientTraffic
     public var requests: RequestMeter
     public var replication: ReplicationReport
     /// Of the coordinator shards that this node leads.

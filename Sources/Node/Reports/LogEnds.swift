@@ -6,24 +6,24 @@ import Storage
 
 /// Where the records of a partition begin and end, as its leader tells.
 public struct LogEnds: Sendable, Equatable {
-    public var group: GroupID
+    public var group: RaftGroupID
     public var start: Int64
     public var end: Int64
 }
 
 /// How nodes ask each other for the ends of what they lead: lag is the distance of two numbers that may live on two nodes.
 enum LogEndsCoding {
-    static func question(_ groups: [GroupID]) -> ByteBuffer {
+    static func question(_ groups: [RaftGroupID]) -> ByteBuffer {
         var writer = EntryWriter(capacity: 5 + 8 * groups.count)
-        writer.int(QuestionKind.logEnds.rawValue)
+        writer.int(PeerRequestKind.logEnds.rawValue)
         writer.list(groups) { $0.int($1.rawValue) }
         return writer.buffer
     }
 
-    static func groups(_ question: ByteBuffer) throws(EntryCodingError) -> [GroupID] {
+    static func groups(_ question: ByteBuffer) throws(EntryCodingError) -> [RaftGroupID] {
         var reader = EntryReader(question)
         _ = try reader.int(UInt8.self)
-        return try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in GroupID(try reader.int()) }
+        return try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in RaftGroupID(try reader.int()) }
     }
 
     static func answer(_ ends: [LogEnds]) -> ByteBuffer {
@@ -39,7 +39,7 @@ enum LogEndsCoding {
     static func ends(_ answer: ByteBuffer) throws(EntryCodingError) -> [LogEnds] {
         var reader = EntryReader(answer)
         return try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
-            LogEnds(group: GroupID(try reader.int()), start: try reader.int(), end: try reader.int())
+            LogEnds(group: RaftGroupID(try reader.int()), start: try reader.int(), end: try reader.int())
         }
     }
 }
@@ -53,7 +53,7 @@ extension Node {
     /// - Parameter done: gets those that it does lead. Never called if the node does not answer: the caller has its own patience, and then calls
     ///   ``forget(_:)``.
     /// - Returns: the number of the question.
-    public func askLogEnds(of groups: [GroupID], ledBy leader: NodeID, _ done: @escaping @Sendable ([LogEnds]) -> Void) -> UInt64 {
+    public func askLogEnds(of groups: [RaftGroupID], ledBy leader: NodeID, _ done: @escaping @Sendable ([LogEnds]) -> Void) -> UInt64 {
         questions.ask(leader, LogEndsCoding.question(groups), read: LogEndsCoding.ends) { done($0 ?? []) }
     }
 
@@ -62,7 +62,7 @@ extension Node {
 
     /// Answers the same question of another node.
     func tellLogEnds(_ question: ByteBuffer, number: UInt64, to peer: NodeID) {
-        let groups: [GroupID]
+        let groups: [RaftGroupID]
         do throws(EntryCodingError) {
             groups = try LogEndsCoding.groups(question)
         } catch {

@@ -5,12 +5,12 @@ import Replication
 /// Finds the reassignments that make no progress on a node. Only the copy of a snapshot can take long, and only its receiver sees it advance.
 struct MoveWatch {
     struct Move {
-        var group: GroupID
+        var group: RaftGroupID
         var name: String
         var from: [NodeID]
         var to: [NodeID]
         /// Of this node's replica.
-        var snapshot: SnapshotProgress?
+        var snapshot: SnapshotReception?
 
         /// With several new replicas, one that has its copy may be waiting for another that is still copying.
         func isWatched(by node: NodeID) -> Bool {
@@ -27,7 +27,7 @@ struct MoveWatch {
         var at: Instant
     }
 
-    private var progress: [GroupID: Progress] = [:]
+    private var progress: [RaftGroupID: Progress] = [:]
 
     /// - Parameter moves: all reassignments of the core.
     /// - Returns: the names of those without progress for ``NodeHealth/moveStallMax``.

@@ -7,9 +7,9 @@ public import Storage
 
 /// How nodes ask each other when records were written that they have no replica of.
 enum RecordTimesCoding {
-    static func question(_ places: [RecordPlace]) -> ByteBuffer {
+    static func question(_ places: [PartitionOffset]) -> ByteBuffer {
         var writer = EntryWriter(capacity: 5 + 16 * places.count)
-        writer.int(QuestionKind.recordTimes.rawValue)
+        writer.int(PeerRequestKind.recordTimes.rawValue)
         writer.list(places) {
             $0.int($1.group.rawValue)
             $0.int($1.offset)
@@ -17,11 +17,11 @@ enum RecordTimesCoding {
         return writer.buffer
     }
 
-    static func places(_ question: ByteBuffer) throws(EntryCodingError) -> [RecordPlace] {
+    static func places(_ question: ByteBuffer) throws(EntryCodingError) -> [PartitionOffset] {
         var reader = EntryReader(question)
         _ = try reader.int(UInt8.self)
         return try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
-            RecordPlace(group: GroupID(try reader.int()), offset: try reader.int())
+            PartitionOffset(group: RaftGroupID(try reader.int()), offset: try reader.int())
         }
     }
 
@@ -48,7 +48,7 @@ extension Node {
     private static let searchesMax = 32
 
     /// When records were written, of partitions with a replica here. `done` gets one for each place, on any thread.
-    public func times(of places: [RecordPlace], _ done: @escaping @Sendable ([RecordTime?]) -> Void) {
+    public func times(of places: [PartitionOffset], _ done: @escaping @Sendable ([RecordTime?]) -> Void) {
         ask({ core in
             let own = places.indices.filter { core.owns(places[$0].group) }
             return (own, core.engine.times(of: own.lazy.map { places[$0] }, searchesMax: Self.searchesMax))
@@ -63,7 +63,8 @@ extension Node {
 
     /// The same of another node. `done` is never called if it does not answer; see ``askLogEnds(of:ledBy:_:)``.
     /// - Returns: the number of the question.
-    public func askTimes(of places: [RecordPlace], ledBy leader: NodeID, _ done: @escaping @Sendable ([RecordTime?]) -> Void) -> UInt64 {
+    public func askTimes(of places: [PartitionOffset], ledBy leader: NodeID, _ done: @escaping @Sendable ([RecordTime?]) -> Void) -> UInt64
+    {
         questions.ask(leader, RecordTimesCoding.question(places), read: RecordTimesCoding.times) { done($0 ?? []) }
     }
 

@@ -75,7 +75,7 @@ extension PeerFrame.Lane: PeerCoded {
 
 extension PeerFrame.Message: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
-        let group = try GroupID(from: &reader, version: version)
+        let group = try RaftGroupID(from: &reader, version: version)
         let message = try RaftMessage(from: &reader, version: version)
         self.init(group: group, message: message)
     }
@@ -123,7 +123,7 @@ extension PeerNote: PeerCoded {
 
 extension LeaderNote: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
-        let group = try GroupID(from: &reader, version: version)
+        let group = try RaftGroupID(from: &reader, version: version)
         let leader = try NodeID(from: &reader, version: version)
         let term = try Term(from: &reader, version: version)
         self.init(group: group, leader: leader, term: term)

@@ -29,7 +29,7 @@ extension VoterID: PeerCoded {
     }
 }
 
-extension GroupID: PeerCoded {
+extension RaftGroupID: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
         let rawValue = try UInt64(from: &reader, version: version)
         self.init(rawValue)

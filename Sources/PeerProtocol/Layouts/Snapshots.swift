@@ -8,7 +8,7 @@ import Replication
 
 extension SnapshotMessage: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
-        let group = try GroupID(from: &reader, version: version)
+        let group = try RaftGroupID(from: &reader, version: version)
         let from = try VoterID(from: &reader, version: version)
         let to = try VoterID(from: &reader, version: version)
         let number = try UInt64(from: &reader, version: version)

@@ -11,7 +11,7 @@ public enum ProposeError: Error, Hashable, Sendable {
 }
 
 /// Why a membership change was not begun, or not cancelled.
-public enum ConfigurationError: Error, Hashable, Sendable {
+public enum MembershipChangeError: Error, Hashable, Sendable {
     case notLeader(hint: VoterID?)
     case transferring(to: VoterID)
     /// One change at a time: the one before is not committed, or joint and not finished. Retriable.

@@ -11,7 +11,7 @@ extension RaftGroup {
     /// ``ReplicaStatus/match`` is close.
     /// - Returns: the index of the first entry of the change. It is done when ``configuration`` is not joint and ``commit`` has reached
     ///   ``configurationIndex``.
-    public mutating func proposeConfiguration(voters: [VoterID], learners: [VoterID]) throws(ConfigurationError) -> LogIndex {
+    public mutating func proposeConfiguration(voters: [VoterID], learners: [VoterID]) throws(MembershipChangeError) -> LogIndex {
         try admitChange()
         let current = membership.current
         guard !current.isJoint, configurationIndex <= commit else { throw .changeInProgress }
@@ -32,7 +32,7 @@ extension RaftGroup {
     /// Only the leader that began the change, in the term it began it, may: it knows that nobody has completed it, so every possible candidate still
     /// needs a majority of the old voters. A change that another leader took over is completed.
     /// - Returns: the index of the entry that restores the old voters.
-    public mutating func cancelConfigurationChange() throws(ConfigurationError) -> LogIndex {
+    public mutating func cancelConfigurationChange() throws(MembershipChangeError) -> LogIndex {
         try admitChange()
         guard let own = leading.ownChange, own == configurationIndex, own > commit, let previous = membership.previous else {
             throw .nothingToCancel
@@ -42,7 +42,7 @@ extension RaftGroup {
         return appendConfiguration(current.isJoint ? current.reverted : previous)
     }
 
-    private func admitChange() throws(ConfigurationError) {
+    private func admitChange() throws(MembershipChangeError) {
         guard role == .leader, violation == nil else { throw .notLeader(hint: leader) }
         if let target = leading.transferTarget { throw .transferring(to: target) }
     }

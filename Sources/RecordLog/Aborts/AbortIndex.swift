@@ -41,7 +41,7 @@ public struct AbortIndex: Hashable, Sendable {
 
     /// - Parameter path: below the data directory. It keeps a file that was copied from another partition or segment from being used.
     func encoded(for path: String) -> [UInt8] {
-        var writer = ByteWriter(capacity: 64 + spans.count * Self.spanBytes)
+        var writer = LogByteWriter(capacity: 64 + spans.count * Self.spanBytes)
         writer.write(Self.magic)
         writer.write(Self.version)
         writer.write(UInt16(path.utf8.count))

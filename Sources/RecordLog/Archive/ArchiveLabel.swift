@@ -29,7 +29,7 @@ public struct ArchiveLabel: Hashable, Sendable {
     }
 
     var encoded: [UInt8] {
-        var writer = ByteWriter()
+        var writer = LogByteWriter()
         writer.write(Self.magic)
         writer.write(UInt16(segment.generation > 0 ? 2 : 1))
         writer.write(place.partition)

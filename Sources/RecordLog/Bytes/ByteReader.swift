@@ -1,6 +1,6 @@
 import CChecksums
 
-/// Reads what ``ByteWriter`` wrote. Nil where the bytes end too early.
+/// Reads what ``LogByteWriter`` wrote. Nil where the bytes end too early.
 struct ByteReader {
     private let bytes: [UInt8]
     private var position = 0

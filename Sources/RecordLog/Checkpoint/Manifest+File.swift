@@ -13,7 +13,7 @@ extension Manifest {
     private static let versions: ClosedRange<UInt16> = 1...2
 
     func encoded() -> [UInt8] {
-        var writer = ByteWriter(
+        var writer = LogByteWriter(
             capacity: 64 + segments.count * 48 + epochs.entries.count * 12 + marks.entries.count * 24 + ownerState.count)
         writer.write(Self.magic)
         writer.write(UInt16(hasHoles ? 2 : 1))

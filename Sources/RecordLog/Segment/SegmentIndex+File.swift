@@ -14,7 +14,7 @@ extension SegmentIndex {
     static let fileBytesMax = headerBytes + countMax * entryBytes + 4
 
     func encoded(baseOffset: Int64) -> [UInt8] {
-        var writer = ByteWriter(capacity: Self.headerBytes + entries.count * Self.entryBytes + 4)
+        var writer = LogByteWriter(capacity: Self.headerBytes + entries.count * Self.entryBytes + 4)
         writer.write(Self.magic)
         writer.write(Self.version)
         writer.write(UInt16(0))

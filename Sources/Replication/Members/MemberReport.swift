@@ -3,7 +3,7 @@ public import Raft
 
 /// What one node has of a group.
 public struct MemberReport: Hashable, Sendable {
-    public var group: GroupID
+    public var group: RaftGroupID
     /// Who it is now: with another data directory than it had, it is another.
     public var member: VoterID
     /// Whose votes count, as far as it knows: in both halves, while they change.
@@ -12,7 +12,7 @@ public struct MemberReport: Hashable, Sendable {
     /// It leads, or hears from who does.
     public var isLed: Bool
 
-    public init(group: GroupID, member: VoterID, voters: [VoterID], last: LogPosition, isLed: Bool) {
+    public init(group: RaftGroupID, member: VoterID, voters: [VoterID], last: LogPosition, isLed: Bool) {
         self.group = group
         self.member = member
         self.voters = voters
@@ -23,7 +23,7 @@ public struct MemberReport: Hashable, Sendable {
 
 extension ReplicationCore {
     /// nil if the group has no replica here.
-    public func memberReport(of group: GroupID) -> MemberReport? {
+    public func memberReport(of group: RaftGroupID) -> MemberReport? {
         guard let replica = replicas[group] else {
             // It still has its vote and its entries, so a recovery must not count it as lost.
             return closedReplicas[group].map { MemberReport(group: group, member: voter, voters: [], last: $0, isLed: false) }
@@ -37,7 +37,7 @@ extension ReplicationCore {
 
     /// Has a group go on with what this node has of it, since an operator knows that most of its members are lost for good: see
     /// ``RaftGroup/refound(after:)``.
-    public func refound(_ group: GroupID, after term: Term) {
+    public func refound(_ group: RaftGroupID, after term: Term) {
         guard let replica = replicas[group], replica.raft.leader == nil, !replica.isBusyWithSnapshot else { return }
         environment.log(
             .warning,

@@ -35,7 +35,7 @@ extension ReplicationCore {
 
     /// Takes a step toward the members wanted, if this node leads the group and the step before is done.
     /// - Parameter renewed: nodes that have come back with another data directory, which the metadata may not know yet.
-    public func steer(_ group: GroupID, toward wanted: WantedMembers, renewed: Set<NodeID>) -> Steering {
+    public func steer(_ group: RaftGroupID, toward wanted: WantedMembers, renewed: Set<NodeID>) -> Steering {
         guard let replica = replicas[group], case .leader = replica.announcedRole else { return .onTheWay }
         let current = replica.raft.configuration
         guard !current.isJoint, replica.raft.configurationIndex <= replica.raft.commit else { return .onTheWay }
@@ -75,7 +75,7 @@ extension ReplicationCore {
 
     /// Notes for a group led here which nodes shall have a complete replica of it and have none.
     /// - Parameter renewed: nodes that have come back with another data directory, which the metadata may not know yet.
-    public func look(for wanted: [VoterID], of group: GroupID, renewed: Set<NodeID>) {
+    public func look(for wanted: [VoterID], of group: RaftGroupID, renewed: Set<NodeID>) {
         guard let replica = replicas[group] else { return }
         let voters = replica.raft.configuration.voters
         let absent = wanted.filter {
@@ -103,7 +103,7 @@ extension ReplicationCore {
     }
 
     private func change(_ replica: Replica, voters: [VoterID], learners: [VoterID]) {
-        do throws(ConfigurationError) {
+        do throws(MembershipChangeError) {
             _ = try replica.raft.proposeConfiguration(voters: voters, learners: learners)
             let list = voters.map { "\($0.node)" }.joined(separator: ", ")
             environment.log(.info, "Raft group \(replica.group): voters \(list)\(learners.isEmpty ? "" : "; learners: \(learners.count)")")
@@ -114,13 +114,13 @@ extension ReplicationCore {
     }
 
     /// Whether this node leads the group and serves.
-    public func isLed(_ group: GroupID) -> Bool {
+    public func isLed(_ group: RaftGroupID) -> Bool {
         if case .leader = replicas[group]?.announcedRole { true } else { false }
     }
 
     /// Whether a group does well without the replica here: it is no member any more, or others go on in a later term and do not speak to it.
     /// The latter is no proof: a voter may hear of a new leader before it hears from that leader.
-    public func isDispensable(_ group: GroupID) -> Bool {
+    public func isDispensable(_ group: RaftGroupID) -> Bool {
         guard let replica = replicas[group], !isLed(group) else { return false }
         if !replica.raft.configuration.isMember(voter) { return replica.raft.configurationIndex <= replica.raft.commit }
         guard let leader = leaders.leader(of: group), leader.node != voter.node, replica.raft.leader == nil else { return false }
@@ -133,7 +133,7 @@ extension ReplicationCore {
 
     /// Whether the group's leader is connected and still ignores this replica. A member that was removed while it was down never receives that entry,
     /// and the term need not have changed since.
-    public func isIgnoredByLeader(_ group: GroupID) -> Bool {
+    public func isIgnoredByLeader(_ group: RaftGroupID) -> Bool {
         guard let replica = replicas[group], let since = replica.leaderlessSince, let leader = leaders.leader(of: group) else {
             return false
         }

@@ -8,7 +8,7 @@ struct Outbound {
 
     /// Entries of partitions go by the bulk lane, and so does every other append of their groups: one that overtakes the entries before it is refused,
     /// and they are sent again.
-    mutating func add(_ message: RaftMessage, of group: GroupID) {
+    mutating func add(_ message: RaftMessage, of group: RaftGroupID) {
         let framed = PeerFrame.Message(group: group, message: message)
         if case .append = message.kind, group.isPartition {
             bulk[message.to.node, default: PeerFrame(.bulk)].messages.append(framed)

@@ -5,10 +5,10 @@ public import Raft
 /// All that one core tells one peer in a turn, by one of the two connections between them. An empty one says: I am alive.
 public struct PeerFrame: Sendable {
     public struct Message: Sendable {
-        public var group: GroupID
+        public var group: RaftGroupID
         public var message: RaftMessage
 
-        public init(group: GroupID, message: RaftMessage) {
+        public init(group: RaftGroupID, message: RaftMessage) {
             self.group = group
             self.message = message
         }
@@ -50,11 +50,11 @@ public enum PeerNote: Sendable {
 
 /// Who leads a group, and since which term.
 public struct LeaderNote: Hashable, Sendable {
-    public var group: GroupID
+    public var group: RaftGroupID
     public var leader: NodeID
     public var term: Term
 
-    public init(group: GroupID, leader: NodeID, term: Term) {
+    public init(group: RaftGroupID, leader: NodeID, term: Term) {
         self.group = group
         self.leader = leader
         self.term = term

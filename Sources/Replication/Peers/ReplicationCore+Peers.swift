@@ -71,9 +71,9 @@ extension ReplicationCore {
 }
 
 /// What a core has to tell of the groups that it leads.
-struct LeaderNews {
+struct LeaderAnnouncements {
     /// Groups that it has begun to lead.
-    var fresh: Set<GroupID> = []
+    var fresh: Set<RaftGroupID> = []
     /// Nodes that have heard nothing yet.
     var strangers: Set<NodeID> = []
     private var nextRound: Instant?

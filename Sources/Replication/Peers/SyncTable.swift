@@ -4,7 +4,7 @@ import Synchronization
 /// Which replicas are not complete, as those say who lead their groups. Kept by all cores, read by any.
 public final class SyncTable: Sendable {
     /// By group: the nodes that shall have a complete replica, and have none.
-    public typealias Lacking = [GroupID: [NodeID]]
+    public typealias Lacking = [RaftGroupID: [NodeID]]
 
     /// A core of a node: it speaks for the groups that it leads.
     private struct Teller: Hashable {
@@ -17,13 +17,13 @@ public final class SyncTable: Sendable {
         fileprivate var told: [NodeID: [Lacking]] = [:]
 
         /// - Parameter leader: who leads the group: what others said of it is old.
-        public func lacking(_ group: GroupID, ledBy leader: NodeID) -> [NodeID] {
+        public func lacking(_ group: RaftGroupID, ledBy leader: NodeID) -> [NodeID] {
             for part in told[leader] ?? [] { if let nodes = part[group] { return nodes } }
             return []
         }
 
         /// Groups of a range whose leaders miss a replica.
-        public func count(_ isCounted: (GroupID) -> Bool, ledBy leader: (GroupID) -> NodeID?) -> Int {
+        public func count(_ isCounted: (RaftGroupID) -> Bool, ledBy leader: (RaftGroupID) -> NodeID?) -> Int {
             told.reduce(0) { sum, said in
                 sum + said.value.reduce(0) { $0 + $1.keys.count { isCounted($0) && leader($0) == said.key } }
             }

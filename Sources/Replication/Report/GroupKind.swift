@@ -4,7 +4,7 @@ public import Environment
 public enum GroupKind: String, CaseIterable, Sendable {
     case metadata, coordinator, partition
 
-    public init(_ group: GroupID) {
+    public init(_ group: RaftGroupID) {
         self = group == .metadata ? .metadata : group.isPartition ? .partition : .coordinator
     }
 }

@@ -20,7 +20,7 @@ extension ReplicationCore {
         }
     }
 
-    func say(_ content: SnapshotMessage.Content, number: UInt64, of group: GroupID, to receiver: VoterID) {
+    func say(_ content: SnapshotMessage.Content, number: UInt64, of group: RaftGroupID, to receiver: VoterID) {
         outbound.add(SnapshotMessage(group: group, from: voter, to: receiver, number: number, content: content))
     }
 

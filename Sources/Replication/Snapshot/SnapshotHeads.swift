@@ -8,7 +8,7 @@ import Raft
 /// away, and none would ever get a whole one.
 struct SnapshotHeads {
     private struct Head {
-        var group: GroupID
+        var group: RaftGroupID
         var mark: SnapshotMark
         var bytes: ByteBuffer
         var used: Instant
@@ -33,13 +33,13 @@ struct SnapshotHeads {
     var isEmpty: Bool { heads.isEmpty }
 
     /// More of the one at this mark; nil if it is not here, or not so long.
-    mutating func part(of group: GroupID, at position: LogPosition, from: Int, now: Instant) -> SnapshotMessage.Answer? {
+    mutating func part(of group: RaftGroupID, at position: LogPosition, from: Int, now: Instant) -> SnapshotMessage.Answer? {
         tidy(at: now)
         return heads.firstIndex { $0.group == group && $0.mark.position == position }.flatMap { part(of: $0, from: from, now: now) }
     }
 
     /// The first part of one that is here and stands at this index or later, for another who asks.
-    mutating func firstPart(of group: GroupID, atLeast index: LogIndex, now: Instant) -> SnapshotMessage.Answer? {
+    mutating func firstPart(of group: RaftGroupID, atLeast index: LogIndex, now: Instant) -> SnapshotMessage.Answer? {
         tidy(at: now)
         return heads.firstIndex { $0.group == group && $0.mark.index >= index }.flatMap { part(of: $0, from: 0, now: now) }
     }
@@ -65,7 +65,7 @@ struct SnapshotHeads {
     }
 
     /// Keeps one that was just made, where ``makePlace()`` said yes.
-    mutating func insert(_ bytes: ByteBuffer, of group: GroupID, at mark: SnapshotMark, now: Instant) {
+    mutating func insert(_ bytes: ByteBuffer, of group: RaftGroupID, at mark: SnapshotMark, now: Instant) {
         heads.removeAll { $0.group == group && !$0.isBeingFetched && $0.mark.index <= mark.index }
         heads.append(Head(group: group, mark: mark, bytes: bytes, used: now))
     }
@@ -73,5 +73,5 @@ struct SnapshotHeads {
     /// Forgets those that nobody fetches any more.
     mutating func tidy(at now: Instant) { heads.removeAll { $0.used + idleMax <= now } }
 
-    mutating func forget(_ group: GroupID) { heads.removeAll { $0.group == group } }
+    mutating func forget(_ group: RaftGroupID) { heads.removeAll { $0.group == group } }
 }

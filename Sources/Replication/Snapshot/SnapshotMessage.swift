@@ -5,7 +5,7 @@ public import Raft
 /// What two members of a group say to each other while one brings the other up to date. The one that is behind asks, one question at a time; the
 /// other only answers, and any member can: what is committed never changes. May be lost, repeated, delayed and reordered, like all messages.
 public struct SnapshotMessage: Sendable {
-    public var group: GroupID
+    public var group: RaftGroupID
     public var from: VoterID
     public var to: VoterID
     /// Of the question; its answer repeats it.
@@ -36,7 +36,7 @@ public struct SnapshotMessage: Sendable {
         case behind
     }
 
-    public init(group: GroupID, from: VoterID, to: VoterID, number: UInt64, content: Content) {
+    public init(group: RaftGroupID, from: VoterID, to: VoterID, number: UInt64, content: Content) {
         self.group = group
         self.from = from
         self.to = to

@@ -12,7 +12,7 @@ final class PartitionStream {
     /// What there is while records can be sent.
     private struct Publication {
         let call: Call
-        let place: PartitionPlace
+        let place: PublishTarget
         var times: RecordTimes
         var mark: StoredMark
     }
@@ -63,7 +63,7 @@ final class PartitionStream {
     }
 
     /// Opens the stream to the partition's leader. It has the partition in memory when it greets.
-    private func greet(_ place: PartitionPlace) -> EventLoopFuture<Void> {
+    private func greet(_ place: PublishTarget) -> EventLoopFuture<Void> {
         guard isOpening else { return hub.loop.makeFailedFuture(CallFailure("the stream was closed")) }
         let greeted = hub.loop.makePromise(of: Void.self)
         self.greeted = greeted
@@ -92,7 +92,7 @@ final class PartitionStream {
         return greeted.futureResult
     }
 
-    private func begin(_ place: PartitionPlace, _ files: [MQListing.Entry]) {
+    private func begin(_ place: PublishTarget, _ files: [MQListing.Entry]) {
         guard case .opening(let waiting) = state, let call else { return }
         let times = RecordTimes(now: hub.clock.wallTime, newest: files.map(\.name).filter(StoredMark.isLog).max())
         state = .open(Publication(call: call, place: place, times: times, mark: StoredMark(first: times.first, files: files)))

@@ -2,7 +2,7 @@ import Environment
 import NIOCore
 
 /// Where a partition is published to.
-struct PartitionPlace: Sendable {
+struct PublishTarget: Sendable {
     var topic: MQTopic
     var partition: MQPartition
     var leader: ServerAddress
@@ -37,12 +37,12 @@ struct TopicSearch {
     /// Whether anybody still waits for it.
     let isWanted: () -> Bool
 
-    func run() -> EventLoopFuture<PartitionPlace> { lookUp(until: loop.now + patience.searching) }
+    func run() -> EventLoopFuture<PublishTarget> { lookUp(until: loop.now + patience.searching) }
 
     private var topic: MQTopic { MQTopic(of: partition) }
     private var name: String { "\(partition.namespace).\(partition.topic)" }
 
-    private func lookUp(until end: NIODeadline) -> EventLoopFuture<PartitionPlace> {
+    private func lookUp(until end: NIODeadline) -> EventLoopFuture<PublishTarget> {
         let own = NIOLoopBound(self, eventLoop: loop)
         let broker = NIOLoopBound(connection(), eventLoop: loop)
         return broker.value.settled.flatMapErrorThrowing { throw broker.value.failure($0) }.flatMap {
@@ -94,7 +94,7 @@ struct TopicSearch {
     }
 
     /// - Returns: nil if no broker has the partition yet.
-    private func place(_ answer: MQAssignments) throws(CallFailure) -> PartitionPlace? {
+    private func place(_ answer: MQAssignments) throws(CallFailure) -> PublishTarget? {
         let all = answer.assignments.sorted { $0.partition.rangeStart < $1.partition.rangeStart }
         guard all.count == Int(partition.partitionCount), all.indices.contains(Int(partition.partition)) else {
             // SeaweedMQ cannot add partitions: it would begin anew, with empty ones.
@@ -103,6 +103,6 @@ struct TopicSearch {
                     + " delete it there (weed shell: fs.rm -r \(topic.directory)), or publish to another namespace")
         }
         let found = all[Int(partition.partition)]
-        return ServerAddress(found.leaderBroker).map { PartitionPlace(topic: topic, partition: found.partition, leader: $0) }
+        return ServerAddress(found.leaderBroker).map { PublishTarget(topic: topic, partition: found.partition, leader: $0) }
     }
 }

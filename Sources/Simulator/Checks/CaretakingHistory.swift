@@ -3,11 +3,11 @@ import Replication
 
 /// When partitions had readers served without a majority. What a client is told then is true, and may be less than it was told before.
 struct CaretakingHistory {
-    private var now: [NodeKey: Set<GroupID>] = [:]
+    private var now: [NodeKey: Set<RaftGroupID>] = [:]
     /// World time at which it last ended.
-    private var ended: [GroupID: Int64] = [:]
+    private var ended: [RaftGroupID: Int64] = [:]
 
-    mutating func took(_ role: GroupRole, in group: GroupID, on node: NodeKey, at time: Int64) {
+    mutating func took(_ role: GroupRole, in group: RaftGroupID, on node: NodeKey, at time: Int64) {
         if case .caretaker = role {
             now[node, default: []].insert(group)
         } else if now[node]?.remove(group) != nil {
@@ -21,7 +21,7 @@ struct CaretakingHistory {
     }
 
     /// Whether an answer to what was asked at a time may come from such a replica.
-    func mayAnswer(_ group: GroupID, askedAt time: Int64) -> Bool {
+    func mayAnswer(_ group: RaftGroupID, askedAt time: Int64) -> Bool {
         now.values.contains { $0.contains(group) } || ended[group].map { $0 >= time } ?? false
     }
 }

@@ -11,7 +11,7 @@ import TransactionCoordinator
 /// All that was ever applied of one group, by anybody, and a shadow replica that replays it from the first entry: what every replica must
 /// equal at the same index.
 final class CommittedLog {
-    private let group: GroupID
+    private let group: RaftGroupID
     /// By index: where each stands, and what it is.
     private var entries: [(position: LogPosition, hash: UInt64)] = []
     private var leaders: [Term: NodeID] = [:]
@@ -19,13 +19,13 @@ final class CommittedLog {
     private var digests: [UInt64] = []
     private var image = MetadataImage()
     /// Of the metadata: the groups whose deletion is committed.
-    private(set) var deletedGroups: Set<GroupID> = []
+    private(set) var deletedGroups: Set<RaftGroupID> = []
     /// Of a coordinator shard.
     private var groups = GroupsImage()
     private var transactions = TransactionsImage()
     private var partition: Partition?
 
-    init(_ group: GroupID) { self.group = group }
+    init(_ group: RaftGroupID) { self.group = group }
 
     var lastIndex: UInt64 { UInt64(entries.count) }
 

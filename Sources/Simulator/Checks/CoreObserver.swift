@@ -12,7 +12,7 @@ final class CoreObserver: ReplicationObserver {
         self.world = world
     }
 
-    func changed(_ leadership: Leadership, of group: GroupID) {
+    func changed(_ leadership: Leadership, of group: RaftGroupID) {
         world.trace.note("\(world.queue.now) node \(node): group \(group) \(leadership.role) in term \(leadership.term)")
         guard leadership.role == .leader, !world.isDeleted(group) else { return }
         world.check { () throws(SimulationFailure) in
@@ -20,11 +20,11 @@ final class CoreObserver: ReplicationObserver {
         }
     }
 
-    func took(_ role: GroupRole, in group: GroupID) {
+    func took(_ role: GroupRole, in group: RaftGroupID) {
         world.caretaking.took(role, in: group, on: world.nodes[node].key, at: world.queue.now)
     }
 
-    func installed(_ mark: SnapshotMark, of group: GroupID) {
+    func installed(_ mark: SnapshotMark, of group: RaftGroupID) {
         world.trace.note("\(world.queue.now) node \(node): group \(group) installs \(mark.position)")
         world.saw(
             group == .metadata
@@ -32,7 +32,7 @@ final class CoreObserver: ReplicationObserver {
         world.check { () throws(SimulationFailure) in try world.compareReplica(of: group, on: node) }
     }
 
-    func applied(_ entries: ArraySlice<LogEntry>, of group: GroupID) {
+    func applied(_ entries: ArraySlice<LogEntry>, of group: RaftGroupID) {
         guard !world.isDeleted(group) else { return }
         world.check { () throws(SimulationFailure) in
             let log = world.committed(group)

@@ -112,13 +112,13 @@ final class GroupHistory {
 
     /// A member that has its assignment is told that its generation is over. That needs a reason: somebody who joined or went, or who was not heard
     /// for long. That another node coordinates is none.
-    func disturbed(_ member: GroupMember, _ code: ErrorCode, _ world: SimulatedWorld) throws(SimulationFailure) {
+    func disturbed(_ member: SimulatedMember, _ code: ErrorCode, _ world: SimulatedWorld) throws(SimulationFailure) {
         guard [.rebalanceInProgress, .illegalGeneration, .unknownMemberId, .fencedInstanceId].contains(code) else { return }
         let now = world.queue.now
         guard openJoins == 0, joinLostAt.map({ now - $0 > Self.joinEffectMax }) ?? true, let roster = rosters[member.generation] else {
             return
         }
-        let members = world.clients.compactMap { $0 as? GroupMember }.filter { $0.history === self && !$0.isAway }
+        let members = world.clients.compactMap { $0 as? SimulatedMember }.filter { $0.history === self && !$0.isAway }
         let quietSince = max(joinEndedAt, world.clockJumpedAt)
         guard members.map(\.memberID).sorted() == roster,
             members.allSatisfy({

@@ -49,7 +49,7 @@ struct HealthCheck {
                 gateway.inboxes[gateway.owner(of: .metadata)].post { core in
                     guard let controller = core.controller, controller.isLeading else { return }
                     let command = MetadataCommand.setBrokerConfigs(
-                        node: node, [ConfigChange(name: NodeState.setting, value: state.rawValue)])
+                        node: node, [ConfigUpdate(name: NodeState.setting, value: state.rawValue)])
                     controller.perform({ _ in MetadataDecision([command], ()) }, done: { _ in })
                 }
             }

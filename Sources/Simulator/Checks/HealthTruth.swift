@@ -35,7 +35,7 @@ struct HealthTruth {
 
     init(_ world: SimulatedWorld) {
         let image = Self.newestImage(in: world)
-        var replicas: [GroupID: [NodeID: RaftInspection]] = [:]
+        var replicas: [RaftGroupID: [NodeID: RaftInspection]] = [:]
         for node in world.nodes {
             let id = node.configuration.id
             if node.alive == nil { add(.nodeDown, of: id) }
@@ -43,11 +43,11 @@ struct HealthTruth {
             if image.state(of: id) == .leaving { add(.nodeLeaving, of: id) }
             for core in node.alive?.cores ?? [] {
                 for replica in core.replication.inspect(all: true, atMost: .max) {
-                    replicas[GroupID(replica.group), default: [:]][id] = replica
+                    replicas[RaftGroupID(replica.group), default: [:]][id] = replica
                 }
             }
         }
-        var groups: [(group: GroupID, wanted: [NodeID])] = [(.metadata, image.shards?.replicas ?? [])]
+        var groups: [(group: RaftGroupID, wanted: [NodeID])] = [(.metadata, image.shards?.replicas ?? [])]
         for shards in image.coordinators { groups += shards.groups.map { ($0, shards.replicas) } }
         for topic in image.topics.values { groups += topic.partitions.map { ($0.group, $0.replicas) } }
         for (group, wanted) in groups {

@@ -5,12 +5,12 @@ import Storage
 
 /// What committed transactions have written to a compacted partition. A `read_committed` consumer must find exactly this on every replica.
 final class KeyedState {
-    let group: GroupID
+    let group: RaftGroupID
     private var values: [String: String] = [:]
     /// Every value is written only once.
     private var committed: Set<String> = []
 
-    init(group: GroupID) { self.group = group }
+    init(group: RaftGroupID) { self.group = group }
 
     func commit(_ changes: [KeyedBatch.Change]) {
         for change in changes { values[change.key] = change.value }

@@ -27,11 +27,11 @@ extension SimulatedWorld {
         }
     }
 
-    func compareReplica(of group: GroupID, on node: Int) throws(SimulationFailure) {
+    func compareReplica(of group: RaftGroupID, on node: Int) throws(SimulationFailure) {
         for core in nodes[node].alive?.cores ?? [] { try compare(group, core, node) }
     }
 
-    private func compare(_ group: GroupID, _ core: NodeCore, _ node: Int) throws(SimulationFailure) {
+    private func compare(_ group: RaftGroupID, _ core: NodeCore, _ node: Int) throws(SimulationFailure) {
         guard !isDeleted(group), let replica = core.replication.replica(group) else { return }
         if let shard = core.gateway.coordinators[group] { return try compare(shard, at: replica.applied, node) }
         if let shard = core.gateway.transactions[group] { return try compare(shard, at: replica.applied, node) }
@@ -40,7 +40,7 @@ extension SimulatedWorld {
     }
 
     /// Those on nodes that run.
-    func replicas(of group: GroupID) -> [Partition] {
+    func replicas(of group: RaftGroupID) -> [Partition] {
         nodes.compactMap { $0.alive?.cores.lazy.compactMap { $0.engine.partition(group) }.first }
     }
 }

@@ -27,7 +27,7 @@ extension SimulatedWorld {
         }
     }
 
-    private var unpublishedGroup: GroupID? {
+    private var unpublishedGroup: RaftGroupID? {
         for group in topics[0].partitions.map(\.group) {
             let leader = nodes.lazy.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.engine.partition(group) }.first(where: \.isPublishing)
             guard let leader, leader.publishedTo == leader.highWatermark else { return group }

@@ -50,7 +50,7 @@ extension SimulatedWorld {
         return TopicRecord(name: topic.name, id: KafkaUUID.random(using: &identity), partitions: topic.partitions, configs: configs)
     }
 
-    func awaitReplicas(of groups: [GroupID], _ problem: String, until isDone: (Partition) -> Bool) throws(SimulationFailure) {
+    func awaitReplicas(of groups: [RaftGroupID], _ problem: String, until isDone: (Partition) -> Bool) throws(SimulationFailure) {
         // Whoever the store has refused tries again within a minute.
         let end = queue.now + 120_000_000_000
         while let group = groups.first(where: { replicas(of: $0).count(where: isDone) < nodes.count }) {

@@ -17,14 +17,14 @@ final class TransactionHistory {
 
         init(name: String) { self.name = name }
 
-        func record(_ number: Int, in group: GroupID) -> String { "\(name).\(number).\(group)" }
+        func record(_ number: Int, in group: RaftGroupID) -> String { "\(name).\(number).\(group)" }
     }
 
     private(set) var loops: [Loop] = []
     private var commits: [Transaction: Bool] = [:]
     /// Their clients have asked for the commit, and have no answer yet.
     private var asked: Set<Transaction> = []
-    private var acknowledged: [GroupID: [(record: String, transaction: Transaction)]] = [:]
+    private var acknowledged: [RaftGroupID: [(record: String, transaction: Transaction)]] = [:]
 
     func addLoop() -> Loop {
         let loop = Loop(name: "loop-\(loops.count)")
@@ -37,7 +37,7 @@ final class TransactionHistory {
 
     func commitAsked(_ transaction: Transaction) { asked.insert(transaction) }
 
-    func acknowledged(_ records: [String], of transaction: Transaction, in group: GroupID) {
+    func acknowledged(_ records: [String], of transaction: Transaction, in group: RaftGroupID) {
         acknowledged[group, default: []] += records.map { ($0, transaction) }
     }
 
@@ -52,7 +52,7 @@ final class TransactionHistory {
     }
 
     /// What everybody reads in the end who reads a partition from its start, sorted.
-    func committedRecords(in group: GroupID) -> [String] {
+    func committedRecords(in group: RaftGroupID) -> [String] {
         let written = (acknowledged[group] ?? []).filter { commits[$0.transaction] ?? false }.map(\.record)
         return (written + loops.flatMap { loop in (0..<loop.end).map { loop.record($0, in: group) } }).sorted()
     }

@@ -3,7 +3,7 @@ import Raft
 import TransactionCoordinator
 
 /// A response to DescribeTransactions, with the coordinator's term and time of day.
-struct TransactionDescription: Sendable {
+struct ObservedTransaction: Sendable {
     var transaction: TransactionImage?
     var term: Term
     var time: WallTime
@@ -18,19 +18,19 @@ struct TransactionWatch {
     let name: String
     /// See ``OpenTransaction/number``.
     let number: UInt64
-    let participant: GroupID
+    let participant: RaftGroupID
     /// ``SimulatedWorld/wallJumps`` before the transaction began.
     let wallJumps: [Int64]
-    private var first: TransactionDescription?
+    private var first: ObservedTransaction?
     private var overdue: (term: Term, count: Int)?
 
-    init(name: String, number: UInt64, participant: GroupID, wallJumps: [Int64]) {
+    init(name: String, number: UInt64, participant: RaftGroupID, wallJumps: [Int64]) {
         (self.name, self.number, self.participant, self.wallJumps) = (name, number, participant, wallJumps)
     }
 
     /// The producer has not ended the transaction. It must be visible until it times out, and must time out on schedule.
     /// - Returns: whether it is still open.
-    mutating func checkOpen(_ description: TransactionDescription, _ world: SimulatedWorld) throws(SimulationFailure) -> Bool {
+    mutating func checkOpen(_ description: ObservedTransaction, _ world: SimulatedWorld) throws(SimulationFailure) -> Bool {
         guard let shown = description.transaction else { throw failure("is unknown to its coordinator") }
         guard shown.serial < number else { return false }
         // Releases that carry participants over give neither guarantee.
@@ -53,7 +53,7 @@ struct TransactionWatch {
     }
 
     /// The coordinator has acknowledged the commit, or has rejected it.
-    func checkEnded(_ description: TransactionDescription, isCommitted: Bool) throws(SimulationFailure) {
+    func checkEnded(_ description: ObservedTransaction, isCommitted: Bool) throws(SimulationFailure) {
         let told = isCommitted ? "acknowledged" : "rejected"
         guard let shown = description.transaction, shown.serial >= number else {
             throw failure("is still open, although its commit was \(told)")

@@ -12,7 +12,7 @@ protocol SimulatedClient: AnyObject {
     /// Who it is.
     var principal: Principal { get }
     /// The answer to a ``ClientRequest``.
-    func received(_ reply: Reply, _ world: SimulatedWorld)
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld)
     /// Its end of a connection, if it has one of that number.
     func link(_ connection: UInt64) -> ClientLink?
     /// The faults are over and the run ends: begins nothing new.
@@ -27,7 +27,9 @@ protocol SimulatedClient: AnyObject {
 
 extension SimulatedClient {
     var principal: Principal { .anonymous }
-    func received(_ reply: Reply, _ world: SimulatedWorld) { violated("a client that sends no such request gets no such answer") }
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
+        violated("a client that sends no such request gets no such answer")
+    }
     func link(_ connection: UInt64) -> ClientLink? { nil }
     var answers: Int { 0 }
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) {}

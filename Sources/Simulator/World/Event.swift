@@ -19,7 +19,7 @@ enum Event: Sendable {
     /// A client's request arrives.
     case request(ClientRequest, to: Int)
     /// An answer reaches a client.
-    case reply(Reply)
+    case reply(SimulatedResponse)
     /// A client's connection arrives at a node.
     case connect(Int, connection: UInt64, node: Int)
     /// It stands.

@@ -6,7 +6,7 @@ struct PartitionPlace: Sendable {
     var topic: String
     var topicID: KafkaUUID
     var partition: Int32
-    var group: GroupID
+    var group: RaftGroupID
     /// The topic's `max.message.bytes`.
     var messageBytesMax: Int
 }

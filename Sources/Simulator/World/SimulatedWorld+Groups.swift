@@ -27,7 +27,7 @@ extension SimulatedWorld {
             for member in 0..<traffic.members {
                 let instance = drawChance(traffic.staticChance) ? "static-\(number)-\(member)" : nil
                 add {
-                    GroupMember(
+                    SimulatedMember(
                         index: $0, name: name, instance: instance, history: history, traffic: traffic, nodes: nodes, random: $1)
                 }
             }
@@ -84,7 +84,7 @@ extension SimulatedWorld {
 
     private func unsettled() -> SimulationFailure? {
         for (name, _) in groupHistories.sorted(by: { $0.key < $1.key }) {
-            let living = clients.compactMap { $0 as? GroupMember }.filter { $0.history.name == name }.compactMap(\.livingID).sorted()
+            let living = clients.compactMap { $0 as? SimulatedMember }.filter { $0.history.name == name }.compactMap(\.livingID).sorted()
             // Who holds the group's shard; one that does not know where shards are is no exception.
             for node in nodes where shards(as: node)?.replicas.contains(node.configuration.id) ?? true {
                 guard let shard = shard(of: name, on: node) else {
@@ -114,7 +114,7 @@ extension SimulatedWorld {
     }
 
     /// The coordinator of a transactional id; nil: there is none yet.
-    func transactionShard(of name: String) -> GroupID? {
+    func transactionShard(of name: String) -> RaftGroupID? {
         nodes.lazy.compactMap { $0.alive?.cores.lazy.compactMap { $0.gateway.controller?.image.transactionShards }.first }.first?.group(
             for: name)
     }

@@ -14,10 +14,10 @@ extension SimulatedWorld {
         let leaders = alive.node.gateway.leaders
         let node = nodes[index].configuration.id
         let shared = alive.node.gateway
-        @Sendable func answer(_ outcome: Reply.Outcome) {
+        @Sendable func answer(_ outcome: SimulatedResponse.Outcome) {
             // Without power nothing leaves.
             guard environment.crashReason == nil, !environment.simulatedDisk.isDead else { return }
-            let reply = Reply(client: request.client, number: request.number, from: index, outcome: outcome)
+            let reply = SimulatedResponse(client: request.client, number: request.number, from: index, outcome: outcome)
             queue.post(after: network.clientDelay(), .reply(reply))
         }
         shared.inboxes[shared.owner(of: request.group)].post { core in
@@ -44,7 +44,7 @@ extension SimulatedWorld {
 
 extension LeaderTable {
     /// This node, if it serves the readers of a partition that nobody can lead.
-    fileprivate func caretaker(of group: GroupID, on node: NodeID) -> Leader? {
+    fileprivate func caretaker(of group: RaftGroupID, on node: NodeID) -> Leader? {
         caretaken(group).map { Leader(node: node, term: $0) }
     }
 }

@@ -7,12 +7,12 @@ import KafkaProtocol
 extension SimulatedWorld {
     /// The topics as they will be made: all in one decision, so that their groups' numbers are known.
     static func topics(_ profile: Profile, on nodes: [NodeID], using identity: inout SeededRandom) -> [TopicRecord] {
-        var next = GroupID.firstPartition.rawValue
+        var next = RaftGroupID.firstPartition.rawValue
         let counts = [profile.partitions] + profile.traffic.moreTopics
         return counts.enumerated().map { number, count in
             let partitions = (0..<count).map { index in
                 let turned = nodes[(index % nodes.count)...] + nodes[..<(index % nodes.count)]
-                return PartitionRecord(group: GroupID(next + UInt64(index)), replicas: Array(turned))
+                return PartitionRecord(group: RaftGroupID(next + UInt64(index)), replicas: Array(turned))
             }
             next += UInt64(count)
             // Clocks are set back here, and clients know nothing of it.
@@ -33,10 +33,10 @@ extension SimulatedWorld {
     static func compactedTopic(
         _ profile: Profile, after topics: [TopicRecord], on nodes: [NodeID], using chance: inout SeededRandom
     ) -> TopicRecord {
-        let last = topics.flatMap(\.partitions).map(\.group.rawValue).max() ?? GroupID.firstPartition.rawValue
+        let last = topics.flatMap(\.partitions).map(\.group.rawValue).max() ?? RaftGroupID.firstPartition.rawValue
         var topic = TopicRecord(
             name: "compacted", id: KafkaUUID.random(using: &chance),
-            partitions: [PartitionRecord(group: GroupID(last + 1), replicas: nodes)],
+            partitions: [PartitionRecord(group: RaftGroupID(last + 1), replicas: nodes)],
             configs: [
                 "cleanup.policy": "compact", "segment.bytes": "\([500, 3000].randomElement(using: &chance) ?? 500)",
                 "min.cleanable.dirty.ratio": chance.chance(0.5) ? "0.01" : "0.5", "delete.retention.ms": "\(profile.traffic.tombstones)",
@@ -56,7 +56,7 @@ extension SimulatedWorld {
         let first = last.partitions[0].group.rawValue + 1
         var topic = TopicRecord(
             name: "transactional", id: KafkaUUID.random(using: &chance),
-            partitions: (0..<2).map { PartitionRecord(group: GroupID(first + $0), replicas: nodes) },
+            partitions: (0..<2).map { PartitionRecord(group: RaftGroupID(first + $0), replicas: nodes) },
             configs: [
                 "segment.bytes": "\([500, 3000, 1 << 20].randomElement(using: &chance) ?? 500)",
                 "message.timestamp.after.max.ms": "\(Int64.max)",

@@ -19,10 +19,10 @@ final class SimulatedWorld {
     /// When each client's next step is due.
     private var wakes: [Int64] = []
     private(set) var failure: SimulationFailure?
-    private var models: [GroupID: PartitionModel] = [:]
+    private var models: [RaftGroupID: PartitionModel] = [:]
     /// By name of the group.
     var groupHistories: [String: GroupHistory] = [:]
-    private var logs: [GroupID: CommittedLog] = [:]
+    private var logs: [RaftGroupID: CommittedLog] = [:]
     private var random: SeededRandom
     var faultRandom: SeededRandom
     var isCalm: Bool { queue.isCalm }
@@ -36,7 +36,7 @@ final class SimulatedWorld {
     /// When a node's clock last jumped.
     var clockJumpedAt: Int64 = -1
     /// The partitions' groups, once the topics are there.
-    private(set) var groups: [GroupID] = []
+    private(set) var groups: [RaftGroupID] = []
     let topics: [TopicRecord]
     /// Of one partition. What is known of the other topics' records does not hold for it.
     let compacted: TopicRecord
@@ -148,14 +148,14 @@ final class SimulatedWorld {
 
     // MARK: - For its parts
 
-    func model(_ group: GroupID) -> PartitionModel {
+    func model(_ group: RaftGroupID) -> PartitionModel {
         if let known = models[group] { return known }
         let model = PartitionModel(name: "\(group)", retains: profile.retentionBytes == nil)
         models[group] = model
         return model
     }
 
-    func committed(_ group: GroupID) -> CommittedLog {
+    func committed(_ group: RaftGroupID) -> CommittedLog {
         if let known = logs[group] { return known }
         let log = CommittedLog(group)
         logs[group] = log
@@ -164,7 +164,7 @@ final class SimulatedWorld {
 
     /// Whether the end of a partition is committed. A node that starts from metadata of before makes it anew and empty, until it has replayed its end:
     /// that no longer follows from what the group was.
-    func isDeleted(_ group: GroupID) -> Bool {
+    func isDeleted(_ group: RaftGroupID) -> Bool {
         group != .metadata && committed(.metadata).deletedGroups.contains(group) && mutant != .deletedPartitionChecked
     }
 

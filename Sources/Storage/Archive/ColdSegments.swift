@@ -6,7 +6,7 @@ import RecordLog
 /// What readers of this core's partitions use of the archive: copies of whole segments on the node's disk, one for all who read the same place.
 public final class ColdSegments {
     private struct Key: Hashable {
-        var group: GroupID
+        var group: RaftGroupID
         var segment: ArchivedSegment
     }
 
@@ -101,7 +101,7 @@ public final class ColdSegments {
         sendFor(segment, of: partition)
     }
 
-    func dropCopies(where isObsolete: (GroupID, ArchivedSegment) -> Bool) {
+    func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
         for (key, copy) in copies where isObsolete(key.group, key.segment) {
             copies[key] = nil
             byteCount -= copy.segment.segment.size

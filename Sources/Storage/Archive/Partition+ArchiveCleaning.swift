@@ -52,7 +52,7 @@ extension Partition {
     }
 
     /// Its steps are taken by ``archive(in:done:)``, whenever no new records are to be sent.
-    public func beginCleaningArchive(at now: WallTime, _ means: CleaningMeans) {
+    public func beginCleaningArchive(at now: WallTime, _ means: CompactionBudget) {
         guard let compaction = settings.compaction, let epoch = leadership?.epoch else { return }
         var rules = cleaningRules(compaction, aborted: image.transactions.aborted, at: now, means)
         rules.segmentBytes = Int64(limits.archive.objectBytesMax)

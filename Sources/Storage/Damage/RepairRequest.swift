@@ -24,5 +24,5 @@ public enum RepairResponse: Equatable, Sendable {
 /// How a core reaches the other replicas.
 public protocol RepairPeers: AnyObject {
     /// - Parameter done: called once, on this core and after this call has returned.
-    func send(_ request: RepairRequest, of group: GroupID, to node: NodeID, done: @escaping (RepairResponse) -> Void)
+    func send(_ request: RepairRequest, of group: RaftGroupID, to node: NodeID, done: @escaping (RepairResponse) -> Void)
 }

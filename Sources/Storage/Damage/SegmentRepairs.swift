@@ -6,7 +6,7 @@ public final class SegmentRepairs {
     private let environment: any NodeEnvironment
     private let core: Int
     private let peers: any RepairPeers
-    private var repairs: [GroupID: PartitionRepair] = [:]
+    private var repairs: [RaftGroupID: PartitionRepair] = [:]
     private var hasChanged = false
     private var next: Instant?
 
@@ -17,7 +17,7 @@ public final class SegmentRepairs {
     /// What is damaged now; nil if nothing is.
     public private(set) var problem: NodeProblem?
     /// Called after a repair, which is durable only with the partition's next checkpoint.
-    public var repaired: (GroupID) -> Void = { _ in }
+    public var repaired: (RaftGroupID) -> Void = { _ in }
 
     /// Probes that run at a time. Others wait. Only one rewrite runs at a time.
     private static let probesMax = 8

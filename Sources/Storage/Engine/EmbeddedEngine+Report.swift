@@ -2,7 +2,7 @@ public import Environment
 
 /// What a core tells of a partition that has a replica on it, for metrics.
 public struct PartitionReport: Sendable {
-    public var group: GroupID
+    public var group: RaftGroupID
     public var logStart: Int64
     /// The end of what is committed, as far as this replica has heard: exact where it leads.
     public var logEnd: Int64
@@ -23,7 +23,7 @@ extension EmbeddedEngine {
     public var report: [PartitionReport] { partitions.values.map(\.report) }
 
     /// One, if it has a replica here.
-    public func report(_ group: GroupID) -> PartitionReport? { partitions[group]?.report }
+    public func report(_ group: RaftGroupID) -> PartitionReport? { partitions[group]?.report }
 }
 
 extension Partition {

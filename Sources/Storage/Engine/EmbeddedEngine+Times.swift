@@ -23,7 +23,7 @@ extension EmbeddedEngine {
     ///
     /// - Parameter searchesMax: how many may be looked for in files. The others are told by the index alone: not exactly.
     /// - Returns: one for each place.
-    public func times(of places: some Sequence<RecordPlace>, searchesMax: Int) -> [RecordTimeLookup] {
+    public func times(of places: some Sequence<PartitionOffset>, searchesMax: Int) -> [RecordTimeLookup] {
         var searches = 0
         return places.map { place in
             guard let partition = partitions[place.group] else { return .known(nil) }

@@ -5,7 +5,7 @@ import Replication
 
 /// The built-in engine: every partition a Raft group with its log on this node's disk. One instance per core.
 public final class EmbeddedEngine: StorageEngine {
-    private(set) var partitions: [GroupID: Partition] = [:]
+    private(set) var partitions: [RaftGroupID: Partition] = [:]
 
     /// What of the archive is on this node's disk for readers.
     public let cold = ColdSegments()
@@ -14,7 +14,7 @@ public final class EmbeddedEngine: StorageEngine {
 
     public var count: Int { partitions.count }
 
-    public func partition(_ group: GroupID) -> Partition? { partitions[group] }
+    public func partition(_ group: RaftGroupID) -> Partition? { partitions[group] }
 
     public func insert(_ partition: Partition) {
         partition.cold = cold
@@ -22,7 +22,7 @@ public final class EmbeddedEngine: StorageEngine {
     }
 
     /// Forgets it here; the replication core removes its group and its files.
-    public func remove(_ group: GroupID) { partitions[group] = nil }
+    public func remove(_ group: RaftGroupID) { partitions[group] = nil }
 
     /// In order of group.
     public var all: [Partition] { partitions.sorted { $0.key < $1.key }.map(\.value) }
@@ -43,43 +43,43 @@ public final class EmbeddedEngine: StorageEngine {
 
     // MARK: - StorageEngine
 
-    public func append(_ batch: AppendBatch, to group: GroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
+    public func append(_ batch: AppendBatch, to group: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.append(batch, done: done)
     }
 
-    public func endTransaction(_ end: TransactionEnd, in group: GroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
+    public func endTransaction(_ end: TransactionEnd, in group: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.endTransaction(end, done: done)
     }
 
-    public func hasOpenTransaction(of producer: Int64, in group: GroupID, done: @escaping (Bool?) -> Void) {
+    public func hasOpenTransaction(of producer: Int64, in group: RaftGroupID, done: @escaping (Bool?) -> Void) {
         guard let partition = partitions[group] else { return done(nil) }
         partition.hasOpenTransaction(of: producer, done: done)
     }
 
-    public func read(_ request: ReadRequest, from group: GroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
+    public func read(_ request: ReadRequest, from group: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.read(request, done: done)
     }
 
-    public func offset(_ query: OffsetQuery, in group: GroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
+    public func offset(_ query: OffsetQuery, in group: RaftGroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.offset(query, done: done)
     }
 
-    public func deleteRecords(before offset: Int64, in group: GroupID, done: @escaping (Result<Int64, StorageError>) -> Void) {
+    public func deleteRecords(before offset: Int64, in group: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.deleteRecords(before: offset, done: done)
     }
 
-    public func producers(in group: GroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void) {
+    public func producers(in group: RaftGroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         done(partition.producerSummaries())
     }
 
     public func wait(
-        forDataAt offset: Int64, in group: GroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
+        forDataAt offset: Int64, in group: RaftGroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64? {
         guard let partition = partitions[group], partition.servesReaders || mayFollow,
             partition.end(committedOnly) <= offset || partition.awaitsArchive(at: offset)
@@ -87,11 +87,11 @@ public final class EmbeddedEngine: StorageEngine {
         return partition.waiters.add(offset: offset, committedOnly: committedOnly, notify: notify)
     }
 
-    public func cancelWait(_ registration: UInt64, in group: GroupID) {
+    public func cancelWait(_ registration: UInt64, in group: RaftGroupID) {
         partitions[group]?.waiters.remove(registration)
     }
 
-    public func usage(of group: GroupID) -> PartitionUsage? {
+    public func usage(of group: RaftGroupID) -> PartitionUsage? {
         guard let partition = partitions[group] else { return nil }
         return PartitionUsage(
             bytes: partition.log.byteCount, logStart: partition.logStart, highWatermark: partition.highWatermark,

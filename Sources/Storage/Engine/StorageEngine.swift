@@ -7,30 +7,30 @@ public import NIOCore
 /// Every answer comes through `done`, on this core, now or later, exactly once.
 public protocol StorageEngine: AnyObject {
     /// Appends one validated batch. Answers when it is committed (on disk at a quorum), unless it fails before.
-    func append(_ batch: AppendBatch, to partition: GroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
+    func append(_ batch: AppendBatch, to partition: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
     /// Writes the marker that ends a transaction, once however often it is told. Answers when it is committed.
-    func endTransaction(_ end: TransactionEnd, in partition: GroupID, done: @escaping (Result<Void, StorageError>) -> Void)
+    func endTransaction(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void)
     /// Whether a producer has records there of a transaction without an outcome; nil: whoever leads the partition now is to be asked.
-    func hasOpenTransaction(of producer: Int64, in partition: GroupID, done: @escaping (Bool?) -> Void)
+    func hasOpenTransaction(of producer: Int64, in partition: RaftGroupID, done: @escaping (Bool?) -> Void)
     /// Reads whole batches.
-    func read(_ request: ReadRequest, from partition: GroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void)
+    func read(_ request: ReadRequest, from partition: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void)
     /// Looks up one offset.
-    func offset(_ query: OffsetQuery, in partition: GroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void)
+    func offset(_ query: OffsetQuery, in partition: RaftGroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void)
     /// Moves the log start up to `offset`; -1 means the high watermark. Answers with the new log start once it is committed.
-    func deleteRecords(before offset: Int64, in partition: GroupID, done: @escaping (Result<Int64, StorageError>) -> Void)
+    func deleteRecords(before offset: Int64, in partition: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void)
     /// The idempotent producers that the partition knows, in order of id.
-    func producers(in partition: GroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void)
+    func producers(in partition: RaftGroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void)
     /// Calls `notify` (any core) once, as soon as committed data at or beyond `offset` exists or the partition's fate changes.
     /// - Parameters:
     ///   - mayFollow: see ``ReadRequest/mayFollow``.
     ///   - committedOnly: see ``ReadRequest/committedOnly``.
     /// - Returns: a registration for ``cancelWait(_:in:)``; nil if that is so already.
     func wait(
-        forDataAt offset: Int64, in partition: GroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
+        forDataAt offset: Int64, in partition: RaftGroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64?
-    func cancelWait(_ registration: UInt64, in partition: GroupID)
+    func cancelWait(_ registration: UInt64, in partition: RaftGroupID)
     /// Bytes on disk and offsets, for log directories and metrics; nil if the partition is not here.
-    func usage(of partition: GroupID) -> PartitionUsage?
+    func usage(of partition: RaftGroupID) -> PartitionUsage?
 }
 
 /// A validated batch (magic 2), a slice that nobody else writes to: base offset and leader epoch are patched in place.

@@ -62,7 +62,7 @@ public struct CompactionReport: Hashable, Sendable {
 }
 
 /// What a cleaning may use of the node.
-public struct CleaningMeans: Sendable {
+public struct CompactionBudget: Sendable {
     /// For the table of keys (`log.cleaner.dedupe.buffer.size`).
     public var keyBytesMax: Int
     /// Bytes that stay free on the disk.
@@ -99,7 +99,7 @@ extension Partition {
     }
 
     func cleaningRules(
-        _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime, _ means: CleaningMeans
+        _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime, _ means: CompactionBudget
     ) -> CleaningRules {
         var rules = CleaningRules(
             now: now.milliseconds, tombstoneMilliseconds: compaction.tombstones,
@@ -111,7 +111,7 @@ extension Partition {
 
     /// Cleans on a lane of its own.
     /// - Parameter done: called on this core when that has ended, however it did. The log has files to remove then.
-    public func clean(at now: WallTime, _ means: CleaningMeans, done: @escaping () -> Void) {
+    public func clean(at now: WallTime, _ means: CompactionBudget, done: @escaping () -> Void) {
         guard let dirt = dirt(at: now) else { return done() }
         // The aborted transactions get as much memory as the keys. With more of them, the next compaction continues where this one ends.
         let countMax = max(1, means.keyBytesMax / 128)

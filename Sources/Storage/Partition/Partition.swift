@@ -10,7 +10,7 @@ public import Replication
 /// Appending: decide on the state as it will be (``PartitionLeadership``), give offsets, propose the batch itself as the entry; answer when
 /// ``replay(_:at:)`` gets it back committed. Reading sees only committed batches, so no reader ever sees one that is taken back.
 public final class Partition {
-    public let group: GroupID
+    public let group: RaftGroupID
     let environment: any NodeEnvironment
     let limits: Limits
     let mutant: Mutant?
@@ -44,7 +44,7 @@ public final class Partition {
 
     /// - Parameter opened: the log as found on disk, or made new, with the owner's part of its manifest.
     public init(
-        group: GroupID, log: PartitionLog, image: PartitionImage, directory: String, settings: PartitionSettings,
+        group: RaftGroupID, log: PartitionLog, image: PartitionImage, directory: String, settings: PartitionSettings,
         environment: any NodeEnvironment, limits: Limits, mutant: Mutant? = nil
     ) {
         self.group = group

@@ -21,11 +21,11 @@ public struct TransactionImage: Equatable, Sendable {
     /// How many outcomes were decided under the id. By it a participant knows one that it has written.
     public internal(set) var serial: UInt64 = 0
     /// The Raft groups of the partitions with records of the transaction, and of the coordinators with its offsets. None once it has ended.
-    public internal(set) var participants: Set<GroupID> = []
+    public internal(set) var participants: Set<RaftGroupID> = []
     /// Who took part in the last transaction, and takes part in the next one as soon as it asks to, without a record of it: its producer need not wait for a commit,
     /// nor until everybody has written the last outcome. Empty if that cannot be told from the next transaction, since its producer keeps its epoch.
     /// Also empty if the last transaction ended at feature level 10 or later.
-    public internal(set) var carried: Set<GroupID> = []
+    public internal(set) var carried: Set<RaftGroupID> = []
     /// Under whom they write the outcome, while it is written.
     public internal(set) var endedAs: ProducerIdentity?
     /// When the transaction began, or the last one had.

@@ -17,11 +17,11 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
         /// The id has a producer that has begun nothing.
         case initialized(ProducerIdentity, former: ProducerIdentity?, timeoutMilliseconds: Int32)
         /// These Raft groups take part. The first ones begin the transaction.
-        case joined([GroupID])
+        case joined([RaftGroupID])
         /// The outcome is decided. Participants write it under `endedAs`; its producer goes on as `producer`.
         /// - participants: with those that were carried over from the transaction before; nil at feature levels that do not carry over.
         case ending(
-            commits: Bool, endedAs: ProducerIdentity, producer: ProducerIdentity, former: ProducerIdentity?, participants: [GroupID]?)
+            commits: Bool, endedAs: ProducerIdentity, producer: ProducerIdentity, former: ProducerIdentity?, participants: [RaftGroupID]?)
         /// All participants have written it.
         case ended
         /// The id was not used for long.
@@ -112,8 +112,8 @@ extension EntryReader {
     mutating func producer() throws(EntryCodingError) -> ProducerIdentity { ProducerIdentity(id: try int(), epoch: try int()) }
     mutating func optionalProducer() throws(EntryCodingError) -> ProducerIdentity? { try flag() ? try producer() : nil }
 
-    mutating func groups() throws(EntryCodingError) -> [GroupID] {
-        try list { (reader: inout EntryReader) throws(EntryCodingError) in GroupID(try reader.int()) }
+    mutating func groups() throws(EntryCodingError) -> [RaftGroupID] {
+        try list { (reader: inout EntryReader) throws(EntryCodingError) in RaftGroupID(try reader.int()) }
     }
 
     /// Reads the version of what follows.

@@ -58,7 +58,7 @@ public struct TransactionsImage: CoordinatorImage, Equatable {
 }
 
 extension TransactionImage {
-    fileprivate mutating func join(_ groups: [GroupID], at time: WallTime) {
+    fileprivate mutating func join(_ groups: [RaftGroupID], at time: WallTime) {
         guard endedAs == nil else { return }
         if phase != .ongoing {
             phase = .ongoing
@@ -69,7 +69,8 @@ extension TransactionImage {
     }
 
     fileprivate mutating func decide(
-        commits: Bool, _ endedAs: ProducerIdentity, _ producer: ProducerIdentity, _ former: ProducerIdentity?, _ participants: [GroupID]?,
+        commits: Bool, _ endedAs: ProducerIdentity, _ producer: ProducerIdentity, _ former: ProducerIdentity?,
+        _ participants: [RaftGroupID]?,
         at time: WallTime
     ) {
         guard self.endedAs == nil else { return }

@@ -83,7 +83,7 @@ extension Transactions {
 
     /// Participants have written an outcome, or are gone with their topic.
     public func written(
-        _ name: String, _ serial: UInt64, by participants: some Sequence<GroupID>, _ decision: inout Decision<TransactionRecord>
+        _ name: String, _ serial: UInt64, by participants: some Sequence<RaftGroupID>, _ decision: inout Decision<TransactionRecord>
     ) {
         guard image.transactions[name]?.serial == serial else { return }
         open[name]?.unwritten.subtract(participants)

@@ -7,7 +7,7 @@ public struct OpenTransaction: Equatable, Sendable {
     /// Which under its transactional id, from 1 on: that of the outcome that it will have.
     public var number: UInt64
     /// Who takes part in it; nobody: it has not begun.
-    public var participants: Set<GroupID>
+    public var participants: Set<RaftGroupID>
 }
 
 /// A producer's transaction, or why there is none.
@@ -17,7 +17,7 @@ extension Transactions {
     /// AddPartitionsToTxn, AddOffsetsToTxn, and the first records or offsets of newer clients (KIP-890): these Raft groups take part in the transaction, which
     /// begins with the first.
     public func join(
-        _ name: String, _ producer: ProducerIdentity, _ participants: Set<GroupID>, reply: @escaping Reply<TransactionAnswer>,
+        _ name: String, _ producer: ProducerIdentity, _ participants: Set<RaftGroupID>, reply: @escaping Reply<TransactionAnswer>,
         _ decision: inout Decision<TransactionRecord>
     ) {
         let known: TransactionImage
@@ -70,7 +70,7 @@ extension Transactions {
     }
 
     /// Of the transaction that has no outcome yet.
-    func participants(of name: String, _ known: TransactionImage) -> Set<GroupID> {
+    func participants(of name: String, _ known: TransactionImage) -> Set<RaftGroupID> {
         (known.phase == .ongoing ? known.participants : []).union(next[name]?.participants ?? [])
     }
 

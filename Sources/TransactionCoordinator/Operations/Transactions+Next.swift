@@ -4,7 +4,7 @@ import KafkaProtocol
 
 /// The next transaction of a producer as only the leader knows it: those who were carried over take part in it without a record.
 struct NextTransaction {
-    var participants: Set<GroupID>
+    var participants: Set<RaftGroupID>
     var startedAt: WallTime
     /// False: the node that led before may have let it begin, or not. Whoever was carried over is taken for a participant until that is known.
     var isSure = true
@@ -16,7 +16,7 @@ public struct DoubtfulTransaction: Equatable, Sendable {
     /// See ``OpenTransaction/number``.
     public var number: UInt64
     public var producerID: Int64
-    public var participants: [GroupID]
+    public var participants: [RaftGroupID]
 }
 
 /// What has to wait until everybody has written the outcome of the last transaction.
@@ -87,7 +87,7 @@ extension Transactions {
 
     /// A participant has answered what was asked of a ``DoubtfulTransaction``.
     public func learned(
-        _ doubtful: DoubtfulTransaction, isOpen: Bool, in participant: GroupID, _ decision: inout Decision<TransactionRecord>
+        _ doubtful: DoubtfulTransaction, isOpen: Bool, in participant: RaftGroupID, _ decision: inout Decision<TransactionRecord>
     ) {
         let name = doubtful.name
         guard let known = image.transactions[name], known.serial + 1 == doubtful.number, let open = next[name], !open.isSure,

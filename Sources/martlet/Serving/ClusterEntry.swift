@@ -12,7 +12,7 @@ struct ClusterEntry {
     /// The way to the other nodes; nil for a node that has nothing to do with any.
     let mesh: PeerMesh?
     let cluster: ClusterIdentity
-    private let desk: PeerDesk?
+    private let desk: PeerEventRouter?
     /// Of the certificates; nil if nodes speak in plaintext.
     let watcher: TLSWatcher?
 
@@ -46,7 +46,7 @@ struct ClusterEntry {
         configuration.features = PeerFeatures(known: options.node.features)
         let watcher = try options.peerTLS.map { try secure(&configuration, $0, environment) }
         let mesh = PeerMesh(configuration, log: { level, message in environment.log(level, message) })
-        let desk = PeerDesk(Founding(own: own, peers: peers.map(\.node)))
+        let desk = PeerEventRouter(Founding(own: own, peers: peers.map(\.node)))
         try await mesh.start(as: PeerIntroduction(voter: own, cluster: known?.number ?? 0, founders: known?.founders ?? []), events: desk)
         if let known {
             if known.founders == [own] { try await confirm(options, peers.map(\.node), desk) }
@@ -65,7 +65,7 @@ struct ClusterEntry {
 
     /// Whoever founded a cluster alone may be a majority by itself: if its disk came here from elsewhere, only the others can tell. Clients would be served
     /// by two clusters.
-    private static func confirm(_ options: ServeOptions, _ others: [NodeID], _ desk: PeerDesk) async throws {
+    private static func confirm(_ options: ServeOptions, _ others: [NodeID], _ desk: PeerEventRouter) async throws {
         let deadline = ContinuousClock.now + lookMax
         while !desk.hasTried(others), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
         let strangers = desk.strangers
@@ -91,7 +91,7 @@ struct ClusterEntry {
         return watcher
     }
 
-    private static func found(_ desk: PeerDesk, number: UInt64, _ logger: Logger) async throws -> ClusterIdentity {
+    private static func found(_ desk: PeerEventRouter, number: UInt64, _ logger: Logger) async throws -> ClusterIdentity {
         var waited = 0
         while true {
             if let cluster = desk.outcome(number: number) { return cluster }

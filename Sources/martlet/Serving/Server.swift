@@ -73,7 +73,7 @@ struct Server {
         configuration.settings.merge(options.describedSettings) { own, _ in own }
         configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / 2)
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
-        let doors = try ClientDoors(options, cores: cores, environment: environment)
+        let doors = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = doors.addresses.map(\.endpoint) + (try options.peerEndpoints())
         if configuration.settings["log.dirs"] == nil {
             configuration.settings["log.dirs"] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
@@ -95,7 +95,7 @@ struct Server {
             updates.append(Task { await keys.run(areRead: areRead) })
         }
         if entry.mesh != nil { updates.append(Task { await surveyForRecovery(node) }) }
-        let door: @Sendable (Int) -> CoreDoor = { core in
+        let door: @Sendable (Int) -> CoreConnections = { core in
             guard let body = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
             return body.gateway.door
         }

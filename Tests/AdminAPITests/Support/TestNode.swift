@@ -11,7 +11,7 @@ import Platform
 
 /// A whole node on this machine, asked without HTTP.
 final class TestNode: Sendable {
-    let desk: AdminDesk
+    let desk: AdminRouter
     let logLevel = LogThreshold(.info)
     private let cores = EventLoopCores(count: 2)
     private let directory: String
@@ -23,7 +23,7 @@ final class TestNode: Sendable {
         var configuration = AdminServer.Configuration(
             host: "127.0.0.1", port: 0, version: "1.2.3", logLevel: logLevel, reported: MetricRegistry())
         configuration.access = access
-        desk = AdminDesk(configuration, loop: MultiThreadedEventLoopGroup.singleton.next())
+        desk = AdminRouter(configuration, loop: MultiThreadedEventLoopGroup.singleton.next())
     }
 
     func open() async throws {

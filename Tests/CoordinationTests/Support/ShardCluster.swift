@@ -11,18 +11,18 @@ import Synchronization
 final class ShardCluster {
     typealias Shard = CoordinatorShard<Registers>
 
-    static let group = GroupID(1)
+    static let group = RaftGroupID(1)
 
     final class Node {
         let id: NodeID
         let world: NodeWorld
         var core: ReplicationCore
         var shard: Shard
-        var journaled = NewsOfJournal()
+        var journaled = RecordingJournalListener()
         /// Whether its disk and its network work.
         var isCut = false
 
-        init(id: NodeID, world: NodeWorld, core: ReplicationCore, shard: Shard, journaled: NewsOfJournal) {
+        init(id: NodeID, world: NodeWorld, core: ReplicationCore, shard: Shard, journaled: RecordingJournalListener) {
             self.id = id
             self.world = world
             self.core = core
@@ -49,7 +49,7 @@ final class ShardCluster {
     }
 
     private func start(_ voter: VoterID, _ world: NodeWorld) throws -> Node {
-        let news = NewsOfJournal()
+        let news = RecordingJournalListener()
         let opened = try Journal.open(
             disk: world.simulatedDisk, lane: world.lane, limits: limits.journal, random: SeededRandom(seed: 5), client: news)
         let core = ReplicationCore(
@@ -194,11 +194,11 @@ final class HeldLane: Lane {
     }
 }
 
-final class NewsOfJournal: JournalClient {
+final class RecordingJournalListener: JournalClient {
     private let batches = Mutex<[UInt64]>([])
 
     func journaled(core: Int, batches: [UInt64]) { self.batches.withLock { $0 += batches } }
-    func checkpointWanted(_ groups: [GroupID]) {}
+    func checkpointWanted(_ groups: [RaftGroupID]) {}
     func journalFailed(_ reason: String) { violated(reason) }
 
     func take() -> [UInt64] {

@@ -77,7 +77,7 @@ import Testing
         ]
         let fixture = GatewayFixture(partitions: 1, authorization: Authorizer.Settings()) {
             $0.replay(.addRules(rules))
-            $0.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigChange(name: "group.reset.operation", value: needed)]))
+            $0.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: "group.reset.operation", value: needed)]))
         }
         func commit(generation: Int32) throws -> ErrorCode? {
             let request = OffsetCommitRequest.with {

@@ -64,7 +64,8 @@ import Testing
     /// The nodes that lead anything, as a node sees it; nil while a Raft group has no leader.
     private func leaders(seenBy id: Int32) throws -> Set<Int32>? {
         let image = try node(id).gateway.metadata.current
-        let groups = [GroupID.metadata] + image.coordinators.flatMap(\.groups) + image.topics.values.flatMap { $0.partitions.map(\.group) }
+        let groups =
+            [RaftGroupID.metadata] + image.coordinators.flatMap(\.groups) + image.topics.values.flatMap { $0.partitions.map(\.group) }
         let leaders = try node(id).gateway.leaders.leaders(of: groups).compactMap { $0?.node.rawValue }
         return leaders.count == groups.count ? Set(leaders) : nil
     }

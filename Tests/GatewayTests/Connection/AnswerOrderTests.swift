@@ -6,7 +6,7 @@ import Testing
 @Suite struct AnswerOrderTests {
     @Test func answersLeaveInRequestOrderWhateverFinishesFirst() {
         Seeds.each(60) { random, note in
-            let fixture = DoorFixture()
+            let fixture = ConnectionsFixture()
             let (connection, output) = fixture.connect()
             let count = Int32.random(in: 1...60, using: &random)
             connection.received(Frames.stream((0..<count).map { Frames.request($0) }), at: .origin)
@@ -23,7 +23,7 @@ import Testing
     }
 
     @Test func anAnswerWaitsForThoseBeforeIt() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
         fixture.server.requests[1].respond(frame: Frames.answer(2))
@@ -35,7 +35,7 @@ import Testing
     }
 
     @Test func aRequestWithoutAnAnswerHoldsNobodyUp() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream((0..<5).map { Frames.request($0) }), at: .origin)
         let requests = fixture.server.requests
@@ -52,7 +52,7 @@ import Testing
     }
 
     @Test func aTicketFindsItsRequestFromAfarUntilTheConnectionIsGone() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
         let tickets = fixture.server.requests.map(\.ticket)
@@ -66,7 +66,7 @@ import Testing
     }
 
     @Test func manySmallAnswersAreOneWriteAndOneFlush() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         fixture.server.onServe = { $0.respond(frame: Frames.answer($0.correlationID, bytes: 20)) }
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream((0..<100).map { Frames.request($0) }), at: .origin)
@@ -78,7 +78,7 @@ import Testing
     }
 
     @Test func largeAndSmallAnswersKeepTheirOrder() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         fixture.server.onServe = { $0.respond(frame: Frames.answer($0.correlationID, bytes: $0.correlationID % 3 == 0 ? 100_000 : 10)) }
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream((0..<50).map { Frames.request($0) }), at: .origin)
@@ -87,7 +87,7 @@ import Testing
     }
 
     @Test func countersCountWhatPassed() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         fixture.server.onServe = { $0.respond(frame: Frames.answer($0.correlationID)) }
         let (connection, output) = fixture.connect()
         let stream = Frames.stream((0..<10).map { Frames.request($0) })

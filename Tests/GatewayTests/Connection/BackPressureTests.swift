@@ -16,7 +16,7 @@ import Testing
     }
 
     @Test func readingStopsAtTheLimitOfRequestsAndResumesAtHalf() {
-        let fixture = DoorFixture(limits { $0.requestsInFlightMax = 8 })
+        let fixture = ConnectionsFixture(limits { $0.requestsInFlightMax = 8 })
         let (connection, output) = fixture.connect()
         connection.received(stream(0..<20), at: .origin)
         #expect(fixture.server.requests.count == 8)
@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test func readingStopsAtTheLimitOfRequestBytes() {
-        let fixture = DoorFixture(limits { $0.requestBytesInFlightMax = 1000 })
+        let fixture = ConnectionsFixture(limits { $0.requestBytesInFlightMax = 1000 })
         let (connection, output) = fixture.connect()
         connection.received(stream(0..<20, bodyBytes: 300), at: .origin)
         #expect(fixture.server.requests.count == 4)
@@ -53,7 +53,7 @@ import Testing
     }
 
     @Test func aRequestAboveTheLimitOfBytesIsStillServedAlone() {
-        let fixture = DoorFixture(
+        let fixture = ConnectionsFixture(
             limits {
                 $0.requestBytesInFlightMax = 10; $0.nodeRequestBytesInFlightMax = 10
             })
@@ -68,7 +68,7 @@ import Testing
     }
 
     @Test func theNodesBudgetStopsEveryConnectionOfTheClientAndReliefWakesThem() {
-        let fixture = DoorFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
+        let fixture = ConnectionsFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
         let (first, firstOutput) = fixture.connect()
         let (second, secondOutput) = fixture.connect()
         first.received(stream(0..<4, bodyBytes: 300), at: .origin)
@@ -87,7 +87,7 @@ import Testing
     }
 
     @Test func aConnectionThatEndsGivesItsShareOfTheBudgetBack() {
-        let fixture = DoorFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
+        let fixture = ConnectionsFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
         let first = fixture.connect().connection
         let (second, secondOutput) = fixture.connect()
         first.received(stream(0..<4, bodyBytes: 300), at: .origin)
@@ -100,8 +100,8 @@ import Testing
     }
 
     @Test func reliefOnOneCoreWakesTheOtherThatWaits() {
-        let fixture = DoorFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
-        let other = CoreDoor(
+        let fixture = ConnectionsFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
+        let other = CoreConnections(
             core: 1, environment: fixture.environment, limits: fixture.limits, budget: fixture.budget, server: fixture.server)
         let output = ScriptedOutput(highWatermark: 1000)
         let waiting = other.open(remote: "198.51.100.7:1", listener: ListenerName("PLAINTEXT"), output: output, at: .origin)
@@ -121,7 +121,7 @@ import Testing
     }
 
     @Test func limitsOfZeroAreTakenAsOne() {
-        let fixture = DoorFixture(
+        let fixture = ConnectionsFixture(
             limits {
                 $0.requestsInFlightMax = 0
                 $0.requestBytesInFlightMax = 0
@@ -139,7 +139,7 @@ import Testing
     }
 
     @Test func framesInPartsCannotHoldTheBudgetAgainstEachOther() {
-        let fixture = DoorFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
+        let fixture = ConnectionsFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
         fixture.server.onServe = { $0.respondNothing() }
         let connections = (0..<4).map { _ in fixture.connect() }
         let frame = Frames.request(1, bodyBytes: 900)
@@ -157,7 +157,7 @@ import Testing
     }
 
     @Test func aSlowReaderStopsItsOwnRequestsAndNobodyElses() {
-        let fixture = DoorFixture(limits { $0.answerBytesMax = 10_000 })
+        let fixture = ConnectionsFixture(limits { $0.answerBytesMax = 10_000 })
         fixture.server.onServe = { $0.respond(frame: Frames.answer($0.correlationID, bytes: 3000)) }
         let (slow, slowOutput) = fixture.connect()
         slowOutput.window = 0
@@ -186,7 +186,7 @@ import Testing
     }
 
     @Test func answersHeldBehindASlowOneAreBounded() {
-        let fixture = DoorFixture(limits { $0.answerBytesMax = 10_000 })
+        let fixture = ConnectionsFixture(limits { $0.answerBytesMax = 10_000 })
         fixture.server.onServe = { if $0.correlationID > 0 { $0.respond(frame: Frames.answer($0.correlationID, bytes: 3000)) } }
         let (connection, output) = fixture.connect()
         connection.received(stream(0..<100), at: .origin)
@@ -200,7 +200,7 @@ import Testing
     }
 
     @Test func aPauseWithinATurnDoesNotReachTheSocket() {
-        let fixture = DoorFixture(limits { $0.requestsInFlightMax = 8 })
+        let fixture = ConnectionsFixture(limits { $0.requestsInFlightMax = 8 })
         let (connection, output) = fixture.connect()
         connection.received(stream(0..<10), at: .origin)
         for request in fixture.server.requests { request.respondNothing() }
@@ -210,7 +210,7 @@ import Testing
     }
 
     @Test func bytesThatStillComeAfterAStopAreKept() {
-        let fixture = DoorFixture(limits { $0.requestsInFlightMax = 2 })
+        let fixture = ConnectionsFixture(limits { $0.requestsInFlightMax = 2 })
         let (connection, _) = fixture.connect()
         for id in 0..<10 as Range<Int32> { connection.received(Frames.request(id), at: .origin) }
         #expect(fixture.server.requests.count == 2)
@@ -232,7 +232,7 @@ import Testing
                 $0.nodeRequestBytesInFlightMax = Int.random(in: 1...900, using: &random)
                 $0.answerBytesMax = Int.random(in: 1...5000, using: &random)
             }
-            let fixture = DoorFixture(drawn)
+            let fixture = ConnectionsFixture(drawn)
             var waiting: [Request] = []
             var silent: Set<RequestTicket> = []
             fixture.server.onServe = { waiting.append($0) }

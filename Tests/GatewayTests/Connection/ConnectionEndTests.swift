@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct ConnectionEndTests {
     @Test func theEndIsToldOnceAndGivesEverythingBack() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         #expect(fixture.server.opened == [connection.id])
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test func closingFromWithinARequestStartsNoOther() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         fixture.server.onServe = { $0.connection.close(.server("malformed body")) }
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test func answersGivenBeforeTheEndAreSentFirst() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
         fixture.server.requests[0].respond(frame: Frames.answer(1))
@@ -43,7 +43,7 @@ import Testing
     }
 
     @Test func aConnectionThatFinishesAnswersWhatItStartedAndThenCloses() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         let (idle, idleOutput) = fixture.connect()
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
@@ -62,7 +62,7 @@ import Testing
     }
 
     @Test func closingAllClosesAll() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let connections = (0..<5).map { _ in fixture.connect().connection }
         fixture.door.closeAll(.shutdown)
         #expect(connections.allSatisfy { !$0.isOpen })
@@ -73,7 +73,7 @@ import Testing
     @Test func anIdleConnectionIsClosedAndABusyOneIsNot() {
         var limits = ConnectionLimits()
         limits.idleMax = .seconds(60)
-        let fixture = DoorFixture(limits)
+        let fixture = ConnectionsFixture(limits)
         let idle = fixture.connect().connection
         let waiting = fixture.connect().connection
         let lively = fixture.connect().connection
@@ -94,7 +94,7 @@ import Testing
     @Test func withoutALimitNobodyIsTooIdle() {
         var limits = ConnectionLimits()
         limits.idleMax = nil
-        let fixture = DoorFixture(limits)
+        let fixture = ConnectionsFixture(limits)
         let idle = fixture.connect().connection
         fixture.now = .origin + .seconds(86400 * 365)
         _ = fixture.door.endTurn(at: fixture.now)
@@ -104,7 +104,7 @@ import Testing
     @Test func aRequestThatStaysIncompleteIsGivenUp() {
         var limits = ConnectionLimits()
         limits.stalledFrameMax = .seconds(5)
-        let fixture = DoorFixture(limits)
+        let fixture = ConnectionsFixture(limits)
         let (stalled, _) = fixture.connect()
         let (slow, _) = fixture.connect()
         var bytes = Frames.request(1, bodyBytes: 200)
@@ -120,7 +120,7 @@ import Testing
     }
 
     @Test func aDoorWithoutConnectionsWantsNoTurns() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         #expect(fixture.door.endTurn(at: .origin) == nil)
         let connection = fixture.connect().connection
         #expect(fixture.door.endTurn(at: .origin) != nil)

@@ -5,7 +5,7 @@ import NIOCore
 import Testing
 
 @Suite struct FramingTests {
-    private func bodies(_ fixture: DoorFixture) -> [ByteBuffer] { fixture.server.requests.map(\.body) }
+    private func bodies(_ fixture: ConnectionsFixture) -> [ByteBuffer] { fixture.server.requests.map(\.body) }
 
     @Test func everyFragmentationGivesTheSameRequests() {
         Seeds.each(40) { random, note in
@@ -15,11 +15,11 @@ import Testing
                     bodyBytes: random.chance(0.1) ? 20_000 : Int.random(in: 0...60, using: &random))
             }
             let stream = Frames.stream(frames)
-            let whole = DoorFixture()
+            let whole = ConnectionsFixture()
             whole.connect().connection.received(stream, at: .origin)
             #expect(whole.server.requests.count == frames.count)
 
-            let cut = DoorFixture()
+            let cut = ConnectionsFixture()
             let connection = cut.connect().connection
             var rest = stream
             let pieceMax = random.chance(0.3) ? 3 : 3000
@@ -41,7 +41,7 @@ import Testing
         let frames = (0..<4).map { Frames.request($0, bodyBytes: 5 + Int($0)) }
         let stream = Frames.stream(frames)
         for length in 0...stream.readableBytes {
-            let fixture = DoorFixture()
+            let fixture = ConnectionsFixture()
             let (connection, output) = fixture.connect()
             connection.received(stream.getSlice(at: 0, length: length) ?? ByteBuffer(), at: .origin)
             var end = 0
@@ -58,7 +58,7 @@ import Testing
     func aLengthThatNoRequestHasClosesTheConnection(length: Int32) {
         var limits = ConnectionLimits()
         limits.frameBytesMax = 100
-        let fixture = DoorFixture(limits)
+        let fixture = ConnectionsFixture(limits)
         let (connection, output) = fixture.connect()
         var bytes = Frames.request(1)
         bytes.writeInteger(length)
@@ -77,7 +77,7 @@ import Testing
     @Test func aFrameOfExactlyTheLimitIsServed() {
         var limits = ConnectionLimits()
         limits.frameBytesMax = Frames.request(1, bodyBytes: 50).readableBytes - 4
-        let fixture = DoorFixture(limits)
+        let fixture = ConnectionsFixture(limits)
         let connection = fixture.connect().connection
         connection.received(Frames.request(1, bodyBytes: 50), at: .origin)
         #expect(fixture.server.requests.count == 1)
@@ -95,7 +95,7 @@ import Testing
         Seeds.each(200) { random, note in
             var limits = ConnectionLimits()
             limits.frameBytesMax = 4096
-            let fixture = DoorFixture(limits)
+            let fixture = ConnectionsFixture(limits)
             fixture.server.onServe = { $0.respond(frame: Frames.answer($0.correlationID)) }
             let connection = fixture.connect().connection
             for _ in 0..<20 where connection.isOpen {

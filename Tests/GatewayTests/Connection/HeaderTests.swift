@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct HeaderTests {
     @Test func aRequestCarriesItsHeaderAndItsBody() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let connection = fixture.connect().connection
         connection.received(Frames.request(77, version: 3, clientID: "Ada", bodyBytes: 3), at: Instant(nanoseconds: 5))
         let request = fixture.server.requests[0]
@@ -17,7 +17,7 @@ import Testing
     }
 
     @Test(arguments: [-1, 4, 5, 7, 52, 56, 100, Int16.max, Int16.min]) func anUnknownApiClosesTheConnection(key: Int16) {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let connection = fixture.connect().connection
         connection.received(Frames.request(1, apiKey: key, version: 0), at: .origin)
         #expect(fixture.server.closed.map(\.reason) == [.unservedApi(key)])
@@ -25,20 +25,20 @@ import Testing
     }
 
     @Test func anApiThatTheServerDoesNotServeClosesTheConnection() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         fixture.connect().connection.received(Frames.request(1, apiKey: ApiKey.fetch.rawValue), at: .origin)
         #expect(fixture.server.closed.map(\.reason) == [.unservedApi(1)])
     }
 
     @Test(arguments: [-1, 5, Int16.max, Int16.min]) func anUnservedVersionClosesTheConnection(version: Int16) {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         fixture.connect().connection.received(Frames.request(1, version: version), at: .origin)
         #expect(fixture.server.closed.map(\.reason) == [.unservedVersion(.heartbeat, version)])
         #expect(fixture.server.requests.isEmpty)
     }
 
     @Test(arguments: [-1, 5, 6, Int16.max, Int16.min]) func apiVersionsInAnUnservedVersionIsAnsweredInTheOldestForm(version: Int16) {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         connection.received(Frames.request(9, apiKey: 18, version: version), at: .origin)
         fixture.turn()
@@ -50,7 +50,7 @@ import Testing
     }
 
     @Test func theFallbackKeepsItsPlaceInTheOrder() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream([Frames.request(1), Frames.request(2, apiKey: 18, version: 99)]), at: .origin)
         fixture.turn()
@@ -62,7 +62,7 @@ import Testing
 
     @Test func requestsOfChangingClientsAndTagsAreReadLikeTheFirst() {
         var random = SeededRandom(seed: 11)
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         fixture.server.onServe = { $0.respondNothing() }
         let connection = fixture.connect().connection
         for id in 0..<500 as Range<Int32> {
@@ -93,7 +93,7 @@ import Testing
             var frame = ByteBuffer()
             frame.writeInteger(Int32(length))
             frame.writeBytes(whole.readableBytesView.dropFirst(4).prefix(length))
-            let fixture = DoorFixture()
+            let fixture = ConnectionsFixture()
             let connection = fixture.connect().connection
             connection.received(frame, at: .origin)
             #expect(!connection.isOpen)
@@ -106,7 +106,7 @@ import Testing
     }
 
     @Test func aClientIDThatIsNotUTF8ClosesTheConnection() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         var frame = ByteBuffer()
         frame.writeBytes([0, 0, 0, 11, 0, 12, 0, 0, 0, 0, 0, 1, 0, 1, 0xFF])
         fixture.connect().connection.received(frame, at: .origin)

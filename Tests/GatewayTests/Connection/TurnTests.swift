@@ -8,7 +8,7 @@ import Testing
 /// Turns are asked for when they are needed, and only then: each costs a trip through the event loop.
 struct TurnTests {
     @Test func anAnswerWithinATurnLeavesInIt() {
-        let fixture = DoorFixture()
+        let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         connection.received(Frames.request(1), at: .origin)
         fixture.settle()
@@ -32,7 +32,7 @@ struct TurnTests {
     @Test func whatPausesAgainWhileATurnResumesItGetsAnother() {
         var limits = ConnectionLimits()
         limits.requestsInFlightMax = 1
-        let fixture = DoorFixture(limits)
+        let fixture = ConnectionsFixture(limits)
         let (connection, _) = fixture.connect()
         connection.received(Frames.stream((0..<3).map { Frames.request($0) }), at: .origin)
         let cores = fixture.environment.scriptedCores

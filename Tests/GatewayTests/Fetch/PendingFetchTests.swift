@@ -40,7 +40,7 @@ struct PendingFetchTests {
             guard count == 1 else { return }
             other.post { core in
                 guard let engine = core.engine as? ScriptedEngine else { return }
-                do { try engine.put(batch, in: GroupID(GroupID.firstPartition.rawValue + 1)) } catch { Issue.record(error) }
+                do { try engine.put(batch, in: RaftGroupID(RaftGroupID.firstPartition.rawValue + 1)) } catch { Issue.record(error) }
             }
         }
         let answer = try fixture.ask(GatewayFixture.fetch([0: 0, 1: 0]), version: 12, on: client)

@@ -11,7 +11,7 @@ import Testing
 /// Fetch and ListOffsets with `read_committed`. The transactions are written to the partition itself.
 @Suite struct ReadCommittedTests {
     private let fixture: NodeFixture
-    private let group: GroupID
+    private let group: RaftGroupID
 
     init() throws {
         fixture = try NodeFixture(partitions: 1)

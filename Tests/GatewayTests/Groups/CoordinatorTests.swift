@@ -46,7 +46,7 @@ import Testing
 
     @Test(arguments: ["a", "b", "c", "d"], [0, 1]) func aMemberJoinsFromAnyCore(group: String, core: Int) throws {
         let fixture = try NodeFixture()
-        var member = GroupMember(fixture, group: group, core: core)
+        var member = SimulatedMember(fixture, group: group, core: core)
         #expect(try member.joinAlone() == .none)
         #expect(try member.heartbeat() == .none)
         let described = try #require(try fixture.describe(group))
@@ -59,7 +59,7 @@ import Testing
         let fixture = try NodeFixture()
         let names = (0..<20).map { "group-\($0)" }.sorted()
         for name in names {
-            let member = GroupMember(fixture, group: name)
+            let member = SimulatedMember(fixture, group: name)
             let _: OffsetCommitResponse = try fixture.ask(member.commitRequest(1), version: 8, on: member.client)
         }
         let client = fixture.connect(core: 1)
@@ -76,7 +76,7 @@ import Testing
 
     @Test func aRestartKeepsMembersGenerationAndOffsets() throws {
         let fixture = try NodeFixture()
-        var member = GroupMember(fixture, group: "g")
+        var member = SimulatedMember(fixture, group: "g")
         #expect(try member.joinAlone() == .none)
         let _: OffsetCommitResponse = try fixture.ask(member.commitRequest(42), version: 8, on: member.client)
         try fixture.restart()
@@ -84,7 +84,7 @@ import Testing
         let described = try #require(try fixture.describe("g"))
         #expect(described.groupState == "Stable" && described.members.map(\.memberId) == [member.id])
         // The same member goes on with its generation, on a new connection.
-        var again = GroupMember(fixture, group: "g")
+        var again = SimulatedMember(fixture, group: "g")
         (again.id, again.generation) = (member.id, member.generation)
         #expect(try again.heartbeat() == .none)
         // Silent, it is gone after its session.
@@ -94,9 +94,9 @@ import Testing
 
     @Test func aStoppingNodeAnswersWhoWaitsForAGeneration() throws {
         let fixture = try NodeFixture()
-        var first = GroupMember(fixture, group: "g")
+        var first = SimulatedMember(fixture, group: "g")
         #expect(try first.joinAlone() == .none)
-        let second = GroupMember(fixture, group: "g", core: 1)
+        let second = SimulatedMember(fixture, group: "g", core: 1)
         // v3 needs no id first: it waits for the other member to join again.
         try fixture.send(second.joinRequest, version: 3, on: second.client)
         #expect(try fixture.answers(second.client, version: 3, as: JoinGroupResponse.self).isEmpty)

@@ -7,14 +7,14 @@ import NodeFixtures
 import Testing
 
 @Suite struct GroupConnectionTests {
-    private func member(_ fixture: NodeFixture, group: String = "g", core: Int = 0) throws -> GroupMember {
-        var member = GroupMember(fixture, group: group, core: core)
+    private func member(_ fixture: NodeFixture, group: String = "g", core: Int = 0) throws -> SimulatedMember {
+        var member = SimulatedMember(fixture, group: group, core: core)
         member.client.connection.clientSoftware = ClientSoftware(name: "librdkafka", version: "2.12.1")
         #expect(try member.joinAlone() == .none)
         return member
     }
 
-    private func heldHeartbeats(_ member: GroupMember) throws -> [ErrorCode] {
+    private func heldHeartbeats(_ member: SimulatedMember) throws -> [ErrorCode] {
         try member.fixture.answers(member.client, version: 4, as: HeartbeatResponse.self).map(\.errorCode)
     }
 
@@ -23,7 +23,7 @@ import Testing
         let first = try member(fixture, core: core)
         try fixture.send(first.heartbeatRequest, version: 4, on: first.client)
         #expect(try heldHeartbeats(first) == [])
-        let second = GroupMember(fixture, group: "g")
+        let second = SimulatedMember(fixture, group: "g")
         try fixture.send(second.joinRequest, version: 3, on: second.client)
         #expect(try heldHeartbeats(first) == [.rebalanceInProgress])
     }
@@ -82,7 +82,7 @@ import Testing
     /// It closes without leaving, and awaits the answer to its heartbeat before.
     @Test func aStaticMemberOfJavasClientIsAnsweredAtOnce() throws {
         let fixture = try NodeFixture()
-        var member = GroupMember(fixture, group: "g")
+        var member = SimulatedMember(fixture, group: "g")
         member.client.connection.clientSoftware = ClientSoftware(name: "apache-kafka-java", version: "4.3.0")
         var join = member.joinRequest
         join.groupInstanceId = "i"
@@ -144,7 +144,7 @@ import Testing
         let member = try member(fixture)
         member.client.connection.closedByPeer()
         fixture.advance(by: .seconds(1))
-        var again = GroupMember(fixture, group: "g")
+        var again = SimulatedMember(fixture, group: "g")
         (again.id, again.generation) = (member.id, member.generation)
         #expect(try again.heartbeat() == .none)
         fixture.advance(by: .seconds(5))
@@ -163,9 +163,9 @@ import Testing
         var limits = Limits()
         limits.groups.disconnectStormMin = 3
         let fixture = try NodeFixture(limits: limits)
-        var members: [GroupMember] = []
+        var members: [SimulatedMember] = []
         for number in 0..<6 {
-            var member = GroupMember(fixture, group: "g\(number)")
+            var member = SimulatedMember(fixture, group: "g\(number)")
             #expect(try member.joinAlone() == .none)
             members.append(member)
         }

@@ -9,7 +9,7 @@ import Testing
 
 /// Who asks for a coordinator is told of a node that says itself that it is.
 @Suite struct LeaderCheckTests {
-    private static let group = GroupID(5)
+    private static let group = RaftGroupID(5)
     private let members = ScriptedMembers()
     private let fixture: GatewayFixture
 
@@ -74,14 +74,14 @@ import Testing
 }
 
 /// Other nodes, which answer when told to.
-private final class ScriptedMembers: MemberDesk {
-    private let state = Mutex<(asked: [NodeID], answer: (@Sendable ([GroupID]) -> Void)?)>(([], nil))
+private final class ScriptedMembers: PeerClient {
+    private let state = Mutex<(asked: [NodeID], answer: (@Sendable ([RaftGroupID]) -> Void)?)>(([], nil))
 
     var asked: [NodeID] { state.withLock { $0.asked } }
 
-    func answer(_ led: [GroupID]) { state.withLock { $0.answer }?(led) }
+    func answer(_ led: [RaftGroupID]) { state.withLock { $0.answer }?(led) }
 
-    func askLed(among groups: [GroupID], by node: NodeID, _ done: @escaping @Sendable ([GroupID]) -> Void) -> @Sendable () -> Void {
+    func askLed(among groups: [RaftGroupID], by node: NodeID, _ done: @escaping @Sendable ([RaftGroupID]) -> Void) -> @Sendable () -> Void {
         state.withLock {
             $0.asked.append(node)
             $0.answer = done
@@ -89,7 +89,8 @@ private final class ScriptedMembers: MemberDesk {
         return {}
     }
 
-    func askMembers(of groups: [GroupID], on node: NodeID, _ done: @escaping @Sendable ([MemberReport]) -> Void) -> @Sendable () -> Void {
+    func askMembers(of groups: [RaftGroupID], on node: NodeID, _ done: @escaping @Sendable ([MemberReport]) -> Void) -> @Sendable () -> Void
+    {
         {}
     }
 
@@ -105,5 +106,5 @@ private final class ScriptedMembers: MemberDesk {
         {}
     }
 
-    func refound(_ group: GroupID, after term: Term, on node: NodeID) {}
+    func refound(_ group: RaftGroupID, after term: Term, on node: NodeID) {}
 }

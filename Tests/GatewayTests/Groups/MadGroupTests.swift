@@ -13,7 +13,7 @@ import Testing
         var limits = Limits()
         limits.groups.shards = 1
         let fixture = try NodeFixture(limits: limits)
-        var neighbours = [GroupMember(fixture, group: "calm", core: 0), GroupMember(fixture, group: "quiet", core: 1)]
+        var neighbours = [SimulatedMember(fixture, group: "calm", core: 0), SimulatedMember(fixture, group: "quiet", core: 1)]
         for position in neighbours.indices { #expect(try neighbours[position].joinAlone() == .none) }
         let alone = try turns(neighbours, fixture, offset: 0)
 
@@ -61,7 +61,7 @@ import Testing
     }
 
     /// How many turns of the cores it takes until each neighbour has its heartbeat and its commit answered.
-    private func turns(_ neighbours: [GroupMember], _ fixture: NodeFixture, offset: Int64) throws -> Int {
+    private func turns(_ neighbours: [SimulatedMember], _ fixture: NodeFixture, offset: Int64) throws -> Int {
         for neighbour in neighbours {
             try fixture.push(neighbour.heartbeatRequest, version: 4, on: neighbour.client)
             try fixture.push(neighbour.commitRequest(offset), version: 9, on: neighbour.client)

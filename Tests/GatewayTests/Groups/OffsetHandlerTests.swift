@@ -8,7 +8,7 @@ import Testing
 @Suite struct OffsetHandlerTests {
     @Test func whatNoTopicHasIsRefusedAndTheRestCommitted() throws {
         let fixture = try NodeFixture()
-        let member = GroupMember(fixture, group: "g")
+        let member = SimulatedMember(fixture, group: "g")
         var request = member.commitRequest(5, partitions: [9, 0, -1])
         request.topics += member.commitRequest(5, topic: "no-such").topics
         let answer: OffsetCommitResponse = try fixture.ask(request, version: 8, on: member.client)
@@ -26,7 +26,7 @@ import Testing
 
     @Test func topicsAreNamedByID() throws {
         let fixture = try NodeFixture()
-        let member = GroupMember(fixture, group: "g", core: 1)
+        let member = SimulatedMember(fixture, group: "g", core: 1)
         let id = try #require(fixture.cores[0].gateway.metadata.topics[NodeFixture.topic]?.id)
         let unknown = KafkaUUID(high: 8, low: 9)
         var request = member.commitRequest(7)
@@ -62,7 +62,7 @@ import Testing
 
     @Test(arguments: Int16(0)...7) func oldVersionsAskForOneGroup(version: Int16) throws {
         let fixture = try NodeFixture()
-        let member = GroupMember(fixture, group: "g")
+        let member = SimulatedMember(fixture, group: "g")
         let _: OffsetCommitResponse = try fixture.ask(member.commitRequest(3), version: min(version, 8), on: member.client)
         let request = OffsetFetchRequest.with {
             $0.groupId = "g"
@@ -83,7 +83,7 @@ import Testing
         let fixture = try NodeFixture()
         let names = (0..<12).map { "g\($0)" }
         for (position, name) in names.enumerated() {
-            let member = GroupMember(fixture, group: name)
+            let member = SimulatedMember(fixture, group: name)
             let _: OffsetCommitResponse = try fixture.ask(member.commitRequest(Int64(position)), version: 8, on: member.client)
         }
         let request = OffsetFetchRequest.with {
@@ -102,7 +102,7 @@ import Testing
     @Test func aDeletedTopicTakesItsOffsetsAlong() throws {
         let fixture = try NodeFixture()
         for name in ["a", "b", "c"] {
-            let member = GroupMember(fixture, group: name)
+            let member = SimulatedMember(fixture, group: name)
             let _: OffsetCommitResponse = try fixture.ask(member.commitRequest(3), version: 8, on: member.client)
         }
         let deletion = DeleteTopicsRequest.with {
@@ -115,7 +115,7 @@ import Testing
 
     @Test func offsetsOfPartitionsThatDoNotExistCannotBeDeleted() throws {
         let fixture = try NodeFixture()
-        let member = GroupMember(fixture, group: "g")
+        let member = SimulatedMember(fixture, group: "g")
         let _: OffsetCommitResponse = try fixture.ask(member.commitRequest(3), version: 8, on: member.client)
         let request = OffsetDeleteRequest.with {
             $0.groupId = "g"
@@ -135,11 +135,11 @@ import Testing
 
     @Test func onAFullDiskCommitsAreRefusedAndMembersStay() throws {
         let fixture = try NodeFixture()
-        var member = GroupMember(fixture, group: "g")
+        var member = SimulatedMember(fixture, group: "g")
         #expect(try member.joinAlone() == .none)
         let disk = fixture.environment.simulatedDisk
         disk.faults.capacity = disk.usedBytes + (32 << 20)
-        let filler = GroupMember(fixture, group: "filler")
+        let filler = SimulatedMember(fixture, group: "filler")
         var codes: [ErrorCode] = []
         for offset in 0..<3 {
             let answer: OffsetCommitResponse = try fixture.ask(filler.commitRequest(Int64(offset)), version: 8, on: filler.client)

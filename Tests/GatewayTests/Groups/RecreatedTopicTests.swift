@@ -8,7 +8,7 @@ import Testing
 /// A coordinator can hear late that a topic was deleted: consumers of a new topic of the name, whose leaders know it, have committed to it by then.
 @Suite struct RecreatedTopicTests {
     private func commit(_ offset: Int64, by group: String, _ fixture: NodeFixture) throws {
-        let member = GroupMember(fixture, group: group)
+        let member = SimulatedMember(fixture, group: group)
         let answer: OffsetCommitResponse = try fixture.ask(member.commitRequest(offset), version: 8, on: member.client)
         #expect(answer.topics.flatMap(\.partitions).map(\.errorCode) == [.none])
     }
@@ -22,7 +22,7 @@ import Testing
             guard let id else { return MetadataDecision([deletion], ()) }
             var next = image
             next.replay(deletion)
-            let again = NewTopic(name: topic.name, id: id, partitions: 3, replicationFactor: 1)
+            let again = TopicCreation(name: topic.name, id: id, partitions: 3, replicationFactor: 1)
             let defaults = next.topicDefaults(node: NodeID(1), staticConfigs: [:])
             return MetadataDecision([deletion] + next.createTopics([again], defaults: defaults, limits: MetadataLimits()).commands, ())
         } done: { _ in

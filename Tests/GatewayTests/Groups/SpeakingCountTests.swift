@@ -12,10 +12,10 @@ import Testing
 
     @Test(arguments: [3, 9] as [Int16]) func whoHangsUpWhileItWaitsForTheOthersIsNotCounted(version: Int16) throws {
         let fixture = try NodeFixture()
-        var first = GroupMember(fixture, group: "g")
+        var first = SimulatedMember(fixture, group: "g")
         #expect(try first.joinAlone() == .none && speaking(fixture) == 1)
         for _ in 0..<5 {
-            var late = GroupMember(fixture, group: "g", core: 1)
+            var late = SimulatedMember(fixture, group: "g", core: 1)
             if version > 3 {
                 let told: JoinGroupResponse = try fixture.ask(late.joinRequest, version: version, on: late.client)
                 late.id = told.memberId

@@ -65,7 +65,7 @@ import Testing
 
     @Test(arguments: [nil, Mutant.checkpointNameNotSynced])
     func theJournalBeginsAfterAManifestOnlyWhenItsNameIsDurable(mutant: Mutant?) throws {
-        let directory = "partitions/\(GroupID.firstPartition)"
+        let directory = "partitions/\(RaftGroupID.firstPartition)"
         try check(mutant) { disk in
             do {
                 let opened = try PartitionLog.open(disk, directory: directory, configuration: LogConfiguration())

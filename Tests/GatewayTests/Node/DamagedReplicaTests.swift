@@ -164,7 +164,7 @@ private final class DamagedPartition: PartitionScript {
         let source = try #require(script.partition(on: 2))
         #expect(source.isLeading, "node 2 serves the consumers meanwhile")
         #expect(source.cleaningUrgency(at: source.environment.clock.wallTime) == 2, "the source is asked to compact")
-        source.clean(at: source.environment.clock.wallTime, CleaningMeans(keyBytesMax: 1 << 20, freeBytesMin: 0)) {}
+        source.clean(at: source.environment.clock.wallTime, CompactionBudget(keyBytesMax: 1 << 20, freeBytesMin: 0)) {}
         try script.awaitRepair(on: 1)
         #expect(try script.committed(on: 1) == compacted)
     }

@@ -10,7 +10,7 @@ import Testing
 
 /// Four nodes that all vote, of which node 3 is decommissioned.
 @Suite struct DecommissionTests {
-    private let shard = GroupID(1)
+    private let shard = RaftGroupID(1)
 
     private func replica(on node: Int32, _ cluster: ClusterFixture) -> Replica? {
         cluster.members[node]?.cores.lazy.compactMap { $0.replication.replica(shard) }.first

@@ -50,7 +50,7 @@ import Testing
         }
         let deleted: DeleteTopicsResponse = try fixture.ask(deletion, version: 5, on: client)
         #expect(deleted.responses.map(\.errorCode) == [.none])
-        let member = GroupMember(fixture, group: "g")
+        let member = SimulatedMember(fixture, group: "g")
         var (joining, code) = (member, ErrorCode.none)
         code = try joining.joinAlone()
         #expect(code == .coordinatorNotAvailable)

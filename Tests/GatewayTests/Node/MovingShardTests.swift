@@ -12,7 +12,7 @@ import Testing
     /// The metadata already places the shard elsewhere, but its leader has not yet removed node 3, which is therefore still a voter.
     @Test func aVoterKeepsItsShardWhenItsLeaderReturnsAfterAPause() throws {
         let cluster = try ClusterFixture(nodes: 4)
-        let shard = GroupID(1)
+        let shard = RaftGroupID(1)
         func replica(on node: Int32) -> Replica? { cluster.members[node]?.cores.lazy.compactMap { $0.replication.replica(shard) }.first }
         var placement: [Int32] { cluster.members[3]?.cores[0].gateway.metadata.shards?.replicas.map(\.rawValue).sorted() ?? [] }
 

@@ -55,7 +55,7 @@ struct NodeHealthTests {
 
 struct MoveWatchTests {
     /// Whether the node calls a move from nodes 1, 2 and 3 stalled, at each of a series of looks that are 70 s apart.
-    private func stalled(on node: Int32 = 4, to: [Int32] = [1, 2, 4], _ looks: [SnapshotProgress?]) -> [Bool] {
+    private func stalled(on node: Int32 = 4, to: [Int32] = [1, 2, 4], _ looks: [SnapshotReception?]) -> [Bool] {
         var watch = MoveWatch()
         return looks.enumerated().map { number, snapshot in
             let move = MoveWatch.Move(
@@ -64,7 +64,7 @@ struct MoveWatchTests {
         }
     }
 
-    private func copying(_ positions: Int64...) -> [SnapshotProgress?] { positions.map { .receiving(position: $0) } }
+    private func copying(_ positions: Int64...) -> [SnapshotReception?] { positions.map { .receiving(position: $0) } }
 
     @Test func aLongCopyIsNotStuckWhileItAdvancesOrWaitsForItsTurn() {
         #expect(stalled([.queued, .queued, .queued] + copying(1, 2, 3)) == Array(repeating: false, count: 6))

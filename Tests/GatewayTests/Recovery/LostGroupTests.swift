@@ -13,7 +13,7 @@ import Testing
         -> MemberReport
     {
         MemberReport(
-            group: GroupID(7), member: member, voters: voters, last: LogPosition(index: LogIndex(last), term: Term(term)), isLed: isLed)
+            group: RaftGroupID(7), member: member, voters: voters, last: LogPosition(index: LogIndex(last), term: Term(term)), isLed: isLed)
     }
 
     private static func new(_ node: Int32) -> VoterID { VoterID(node: NodeID(node), directory: 2) }

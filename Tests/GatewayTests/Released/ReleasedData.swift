@@ -68,7 +68,7 @@ struct ReleasedData: Sendable, CustomTestStringConvertible {
     }
 
     /// The entries of each group that the journal has.
-    func journal() throws -> [(group: GroupID, entries: [LogEntry])] {
+    func journal() throws -> [(group: RaftGroupID, entries: [LogEntry])] {
         let opened = try Journal.open(
             disk: try disk(), lane: AtOnce(), limits: JournalLimits(), random: SeededRandom(seed: 1), client: NoClient())
         return opened.groups.sorted { $0.key < $1.key }.map { ($0.key, $0.value.entries) }
@@ -80,7 +80,7 @@ struct ReleasedData: Sendable, CustomTestStringConvertible {
 
     private struct NoClient: JournalClient {
         func journaled(core: Int, batches: [UInt64]) {}
-        func checkpointWanted(_ groups: [GroupID]) {}
+        func checkpointWanted(_ groups: [RaftGroupID]) {}
         func journalFailed(_ reason: String) { Issue.record("\(reason)") }
     }
 }

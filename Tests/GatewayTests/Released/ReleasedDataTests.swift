@@ -83,7 +83,7 @@ import Testing
                     let command = try MetadataCommand(decoding: entry.payload)
                     kinds.insert("metadata \(Self.kind(entry.payload))")
                     again = command.encoded(at: 1)
-                case ..<GroupID.firstPartition:
+                case ..<RaftGroupID.firstPartition:
                     var writer = EntryWriter(featureLevel: 1)
                     writer.int(UInt8(1))
                     for record in try CoordinatorEntry.read(entry.payload, as: GroupRecord.self) {

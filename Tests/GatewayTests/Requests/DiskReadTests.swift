@@ -127,7 +127,8 @@ import Testing
         let before = fixture.environment.simulatedDisk.statistics.bytesRead
         fixture.environment.reads.hold()
         let told = Mutex<[Int64?]>([])
-        fixture.node.times(of: [RecordPlace(group: group, offset: 5)]) { times in told.withLock { $0 = times.map { $0?.milliseconds } } }
+        fixture.node.times(of: [PartitionOffset(group: group, offset: 5)]) { times in told.withLock { $0 = times.map { $0?.milliseconds } }
+        }
         fixture.settle()
         #expect(fixture.environment.simulatedDisk.statistics.bytesRead == before && told.withLock { $0.isEmpty })
         fixture.environment.reads.release()

@@ -15,11 +15,11 @@ import Testing
     }
 
     private func elect(_ group: Int, term: UInt64 = 1) {
-        fixture.leaders.announce(GroupID(UInt64(10_000 + group)), LeaderTable.Leader(node: NodeID(1), term: Term(term)))
+        fixture.leaders.announce(RaftGroupID(UInt64(10_000 + group)), LeaderTable.Leader(node: NodeID(1), term: Term(term)))
     }
 
     private func wait(for groups: [Int], within timeout: Duration = .seconds(1), _ number: Int, _ told: Told) {
-        core.whenLed(groups.map { GroupID(UInt64(10_000 + $0)) }, within: timeout) { told.order.append(number) }
+        core.whenLed(groups.map { RaftGroupID(UInt64(10_000 + $0)) }, within: timeout) { told.order.append(number) }
     }
 
     @Test func aWaitEndsWithTheLastLeaderOrItsTime() {
@@ -47,7 +47,7 @@ import Testing
         wait(for: [1, 2], 1, told)
         elect(1)
         fixture.settle()
-        fixture.leaders.resign(GroupID(10_001), from: NodeID(1))
+        fixture.leaders.resign(RaftGroupID(10_001), from: NodeID(1))
         elect(2)
         fixture.settle()
         #expect(told.order == [])

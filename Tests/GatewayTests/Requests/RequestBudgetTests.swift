@@ -20,7 +20,7 @@ import Testing
 
     @Test func aGroupIsToldAsOftenAsItIsNamedWhileThereIsRoom() throws {
         let fixture = try fixture(answerBytes: 100_000)
-        var member = GroupMember(fixture, group: "g")
+        var member = SimulatedMember(fixture, group: "g")
         #expect(try member.joinAlone(work: String(repeating: "w", count: 1000)) == .none)
         func describe(_ count: Int) throws -> [DescribeGroupsResponse.DescribedGroup] {
             let request = DescribeGroupsRequest.with { $0.groups = Array(repeating: "g", count: count) }
@@ -56,7 +56,7 @@ import Testing
 
     @Test(arguments: [Int16(1), 5, 8]) func committedMetadataIsToldWhileThereIsRoom(version: Int16) throws {
         let fixture = try fixture(answerBytes: 100_000)
-        let member = GroupMember(fixture, group: "g")
+        let member = SimulatedMember(fixture, group: "g")
         var commit = member.commitRequest(5)
         commit.topics[0].partitions[0].committedMetadata = String(repeating: "m", count: 4000)
         let _: OffsetCommitResponse = try fixture.ask(commit, version: 8, on: member.client)
@@ -114,7 +114,7 @@ import Testing
     @Test func whoAsksIsFixedWhenTheRequestIsAdmitted() throws {
         let fixture = try fixture()
         let server = ScriptedServer()
-        let door = CoreDoor(
+        let door = CoreConnections(
             core: 0, environment: fixture.environment, limits: ConnectionLimits(),
             budget: NodeBudget(bytesMax: 1 << 20, cores: fixture.environment.cores), server: server)
         let connection = door.open(

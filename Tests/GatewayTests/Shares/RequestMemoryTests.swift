@@ -14,10 +14,10 @@ import Testing
     private final class Sender {
         let connection: Connection
         let output: ScriptedOutput
-        private let fixture: DoorFixture
+        private let fixture: ConnectionsFixture
         private var rest: ByteBuffer
 
-        init(_ fixture: DoorFixture, from address: String, id: Int32 = 0, bytes: Int) {
+        init(_ fixture: ConnectionsFixture, from address: String, id: Int32 = 0, bytes: Int) {
             self.fixture = fixture
             (connection, output) = fixture.connect(from: address)
             var frame = Frames.request(id, bodyBytes: 0)
@@ -37,15 +37,15 @@ import Testing
         }
     }
 
-    private func fixture(responds: Bool = true) -> DoorFixture {
+    private func fixture(responds: Bool = true) -> ConnectionsFixture {
         var limits = ConnectionLimits()
         limits.nodeRequestBytesInFlightMax = Self.budget
-        let fixture = DoorFixture(limits)
+        let fixture = ConnectionsFixture(limits)
         if responds { fixture.server.onServe = { $0.respondNothing() } }
         return fixture
     }
 
-    private func advance(_ fixture: DoorFixture, seconds: Int, step: () -> Void = {}) {
+    private func advance(_ fixture: ConnectionsFixture, seconds: Int, step: () -> Void = {}) {
         for _ in 0..<seconds {
             fixture.now = fixture.now + .seconds(1)
             step()

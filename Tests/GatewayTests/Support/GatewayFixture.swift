@@ -18,14 +18,14 @@ final class GatewayFixture {
     let cores: [GatewayCore]
     let shared: GatewayShared
     private var image = MetadataImage()
-    private let first = GroupID.firstPartition.rawValue
+    private let first = RaftGroupID.firstPartition.rawValue
 
     init(
-        partitions: Int, configs: [String: String] = [:], limits: Limits = Limits(), members: any MemberDesk = NoMembers(),
+        partitions: Int, configs: [String: String] = [:], limits: Limits = Limits(), members: any PeerClient = NoMembers(),
         logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil,
         change: (inout MetadataImage) -> Void = { _ in }
     ) {
-        let groups = (0..<partitions).map { GroupID(GroupID.firstPartition.rawValue + UInt64($0)) }
+        let groups = (0..<partitions).map { RaftGroupID(RaftGroupID.firstPartition.rawValue + UInt64($0)) }
         image.replay(
             .createTopic(
                 TopicRecord(
@@ -118,7 +118,7 @@ final class GatewayFixture {
     }
 
     func put(_ batch: ByteBuffer, in partition: Int) throws {
-        let group = GroupID(first + UInt64(partition))
+        let group = RaftGroupID(first + UInt64(partition))
         try engines[shared.owner(of: group)].put(batch, in: group)
         settle()
     }

@@ -17,7 +17,7 @@ import Testing
 /// The steps of scripted tests with one partition, which node 1 leads at first.
 class PartitionScript {
     let cluster: ClusterFixture
-    private(set) var group = GroupID(0)
+    private(set) var group = RaftGroupID(0)
     /// Each batch gets a later timestamp, so each starts a segment.
     private(set) var timestamp: Int64 = 1_700_000_000_000
 

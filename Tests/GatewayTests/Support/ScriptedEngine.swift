@@ -12,7 +12,7 @@ final class ScriptedEngine: StorageEngine {
         var end: Int64 { batches.last?.header.nextOffset ?? 0 }
     }
 
-    private var partitions: [GroupID: Partition] = [:]
+    private var partitions: [RaftGroupID: Partition] = [:]
     private var nextRegistration: UInt64 = 1
     private(set) var reads = 0
     var waiterCount: Int { partitions.values.reduce(0) { $0 + $1.waiters.count } }
@@ -24,10 +24,10 @@ final class ScriptedEngine: StorageEngine {
     var appendOutcome: Result<AppendOutcome, StorageError> = .success(AppendOutcome(baseOffset: 0, logStart: 0))
     var offsetOutcome: Result<OffsetOutcome, StorageError> = .success(OffsetOutcome(offset: 7, timestamp: -1, leaderEpoch: 0))
 
-    func create(_ group: GroupID) { partitions[group] = Partition() }
+    func create(_ group: RaftGroupID) { partitions[group] = Partition() }
 
     /// Adds a batch, whose base offset must be the partition's end, and wakes who waits for it.
-    func put(_ batch: ByteBuffer, in group: GroupID) throws {
+    func put(_ batch: ByteBuffer, in group: RaftGroupID) throws {
         partitions[group]?.batches.append(try RecordBatch(parsing: batch))
         let end = partitions[group]?.end ?? 0
         for (id, waiter) in (partitions[group]?.waiters ?? [:]).sorted(by: { $0.key < $1.key }) where waiter.offset < end {
@@ -36,7 +36,7 @@ final class ScriptedEngine: StorageEngine {
         }
     }
 
-    func read(_ request: ReadRequest, from group: GroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
+    func read(_ request: ReadRequest, from group: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
         reads += 1
         onRead(reads)
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
@@ -55,7 +55,7 @@ final class ScriptedEngine: StorageEngine {
     }
 
     func wait(
-        forDataAt offset: Int64, in group: GroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
+        forDataAt offset: Int64, in group: RaftGroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64? {
         guard let partition = partitions[group], partition.end <= offset else { return nil }
         defer { nextRegistration += 1 }
@@ -63,33 +63,33 @@ final class ScriptedEngine: StorageEngine {
         return nextRegistration
     }
 
-    func cancelWait(_ registration: UInt64, in group: GroupID) { partitions[group]?.waiters[registration] = nil }
+    func cancelWait(_ registration: UInt64, in group: RaftGroupID) { partitions[group]?.waiters[registration] = nil }
 
-    func append(_ batch: AppendBatch, to partition: GroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
+    func append(_ batch: AppendBatch, to partition: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
         appended.append(batch)
         done(appendOutcome)
     }
 
-    func offset(_ query: OffsetQuery, in partition: GroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
+    func offset(_ query: OffsetQuery, in partition: RaftGroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
         queries.append(query)
         done(offsetOutcome)
     }
 
-    func usage(of group: GroupID) -> PartitionUsage? {
+    func usage(of group: RaftGroupID) -> PartitionUsage? {
         partitions[group].map { PartitionUsage(bytes: 0, logStart: 3, highWatermark: $0.end, segments: 1) }
     }
 
     // MARK: - Not asked for here
 
-    func deleteRecords(before offset: Int64, in partition: GroupID, done: @escaping (Result<Int64, StorageError>) -> Void) {
+    func deleteRecords(before offset: Int64, in partition: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void) {
         done(.failure(.notLeader(leader: nil)))
     }
-    func hasOpenTransaction(of producer: Int64, in partition: GroupID, done: @escaping (Bool?) -> Void) { done(nil) }
+    func hasOpenTransaction(of producer: Int64, in partition: RaftGroupID, done: @escaping (Bool?) -> Void) { done(nil) }
 
-    func endTransaction(_ end: TransactionEnd, in partition: GroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
+    func endTransaction(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
         done(.failure(.notLeader(leader: nil)))
     }
-    func producers(in partition: GroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void) {
+    func producers(in partition: RaftGroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void) {
         done(.failure(.notLeader(leader: nil)))
     }
 }

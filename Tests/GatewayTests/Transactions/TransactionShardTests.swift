@@ -14,7 +14,7 @@ import TransactionCoordinator
 /// Coordinators of transactions on a node.
 @Suite struct TransactionShardTests {
     private let fixture: NodeFixture
-    private let partition: GroupID
+    private let partition: RaftGroupID
 
     init() throws {
         fixture = try NodeFixture(partitions: 1)

@@ -24,7 +24,7 @@ struct RandomFrames {
 
     mutating func frame() -> PeerFrame {
         PeerFrame(
-            pick(2) == 0 ? .control : .bulk, messages: many(6) { PeerFrame.Message(group: GroupID($0.number()), message: $0.raft()) },
+            pick(2) == 0 ? .control : .bulk, messages: many(6) { PeerFrame.Message(group: RaftGroupID($0.number()), message: $0.raft()) },
             snapshots: many(3) { $0.snapshot() }, notes: many(3) { $0.note() })
     }
 
@@ -57,12 +57,12 @@ struct RandomFrames {
             case 5: .answer(.gone)
             default: .answer(.behind)
             }
-        return SnapshotMessage(group: GroupID(number()), from: voter(), to: voter(), number: number(), content: content)
+        return SnapshotMessage(group: RaftGroupID(number()), from: voter(), to: voter(), number: number(), content: content)
     }
 
     mutating func note() -> PeerNote {
         switch pick(3) {
-        case 0: .leaders(many(5) { LeaderNote(group: GroupID($0.number()), leader: $0.node(), term: Term($0.number())) })
+        case 0: .leaders(many(5) { LeaderNote(group: RaftGroupID($0.number()), leader: $0.node(), term: Term($0.number())) })
         case 1: .request(number: number(), bytes())
         default: .answer(number: number(), bytes())
         }

@@ -18,7 +18,7 @@ final class TestNode {
     private var client: Client?
     private let first: Configuration
     private let mutant: Mutant?
-    static let group = GroupID(7)
+    static let group = RaftGroupID(7)
 
     init(_ node: Int32, first: Configuration, limits: Limits, seed: UInt64, mutant: Mutant? = nil) throws {
         self.mutant = mutant
@@ -60,7 +60,7 @@ final class TestNode {
     }
 
     /// Adds another, empty group. A restart does not reopen it.
-    func add(_ group: GroupID) throws -> NumbersMachine {
+    func add(_ group: RaftGroupID) throws -> NumbersMachine {
         let machine = NumbersMachine(disk: disk, directory: "numbers-\(group)")
         machine.replica = try core?.add(group, machine: machine, recovered: .fresh(first), restartsJournal: true)
         return machine
@@ -80,7 +80,7 @@ final class TestNode {
         let inbox: Inbox<ReplicationCore>
         init(_ inbox: Inbox<ReplicationCore>) { self.inbox = inbox }
         func journaled(core: Int, batches: [UInt64]) { inbox.post { $0.journaled(batches) } }
-        func checkpointWanted(_ groups: [GroupID]) { inbox.post { $0.checkpoint(groups) } }
+        func checkpointWanted(_ groups: [RaftGroupID]) { inbox.post { $0.checkpoint(groups) } }
         func journalFailed(_ reason: String) { violated("a test's journal does not fail: \(reason)") }
     }
 }

@@ -15,7 +15,7 @@ import Testing
 final class ScriptedCluster {
     let world: SimulatedWorld
     /// The Raft group of the partition that ``createPartition(on:)`` creates.
-    let partition = GroupID.firstPartition
+    let partition = RaftGroupID.firstPartition
 
     /// Returns when all nodes that are not `down` accept clients.
     init(nodes: Int, down: Set<Int> = [], mutant: Mutant?, adjust: (inout Profile) -> Void = { _ in }) throws {

@@ -41,7 +41,7 @@ import Testing
 
         // The slow node is asked to create the topic, and is its preferred leader.
         var topic = cluster.world.compacted
-        let group = GroupID(cluster.partition.rawValue + 1)
+        let group = RaftGroupID(cluster.partition.rawValue + 1)
         topic.partitions = [PartitionRecord(group: group, replicas: everybody.map { NodeID(Int32($0)) })]
         try cluster.commit(.createTopic(topic), on: 1)
         try cluster.run(until: "the slow node knows the new partition's leader") {
@@ -101,7 +101,7 @@ import Testing
     /// The other disks take up to 2 ms.
     @Test func aDrainedNodeDoesNotKeepWhatASlowNodeGaveUp() throws {
         let cluster = try cluster()
-        try cluster.commit(.setBrokerConfigs(node: NodeID(2), [ConfigChange(name: NodeState.setting, value: NodeState.drained.rawValue)]))
+        try cluster.commit(.setBrokerConfigs(node: NodeID(2), [ConfigUpdate(name: NodeState.setting, value: NodeState.drained.rawValue)]))
         cluster.slowDown(1, for: .seconds(60))
         try cluster.run(for: .seconds(15))
         #expect(cluster.leader(among: [1, 2, 3]) == 3)
@@ -192,7 +192,7 @@ import Testing
         let cluster = try ScriptedCluster(nodes: 3, mutant: nil) { $0.cores = 2 }
         try cluster.createPartition(on: everybody)
         var topic = cluster.world.compacted
-        let group = GroupID(cluster.partition.rawValue + 1)
+        let group = RaftGroupID(cluster.partition.rawValue + 1)
         topic.partitions = [PartitionRecord(group: group, replicas: everybody.map { NodeID(Int32($0)) })]
         try cluster.commit(.createTopic(topic))
         try cluster.run(for: .seconds(3))
@@ -253,5 +253,5 @@ extension ScriptedCluster {
 
     func problems(on id: Int) -> [NodeProblem.Kind] { node(id)?.problems.all.map(\.kind) ?? [] }
 
-    func ledGroups(on id: Int) -> [GroupID] { core(id).map { $0.replication.groups.filter($0.replication.isLed) } ?? [] }
+    func ledGroups(on id: Int) -> [RaftGroupID] { core(id).map { $0.replication.groups.filter($0.replication.isLed) } ?? [] }
 }

@@ -26,7 +26,7 @@ enum DescribeLogDirsHandler: RequestHandler {
                 })
         }
         let places = places(message, core)
-        var byCore: [Int: [GroupID]] = [:]
+        var byCore: [Int: [RaftGroupID]] = [:]
         for place in places { byCore[core.shared.owner(of: place.group), default: []].append(place.group) }
         let survey = LogDirSurvey(open: byCore.count + 1) { usages, space in
             respond(places, usages, space, message.includeCompaction, request, core)
@@ -44,7 +44,7 @@ enum DescribeLogDirsHandler: RequestHandler {
     private struct Place {
         var topic: String
         var index: Int32
-        var group: GroupID
+        var group: RaftGroupID
     }
 
     /// The partitions asked for that have a replica here: all if none are named.
@@ -67,7 +67,7 @@ enum DescribeLogDirsHandler: RequestHandler {
     }
 
     private static func respond(
-        _ places: [Place], _ usages: [GroupID: PartitionUsage], _ space: VolumeSpace, _ withCompaction: Bool, _ request: Request,
+        _ places: [Place], _ usages: [RaftGroupID: PartitionUsage], _ space: VolumeSpace, _ withCompaction: Bool, _ request: Request,
         _ core: GatewayCore
     ) {
         var directory = DescribeLogDirsResponse.DescribeLogDirsResult()

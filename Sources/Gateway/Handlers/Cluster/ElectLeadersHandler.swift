@@ -39,12 +39,12 @@ enum ElectLeadersHandler: RequestHandler {
     /// The partitions named, each once; nil if they are more than the request may cost.
     private static func places(_ message: ElectLeadersRequest, _ image: MetadataImage, _ context: RequestContext) -> [Place]? {
         guard let asked = message.topicPartitions else { return image.topicNamesInOrder.flatMap { UncleanElection.places($0, nil, image) } }
-        var seen: Set<TopicPartition> = []
+        var seen: Set<NamedPartition> = []
         var places: [Place] = []
         for topic in asked {
             let named = UncleanElection.places(topic.topic, topic.partitions, image)
             guard context.take(work: 1 + named.count) else { return nil }
-            for place in named where seen.insert(TopicPartition(place.topic, place.index)).inserted { places.append(place) }
+            for place in named where seen.insert(NamedPartition(place.topic, place.index)).inserted { places.append(place) }
         }
         return places
     }

@@ -5,17 +5,17 @@ import Storage
 /// Gathers what several cores and the disk tell. Confined to the core that asks.
 final class LogDirSurvey {
     private var open: Int
-    private var usages: [GroupID: PartitionUsage] = [:]
+    private var usages: [RaftGroupID: PartitionUsage] = [:]
     private var space = VolumeSpace()
-    private let done: ([GroupID: PartitionUsage], VolumeSpace) -> Void
+    private let done: ([RaftGroupID: PartitionUsage], VolumeSpace) -> Void
 
     /// - Parameter open: how many answers are expected.
-    init(open: Int, done: @escaping ([GroupID: PartitionUsage], VolumeSpace) -> Void) {
+    init(open: Int, done: @escaping ([RaftGroupID: PartitionUsage], VolumeSpace) -> Void) {
         self.open = open
         self.done = done
     }
 
-    func add(_ answers: some Sequence<(GroupID, PartitionUsage?)>) {
+    func add(_ answers: some Sequence<(RaftGroupID, PartitionUsage?)>) {
         for (group, usage) in answers { usages[group] = usage }
         count()
     }

@@ -71,7 +71,7 @@ enum MetadataHandler: RequestHandler {
     }
 
     /// The partitions asked for that have a leader, or may get one.
-    private static func groups(_ asked: [MetadataRequest.MetadataRequestTopic], _ core: GatewayCore) -> [GroupID] {
+    private static func groups(_ asked: [MetadataRequest.MetadataRequestTopic], _ core: GatewayCore) -> [RaftGroupID] {
         let presence = core.presence
         return asked.flatMap { record(of: $0, core.metadata)?.partitions ?? [] }
             .filter { !presence.isOrphaned($0.replicas) }.map(\.group)

@@ -19,11 +19,11 @@ final class QuorumSurvey {
     }
 
     /// - Parameter done: gets the reports in order of nodes.
-    static func begin(of groups: [GroupID] = [.metadata], on core: GatewayCore, _ done: @escaping ([MemberReport]) -> Void) {
+    static func begin(of groups: [RaftGroupID] = [.metadata], on core: GatewayCore, _ done: @escaping ([MemberReport]) -> Void) {
         QuorumSurvey(on: core, done).ask(groups)
     }
 
-    private func ask(_ groups: [GroupID]) {
+    private func ask(_ groups: [RaftGroupID]) {
         let timer = core.setTimer(at: core.now + Self.patience) { [self] in end() }
         giveUp.append { [unowned core] in core.cancelTimer(timer) }
         for node in open.sorted() {

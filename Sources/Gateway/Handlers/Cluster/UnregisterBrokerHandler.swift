@@ -16,8 +16,8 @@ enum UnregisterBrokerHandler: RequestHandler {
         let node = NodeID(message.brokerId)
         // The metadata says only where the coordinators should be. Their Raft groups follow later, and until then they count on the node.
         // The same holds for a partition whose reassignment was cancelled: its Raft group may already have moved to the former target.
-        let moving: [GroupID] = core.metadata.moves.keys.sorted()
-        let groups: [GroupID] = [GroupID.metadata] + core.metadata.coordinators.flatMap(\.groups) + moving
+        let moving: [RaftGroupID] = core.metadata.moves.keys.sorted()
+        let groups: [RaftGroupID] = [RaftGroupID.metadata] + core.metadata.coordinators.flatMap(\.groups) + moving
         QuorumSurvey.begin(of: groups, on: core) { [unowned core] reports in
             let reports = Dictionary(grouping: reports, by: \.group)
             let votes = zip(groups, core.shared.leaders.leaders(of: groups)).count { group, leader in

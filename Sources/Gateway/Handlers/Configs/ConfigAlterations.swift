@@ -13,7 +13,7 @@ struct AlteredResource {
         self.type = type
         self.name = name
         do throws(OperationError) {
-            let resource = try ConfigResource(type: type, name: name)
+            let resource = try ConfigTarget(type: type, name: name)
             alteration = .success(ConfigAlteration(resource: resource, operations: try operations(), replacesAll: replacesAll))
         } catch {
             alteration = .failure(error)

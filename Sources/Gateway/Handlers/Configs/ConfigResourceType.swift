@@ -11,7 +11,7 @@ enum ConfigResourceType: Int8, CaseIterable {
     case group = 32
 }
 
-extension ConfigResource {
+extension ConfigTarget {
     /// What a request names, as far as it can be changed.
     /// - Throws: in Kafka's words of refusal, always ``OperationError/Kind/invalidRequest``.
     init(type: Int8, name: String) throws(OperationError) {

@@ -22,9 +22,9 @@ final class PendingFetch {
     private let reader: ReaderPlace
 
     /// For each target: where it is, or why it cannot be read.
-    private(set) var places: [Result<GroupID, ErrorCode>] = []
+    private(set) var places: [Result<RaftGroupID, ErrorCode>] = []
     /// Nodes that the client would rather read from.
-    private var nearer: [GroupID: [NodeID]] = [:]
+    private var nearer: [RaftGroupID: [NodeID]] = [:]
     /// For each target: the offset read from. Beyond the one asked where what lies between is nothing that the client's version can be told.
     var offsets: [Int64]
     var answers: [PartitionData] = []
@@ -89,7 +89,7 @@ final class PendingFetch {
 
     private struct Read: Sendable {
         var position: Int
-        var group: GroupID
+        var group: RaftGroupID
         var request: ReadRequest
     }
 
@@ -202,7 +202,7 @@ final class PendingFetch {
         }
     }
 
-    private func nameLeader(of group: GroupID, at position: Int) {
+    private func nameLeader(of group: RaftGroupID, at position: Int) {
         guard let leader = core.shared.leaders.leader(of: group) else { return }
         answers[position].currentLeader = .with {
             $0.leaderId = leader.node.rawValue
@@ -274,7 +274,7 @@ final class PendingFetch {
     // MARK: - Waiting
 
     private struct Registration: Sendable {
-        var group: GroupID
+        var group: RaftGroupID
         var id: UInt64
     }
 
@@ -286,7 +286,7 @@ final class PendingFetch {
         let home = core.inbox
         let ticket = core.fetchTicket(for: self)
         waitTicket = ticket
-        var byCore: [Int: [(group: GroupID, offset: Int64)]] = [:]
+        var byCore: [Int: [(group: RaftGroupID, offset: Int64)]] = [:]
         for (position, place) in places.enumerated() {
             guard case .success(let group) = place else { continue }
             let end = isCommittedOnly ? answers[position].lastStableOffset : answers[position].highWatermark
@@ -309,7 +309,7 @@ final class PendingFetch {
 
     /// - Returns: nil, with nothing left registered, if one of the partitions has news already.
     private static func register(
-        _ items: [(group: GroupID, offset: Int64)], mayFollow: Bool, committedOnly: Bool, with engine: any StorageEngine,
+        _ items: [(group: RaftGroupID, offset: Int64)], mayFollow: Bool, committedOnly: Bool, with engine: any StorageEngine,
         notify: @escaping @Sendable () -> Void
     ) -> [Registration]? {
         var registrations: [Registration] = []

@@ -22,7 +22,7 @@ enum DescribeGroupsHandler: RequestHandler {
         let tellsOperations = message.includeAuthorizedOperations
         // A group that is named again is answered again, as in Kafka, and asked for once.
         let asked = Distinct(message.groups.map(Name.init))
-        let questions = GroupQuestions<Group>(count: asked.elements.count, for: request, bytes: \.wireBytes) { position in
+        let questions = GroupFanOut<Group>(count: asked.elements.count, for: request, bytes: \.wireBytes) { position in
             refusal(asked.elements[position].text)
         } ask: { position, done in
             let group = asked.elements[position].text

@@ -24,7 +24,7 @@ enum OffsetFetchHandler: RequestHandler {
         let asked = version >= 8 ? message.groups : [single(message)]
         let partitions = asked.reduce(0) { $0 + ($1.topics ?? []).reduce(0) { $0 + 1 + $1.partitionIndexes.count } }
         let isTooMuch = !request.context.take(work: partitions)
-        let questions = GroupQuestions<Group>(count: asked.count, for: request, bytes: \.wireBytes) { position in
+        let questions = GroupFanOut<Group>(count: asked.count, for: request, bytes: \.wireBytes) { position in
             failure(asked[position], .policyViolation, version)
         } ask: { position, done in
             guard !isTooMuch else { return done(failure(asked[position], .policyViolation, version)) }

@@ -13,7 +13,7 @@ final class PendingProduce {
 
     /// Where a batch goes, and where its outcome is in the response.
     private struct Target {
-        var group: GroupID
+        var group: RaftGroupID
         var place: (Int, Int)
         /// -1 unless the log gives the timestamps.
         var appendTime: Int64
@@ -192,7 +192,7 @@ final class PendingProduce {
 
     // MARK: - Outcomes
 
-    private func settle(_ place: (Int, Int), _ group: GroupID, _ outcome: Result<AppendOutcome, StorageError>, appendTime: Int64) {
+    private func settle(_ place: (Int, Int), _ group: RaftGroupID, _ outcome: Result<AppendOutcome, StorageError>, appendTime: Int64) {
         switch outcome {
         case .success(let appended):
             response.responses[place.0].partitionResponses[place.1].baseOffset = appended.baseOffset
@@ -211,7 +211,7 @@ final class PendingProduce {
     }
 
     /// What a log refuses is answered with the log's start beside the error, as in Kafka.
-    private func tellLogStart(of group: GroupID, at place: (Int, Int)) {
+    private func tellLogStart(of group: RaftGroupID, at place: (Int, Int)) {
         open += 1
         core.onStorage(of: group) { (engine, done: @escaping (Int64) -> Void) in
             done(engine.usage(of: group)?.logStart ?? -1)
@@ -237,7 +237,7 @@ final class PendingProduce {
     }
 
     /// KIP-951: a client asked the wrong node; here is the right one.
-    private func nameLeader(of group: GroupID, at place: (Int, Int)) {
+    private func nameLeader(of group: RaftGroupID, at place: (Int, Int)) {
         guard request.version >= 10, let leader = core.shared.leaders.leader(of: group),
             let endpoint = core.metadata.nodes[leader.node]?.endpoint(listener: request.context.listener.rawValue)
         else { return }

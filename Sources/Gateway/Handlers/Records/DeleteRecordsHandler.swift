@@ -10,7 +10,7 @@ enum DeleteRecordsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
 
     private struct Item: Sendable {
-        var partition: TopicPartition
+        var partition: NamedPartition
         var offset: Int64
     }
 
@@ -31,7 +31,7 @@ enum DeleteRecordsHandler: RequestHandler {
 
     static func handle(_ message: DeleteRecordsRequest, _ request: Request, on core: GatewayCore) {
         // What is said last of a partition counts, and is answered once, as in Kafka.
-        let asked = Distinct(message.topics.flatMap { topic in topic.partitions.map { TopicPartition(topic.name, $0.partitionIndex) } })
+        let asked = Distinct(message.topics.flatMap { topic in topic.partitions.map { NamedPartition(topic.name, $0.partitionIndex) } })
         var items = asked.elements.map { Item(partition: $0, offset: -1) }
         for (place, partition) in zip(asked.places, message.topics.lazy.flatMap(\.partitions)) { items[place].offset = partition.offset }
         // What is compacted only is kept for its keys: moving its start would lose the newest value of some.

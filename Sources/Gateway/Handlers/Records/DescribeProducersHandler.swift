@@ -25,7 +25,7 @@ enum DescribeProducersHandler: RequestHandler {
 
     static func handle(_ message: DescribeProducersRequest, _ request: Request, on core: GatewayCore) {
         // A partition that is named again is answered again, as in Kafka, and asked for once.
-        let asked = Distinct(message.topics.flatMap { topic in topic.partitionIndexes.map { TopicPartition(topic.name, $0) } })
+        let asked = Distinct(message.topics.flatMap { topic in topic.partitionIndexes.map { NamedPartition(topic.name, $0) } })
         core.fanOut(asked.elements, for: request, partition: { ($0.topic.text, $0.index) }) { engine, group, _, done in
             engine.producers(in: group, done: done)
         } done: { (outcomes: [PartitionOutcome<[ProducerSummary]>]) in

@@ -84,7 +84,7 @@ enum ListOffsetsHandler: RequestHandler {
     }
 
     private static func look(
-        _ engine: any StorageEngine, _ group: GroupID, _ item: Item, committedOnly: Bool,
+        _ engine: any StorageEngine, _ group: RaftGroupID, _ item: Item, committedOnly: Bool,
         _ done: @escaping (Result<OffsetOutcome, StorageError>) -> Void
     ) {
         let kind: OffsetQuery.Kind =

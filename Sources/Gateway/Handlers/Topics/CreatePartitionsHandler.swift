@@ -36,7 +36,7 @@ enum CreatePartitionsHandler: RequestHandler {
         } done: { [wanted] result in
             charge.settle(result) { $0.count }
             var response = CreatePartitionsResponse()
-            var groups: [GroupID] = []
+            var groups: [RaftGroupID] = []
             switch result {
             case .failure(let error):
                 response.results = wanted.map { Self.result($0.topic, ErrorCode(error), nil) }

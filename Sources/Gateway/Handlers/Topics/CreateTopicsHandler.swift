@@ -34,7 +34,7 @@ enum CreateTopicsHandler: RequestHandler {
             return request.respond(CreateTopicsResponse.with { $0.topics = names.map { failure($0, .policyViolation, nil) } })
         }
         let counts = Dictionary(names.map { ($0, 1) }, uniquingKeysWith: +)
-        var wanted = message.topics.filter { counts[$0.name] == 1 }.map { NewTopic($0, id: core.newTopicID()) }
+        var wanted = message.topics.filter { counts[$0.name] == 1 }.map { TopicCreation($0, id: core.newTopicID()) }
         let repeated = Set(names.filter { counts[$0] != 1 }).sorted()
         let (validateOnly, access) = (message.validateOnly, core.access(of: request))
         let charge = MutationCharge(request, on: core, strictSince: 6, validateOnly: validateOnly)
@@ -45,7 +45,7 @@ enum CreateTopicsHandler: RequestHandler {
         core.createTopics(wanted, validateOnly: validateOnly) { [wanted] result in
             charge.settle(result) { $0.partitions.count }
             var response = CreateTopicsResponse()
-            var groups: [GroupID] = []
+            var groups: [RaftGroupID] = []
             switch result {
             case .failure(let error):
                 response.topics = wanted.map { failure($0.name, ErrorCode(error), nil) }
@@ -105,13 +105,13 @@ enum CreateTopicsHandler: RequestHandler {
     }
 }
 
-extension NewTopic {
+extension TopicCreation {
     init(_ topic: CreateTopicsRequest.CreatableTopic, id: KafkaUUID) {
         self.init(
             name: topic.name, id: id, partitions: topic.numPartitions, replicationFactor: topic.replicationFactor,
             assignments: topic.assignments.map {
                 ManualAssignment(partition: $0.partitionIndex, replicas: $0.brokerIds.map { NodeID($0) })
             },
-            configs: topic.configs.map { ConfigChange(name: $0.name, value: $0.value) })
+            configs: topic.configs.map { ConfigUpdate(name: $0.name, value: $0.value) })
     }
 }

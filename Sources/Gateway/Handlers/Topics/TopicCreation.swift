@@ -5,7 +5,7 @@ import KafkaProtocol
 extension GatewayCore {
     /// Lets the controller make topics; `done` gets what became of each, in order.
     func createTopics(
-        _ wanted: [NewTopic], validateOnly: Bool = false,
+        _ wanted: [TopicCreation], validateOnly: Bool = false,
         done: @escaping (Result<[Result<TopicRecord, OperationError>], MetadataError>) -> Void
     ) {
         let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
@@ -36,7 +36,7 @@ extension GatewayCore {
     ///
     /// Of many that ask at once the controller lets the first make the topic; the others find it there.
     func autoCreate(_ names: [String], for request: Request, done: @escaping ([String: OperationError]) -> Void) {
-        var wanted = names.map { NewTopic(name: $0, id: newTopicID()) }
+        var wanted = names.map { TopicCreation(name: $0, id: newTopicID()) }
         let charge = MutationCharge(request, on: self, strictSince: .max)
         let defaults = topicDefaults
         _ = charge.reserve(&wanted) { metadata.partitionsCreated(by: $0, defaults: defaults, limits: shared.limits.metadata) }

@@ -59,23 +59,23 @@ enum AddPartitionsToTxnHandler: RequestHandler {
     private static func add(_ transaction: Asked, _ request: Request, on core: GatewayCore, _ done: @escaping ([TopicResult]) -> Void) {
         let metadata = core.metadata
         let access = core.access(of: request)
-        var refused: [TopicPartition: ErrorCode] = [:]
-        var participants: [GroupID] = []
+        var refused: [NamedPartition: ErrorCode] = [:]
+        var participants: [RaftGroupID] = []
         for topic in transaction.topics {
             // What nodes ask is for clients that were asked before.
             let isWithheld = request.version < 4 && !access.allows(.write, on: .topic, topic.name)
             for index in topic.partitions {
                 if isWithheld || TopicName.isInternal(topic.name) {
-                    refused[TopicPartition(topic.name, index)] = .topicAuthorizationFailed
+                    refused[NamedPartition(topic.name, index)] = .topicAuthorizationFailed
                 } else if let partition = metadata.partition(topic.name, index) {
                     participants.append(partition.group)
                 } else {
-                    refused[TopicPartition(topic.name, index)] = .unknownTopicOrPartition
+                    refused[NamedPartition(topic.name, index)] = .unknownTopicOrPartition
                 }
             }
         }
         guard refused.isEmpty else {
-            return done(results(transaction.topics) { refused[TopicPartition($0, $1)] ?? .operationNotAttempted })
+            return done(results(transaction.topics) { refused[NamedPartition($0, $1)] ?? .operationNotAttempted })
         }
         guard !participants.isEmpty else { return done(results(transaction.topics) { _, _ in .none }) }
         let producer = ProducerIdentity(id: transaction.producerId, epoch: transaction.producerEpoch)

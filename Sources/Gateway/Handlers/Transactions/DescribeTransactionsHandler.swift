@@ -20,7 +20,7 @@ enum DescribeTransactionsHandler: RequestHandler {
     static func handle(_ message: DescribeTransactionsRequest, _ request: Request, on core: GatewayCore) {
         let ids = message.transactionalIds
         let metadata = core.metadata
-        let questions = GroupQuestions<State>(count: ids.count, for: request, bytes: bytes) { position in
+        let questions = GroupFanOut<State>(count: ids.count, for: request, bytes: bytes) { position in
             failure(ids[position], .policyViolation)
         } ask: { position, done in
             let id = ids[position]
@@ -84,7 +84,7 @@ extension TransactionImage.Phase {
 
 extension MetadataImage {
     /// The partitions that these Raft groups are, in order. Coordinators of consumer groups stand where Kafka keeps their offsets.
-    fileprivate func places(of participants: Set<GroupID>) -> [(topic: String, partitions: [Int32])] {
+    fileprivate func places(of participants: Set<RaftGroupID>) -> [(topic: String, partitions: [Int32])] {
         var left = participants.filter(\.isPartition).count
         var places: [(topic: String, partitions: [Int32])] = []
         if let shards, left < participants.count {

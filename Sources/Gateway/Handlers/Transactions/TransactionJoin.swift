@@ -8,11 +8,11 @@ public struct TransactionJoin: Sendable {
     /// The transactional id.
     public var name: String
     public var producer: ProducerIdentity
-    public var participants: [GroupID]
+    public var participants: [RaftGroupID]
     /// They are added (KIP-890); else the client has done that before.
     public var adds: Bool
 
-    public init(_ name: String, _ producer: ProducerIdentity, _ participants: [GroupID], adds: Bool) {
+    public init(_ name: String, _ producer: ProducerIdentity, _ participants: [RaftGroupID], adds: Bool) {
         (self.name, self.producer, self.participants, self.adds) = (name, producer, participants, adds)
     }
 }

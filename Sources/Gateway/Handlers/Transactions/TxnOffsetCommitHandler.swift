@@ -54,13 +54,13 @@ enum TxnOffsetCommitHandler: RequestHandler {
                 switch result {
                 case .failure(let error): fail(ErrorCode(error, to: request.apiKey))
                 case .success(let response):
-                    var codes: [TopicPartition: ErrorCode] = [:]
+                    var codes: [NamedPartition: ErrorCode] = [:]
                     for topic in response.topics {
                         for partition in topic.partitions {
-                            codes[TopicPartition(topic.name, partition.partitionIndex)] = partition.errorCode
+                            codes[NamedPartition(topic.name, partition.partitionIndex)] = partition.errorCode
                         }
                     }
-                    respond(message, request) { codes[TopicPartition($0, $1)] ?? .unknownTopicOrPartition }
+                    respond(message, request) { codes[NamedPartition($0, $1)] ?? .unknownTopicOrPartition }
                 }
             }
         }

@@ -141,7 +141,7 @@ final class KeyedTransactor: SimulatedClient {
 
     // MARK: - Responses
 
-    func received(_ reply: Reply, _ world: SimulatedWorld) {
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         guard partition.take(reply) != nil || coordinator?.take(reply) != nil else { return }
         notBefore = world.queue.now + Int64.random(in: 1...20_000_000, using: &random)
         world.check { () throws(SimulationFailure) in

@@ -36,7 +36,7 @@ final class OddInputProducer: SimulatedClient {
     private var originalOffset: Int64 = -1
     private var finishing = false
 
-    init(index: Int, group: GroupID, random: SeededRandom) {
+    init(index: Int, group: RaftGroupID, random: SeededRandom) {
         self.index = index
         self.random = random
         link = LeaderLink(client: index, group: group)
@@ -78,13 +78,14 @@ final class OddInputProducer: SimulatedClient {
         requests.append(.retry(steady))
     }
 
-    func received(_ reply: Reply, _ world: SimulatedWorld) {
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         guard link.take(reply) != nil, let request = requests.first else { return }
         world.check { () throws(SimulationFailure) in if try isDone(request, reply.outcome, world) { requests.removeFirst() } }
         world.wake(index, after: Int64.random(in: 1...20_000_000, using: &random))
     }
 
-    private func isDone(_ request: Request, _ outcome: Reply.Outcome, _ world: SimulatedWorld) throws(SimulationFailure) -> Bool {
+    private func isDone(_ request: Request, _ outcome: SimulatedResponse.Outcome, _ world: SimulatedWorld) throws(SimulationFailure) -> Bool
+    {
         switch (request, outcome) {
         case (_, .leader): return false
         case (.rejected, .append(.success)): throw failure("a non-transactional batch is accepted inside an open transaction")

@@ -42,7 +42,7 @@ final class ReturningReplica: SimulatedClient {
         cluster = ClusterLinks(client: index, topics: [], nodes: nodes, random: self.random.fork())
     }
 
-    private var group: GroupID { topic.partitions[0].group }
+    private var group: RaftGroupID { topic.partitions[0].group }
 
     var answers: Int { cluster.answers }
     func finish() { finishing = true }

@@ -23,13 +23,13 @@ struct ClientRequest: Sendable {
     var client: Int
     /// The client's number for it.
     var number: UInt64
-    var group: GroupID
+    var group: RaftGroupID
     var operation: Operation
 }
 
 enum TransactionCall: Sendable {
     case initialize(String, timeoutMilliseconds: Int32, as: ProducerIdentity? = nil)
-    case join(String, ProducerIdentity, Set<GroupID>)
+    case join(String, ProducerIdentity, Set<RaftGroupID>)
     case find(String, ProducerIdentity)
     case end(String, ProducerIdentity, commits: Bool, raisesEpoch: Bool)
     case describe(String)
@@ -37,7 +37,7 @@ enum TransactionCall: Sendable {
     enum Answer: Sendable {
         case producer(ProducerIdentity)
         case open(OpenTransaction)
-        case described(TransactionDescription)
+        case described(ObservedTransaction)
         case refused(ErrorCode)
     }
 
@@ -73,14 +73,14 @@ enum TransactionCall: Sendable {
             case .describe(let name):
                 let (term, time) = (shard.replica.term, decision.wallTime)
                 transactions.describe(
-                    name, reply: { done($0.map { .described(TransactionDescription(transaction: $0, term: term, time: time)) }) }, &decision
+                    name, reply: { done($0.map { .described(ObservedTransaction(transaction: $0, term: term, time: time)) }) }, &decision
                 )
             }
         }
     }
 }
 
-struct Reply: Sendable {
+struct SimulatedResponse: Sendable {
     enum Outcome: Sendable {
         case append(Result<AppendOutcome, StorageError>)
         case endTransaction(Result<Void, StorageError>)

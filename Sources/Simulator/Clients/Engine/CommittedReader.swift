@@ -6,7 +6,7 @@ import Storage
 /// Reads the committed records of one partition, and leaves out those of aborted transactions as Apache Kafka's client does: by the list that comes with them.
 final class CommittedReader: SimulatedClient {
     private let index: Int
-    private let group: GroupID
+    private let group: RaftGroupID
     private var random: SeededRandom
     private var link: LeaderLink
     private var position: Int64 = 0
@@ -16,7 +16,7 @@ final class CommittedReader: SimulatedClient {
     /// Everything was read when it looked last, and all transactions have ended.
     private var isAtEnd = false
 
-    init(index: Int, group: GroupID, random: SeededRandom) {
+    init(index: Int, group: RaftGroupID, random: SeededRandom) {
         self.index = index
         self.group = group
         link = LeaderLink(client: index, group: group)
@@ -36,7 +36,7 @@ final class CommittedReader: SimulatedClient {
         link.ask(.read(read), of: target, world)
     }
 
-    func received(_ reply: Reply, _ world: SimulatedWorld) {
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         guard let askedAt = link.take(reply) else { return }
         switch reply.outcome {
         case .leader: break
@@ -73,7 +73,7 @@ final class CommittedReader: SimulatedClient {
         isAtEnd = finishing && position == outcome.highWatermark && outcome.lastStableOffset == outcome.highWatermark
     }
 
-    private static func batches(_ bytes: ByteBuffer, _ group: GroupID) throws(SimulationFailure) -> [RecordBatch] {
+    private static func batches(_ bytes: ByteBuffer, _ group: RaftGroupID) throws(SimulationFailure) -> [RecordBatch] {
         do throws(RecordsError) {
             return try RecordBatch.all(in: bytes)
         } catch {
@@ -82,7 +82,8 @@ final class CommittedReader: SimulatedClient {
     }
 
     /// What an application gets of a read.
-    static func committed(in outcome: ReadOutcome, of group: GroupID, from position: inout Int64) throws(SimulationFailure) -> [Record] {
+    static func committed(in outcome: ReadOutcome, of group: RaftGroupID, from position: inout Int64) throws(SimulationFailure) -> [Record]
+    {
         guard let bytes = outcome.records.buffer else { violated("the world reads file regions into memory") }
         let batches = try batches(bytes, group)
         var waiting = outcome.aborted.map { (producer: $0.producerID, from: $0.firstOffset) }.sorted { $0.from > $1.from }

@@ -7,7 +7,7 @@ import Storage
 /// Reads one partition from its start, now and then from anew; and asks for offsets and has records deleted in between.
 final class Consumer: SimulatedClient {
     private let index: Int
-    private let group: GroupID
+    private let group: RaftGroupID
     private var random: SeededRandom
     private let deletes: Bool
     private var leader = LeaderGuess()
@@ -28,7 +28,7 @@ final class Consumer: SimulatedClient {
     }
 
     /// - Parameter deletes: asks to delete records, too.
-    init(index: Int, group: GroupID, deletes: Bool, random: SeededRandom) {
+    init(index: Int, group: RaftGroupID, deletes: Bool, random: SeededRandom) {
         self.index = index
         self.group = group
         self.deletes = deletes
@@ -80,7 +80,7 @@ final class Consumer: SimulatedClient {
         world.wake(index, after: patience)
     }
 
-    func received(_ reply: Reply, _ world: SimulatedWorld) {
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         guard let asked = waiting, asked.number == reply.number else { return }
         waiting = nil
         world.check { () throws(SimulationFailure) in

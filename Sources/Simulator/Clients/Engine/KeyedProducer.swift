@@ -13,7 +13,7 @@ final class KeyedProducer: SimulatedClient {
     }
 
     private let index: Int
-    private let group: GroupID
+    private let group: RaftGroupID
     private var link: LeaderLink
     private let batchesMax: Int
     private var random: SeededRandom
@@ -30,7 +30,7 @@ final class KeyedProducer: SimulatedClient {
     private static let busyKeys = 5
     private static let keys = 100
 
-    init(index: Int, group: GroupID, batchesMax: Int, random: SeededRandom) {
+    init(index: Int, group: RaftGroupID, batchesMax: Int, random: SeededRandom) {
         self.index = index
         self.group = group
         link = LeaderLink(client: index, group: group)
@@ -82,7 +82,7 @@ final class KeyedProducer: SimulatedClient {
         }
     }
 
-    func received(_ reply: Reply, _ world: SimulatedWorld) {
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         guard link.take(reply) != nil else { return }
         switch reply.outcome {
         case .leader: break

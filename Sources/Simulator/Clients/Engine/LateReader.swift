@@ -6,7 +6,7 @@ import Storage
 /// A `read_committed` consumer that seeks to earlier offsets, whose aborted transactions have moved to the segments' indexes or to tiered storage.
 final class LateReader: SimulatedClient {
     private let index: Int
-    private let group: GroupID
+    private let group: RaftGroupID
     private var random: SeededRandom
     private var link: LeaderLink
     private var position: Int64 = 0
@@ -21,7 +21,7 @@ final class LateReader: SimulatedClient {
 
     static func isNeeded(_ profile: Profile) -> Bool { profile.limits.recordLog.abortedPerSegment < RecordLogLimits().abortedPerSegment }
 
-    init(index: Int, group: GroupID, random: SeededRandom) {
+    init(index: Int, group: RaftGroupID, random: SeededRandom) {
         (self.index, self.group, self.random) = (index, group, random)
         link = LeaderLink(client: index, group: group)
     }
@@ -37,7 +37,7 @@ final class LateReader: SimulatedClient {
         link.ask(.read(read), of: target, world)
     }
 
-    func received(_ reply: Reply, _ world: SimulatedWorld) {
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         guard link.take(reply) != nil else { return }
         switch reply.outcome {
         case .leader: break

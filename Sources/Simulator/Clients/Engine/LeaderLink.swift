@@ -4,7 +4,7 @@ import Storage
 /// A client's way to the leader of one partition, one question at a time.
 struct LeaderLink {
     let client: Int
-    let group: GroupID
+    let group: RaftGroupID
     private(set) var leader = LeaderGuess()
     private var asked: (number: UInt64, at: Int64)?
     private var nextNumber: UInt64
@@ -12,7 +12,7 @@ struct LeaderLink {
     private static let patience: Int64 = 1_500_000_000
 
     /// - Parameter firstNumber: of its requests. The links of one client need separate ranges.
-    init(client: Int, group: GroupID, firstNumber: UInt64 = 1) { (self.client, self.group, nextNumber) = (client, group, firstNumber) }
+    init(client: Int, group: RaftGroupID, firstNumber: UInt64 = 1) { (self.client, self.group, nextNumber) = (client, group, firstNumber) }
 
     /// Whether an answer is still to come. Gives up on one that is overdue.
     mutating func isWaiting(_ world: SimulatedWorld) -> Bool {
@@ -45,7 +45,7 @@ struct LeaderLink {
     }
 
     /// - Returns: when the question was asked; nil: nobody waits for this answer any more.
-    mutating func take(_ reply: Reply) -> Int64? {
+    mutating func take(_ reply: SimulatedResponse) -> Int64? {
         guard let asked, asked.number == reply.number else { return nil }
         self.asked = nil
         if case .leader(let known?) = reply.outcome { leader.learn(node: known.node, epoch: known.term.leaderEpoch) }

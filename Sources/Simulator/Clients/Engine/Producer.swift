@@ -19,7 +19,7 @@ final class Producer: SimulatedClient {
     }
 
     private let index: Int
-    private let group: GroupID
+    private let group: RaftGroupID
     private let isIdempotent: Bool
     private let window: Int
     private let batchesMax: Int
@@ -39,7 +39,7 @@ final class Producer: SimulatedClient {
     private static let firstID: Int64 = 1 << 40
 
     /// - Parameter batchesMax: makes no more than these.
-    init(index: Int, group: GroupID, isIdempotent: Bool, batchesMax: Int = .max, random: SeededRandom) {
+    init(index: Int, group: RaftGroupID, isIdempotent: Bool, batchesMax: Int = .max, random: SeededRandom) {
         self.index = index
         self.group = group
         self.isIdempotent = isIdempotent
@@ -130,7 +130,7 @@ final class Producer: SimulatedClient {
         world.send(ClientRequest(client: index, number: number, group: group, operation: .append(batch)), to: target)
     }
 
-    func received(_ reply: Reply, _ world: SimulatedWorld) {
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         switch reply.outcome {
         case .leader(let known):
             guard reply.number == asking?.number else { return }

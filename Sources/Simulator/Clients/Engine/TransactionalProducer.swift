@@ -17,7 +17,7 @@ final class TransactionalProducer: SimulatedClient {
     }
 
     private let index: Int
-    private let groups: [GroupID]
+    private let groups: [RaftGroupID]
     private let transactionsMax: UInt64
     private let raisesEpoch: Bool
     private var random: SeededRandom
@@ -27,17 +27,17 @@ final class TransactionalProducer: SimulatedClient {
     private var number: UInt64 = 0
     /// The same as its coordinator counts them.
     private var serial: UInt64 = 0
-    private var batches: [(group: GroupID, records: [String])] = []
-    private var sequences: [GroupID: Int32] = [:]
-    private var leaders: [GroupID: LeaderGuess] = [:]
-    private var asked: (number: UInt64, group: GroupID, deadline: Int64)?
+    private var batches: [(group: RaftGroupID, records: [String])] = []
+    private var sequences: [RaftGroupID: Int32] = [:]
+    private var leaders: [RaftGroupID: LeaderGuess] = [:]
+    private var asked: (number: UInt64, group: RaftGroupID, deadline: Int64)?
     private var nextNumber: UInt64 = 1
     private var finishing = false
     private var isDone = false
 
     private static let patience: Int64 = 1_500_000_000
 
-    init(index: Int, groups: [GroupID], transactionsMax: UInt64, random: SeededRandom) {
+    init(index: Int, groups: [RaftGroupID], transactionsMax: UInt64, random: SeededRandom) {
         self.index = index
         self.groups = groups
         self.transactionsMax = transactionsMax
@@ -77,7 +77,7 @@ final class TransactionalProducer: SimulatedClient {
         ask(.transaction(call), of: shard, world)
     }
 
-    private func ask(_ operation: ClientRequest.Operation, of group: GroupID, _ world: SimulatedWorld) {
+    private func ask(_ operation: ClientRequest.Operation, of group: RaftGroupID, _ world: SimulatedWorld) {
         let leader = leaders[group]?.node
         asked = (nextNumber, group, world.queue.now + (leader == nil ? 200_000_000 : Self.patience))
         world.send(
@@ -114,7 +114,7 @@ final class TransactionalProducer: SimulatedClient {
 
     // MARK: - Answers
 
-    func received(_ reply: Reply, _ world: SimulatedWorld) {
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         guard let asked, asked.number == reply.number else { return }
         self.asked = nil
         switch reply.outcome {

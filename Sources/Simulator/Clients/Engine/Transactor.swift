@@ -7,7 +7,7 @@ import TransactionCoordinator
 final class Transactor: SimulatedClient {
     /// What is to be done in one partition, one thing after another.
     private struct Branch {
-        var group: GroupID
+        var group: RaftGroupID
         var leader = LeaderGuess()
         var sequence: Int32 = 0
         var batches: [[String]] = []
@@ -38,7 +38,7 @@ final class Transactor: SimulatedClient {
     /// Beyond those of other producers.
     private static let firstID: Int64 = 1 << 42
 
-    init(index: Int, groups: [GroupID], transactionsMax: UInt64, random: SeededRandom) {
+    init(index: Int, groups: [RaftGroupID], transactionsMax: UInt64, random: SeededRandom) {
         self.index = index
         self.transactionsMax = transactionsMax
         self.random = random
@@ -121,7 +121,7 @@ final class Transactor: SimulatedClient {
         nextNumber += 1
     }
 
-    func received(_ reply: Reply, _ world: SimulatedWorld) {
+    func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         guard let place = branches.firstIndex(where: { $0.asked?.number == reply.number }) else { return }
         branches[place].asked = nil
         switch reply.outcome {

@@ -124,7 +124,7 @@ final class ClusterOperator: SimulatedClient {
     private static func commands(forcing leaving: NodeID, _ image: MetadataImage) -> [MetadataCommand] {
         var commands = image.nodesInOrder.map { node in
             MetadataCommand.setBrokerConfigs(
-                node: node.id, [ConfigChange(name: NodeState.setting, value: node.id == leaving ? NodeState.leaving.rawValue : nil)])
+                node: node.id, [ConfigUpdate(name: NodeState.setting, value: node.id == leaving ? NodeState.leaving.rawValue : nil)])
         }
         // Where a spare node exists, the controller replaces the voter by itself.
         if var shards = image.shards, shards.replicas.count == image.nodes.count {

@@ -194,7 +194,7 @@ final class SessionConsumer: SimulatedClient {
     }
 
     /// Committed records are immutable: a node that stood still while another came to lead may go on to serve what it has.
-    private func isDeposed(_ node: Int, _ group: GroupID, _ world: SimulatedWorld) -> Bool {
+    private func isDeposed(_ node: Int, _ group: RaftGroupID, _ world: SimulatedWorld) -> Bool {
         world.committed(group).isDeposed(NodeID(Int32(node + 1)))
     }
 

@@ -77,7 +77,7 @@ struct AddNode: AsyncParsableCommand {
             throw ValidationError("the cluster lists no nodes")
         }
         let configs = try await client.retrying { () async throws(KafkaClientError) in try await client.nodeConfigs(other.id) }
-        let started = configs.filter { $0.configSource == ConfigSource.start }
+        let started = configs.filter { $0.configSource == ConfigSourceName.start }
         let told = Dictionary(started.map { ($0.name, $0.value) }) { first, _ in first }
         // Its own address is its own business.
         let peers = (told["controller.quorum.voters"].flatMap(\.self) ?? "").split(separator: ",").filter { !$0.hasPrefix("\(node)@") }
@@ -95,9 +95,9 @@ struct AddNode: AsyncParsableCommand {
 
     /// A decommissioned node keeps the state `leaving`, which prevents it from registering and from keeping replicas.
     private func admit(_ client: KafkaClient) async throws {
-        let isRegistered = try await client.preflight { [node] layout throws(Refusal) in
+        let isRegistered = try await client.preflight { [node] layout throws(CommandRefusal) in
             guard layout.nodes[node]?.state == .leaving else { return layout.nodes[node] != nil }
-            throw Refusal(
+            throw CommandRefusal(
                 "node \(node) is being decommissioned: let `martlet cluster remove-node \(node)` finish, or cancel that with "
                     + "`martlet cluster activate \(node)`", isTransient: true)
         }
@@ -141,13 +141,13 @@ struct AddNode: AsyncParsableCommand {
 
     private func spread(_ client: KafkaClient) async throws -> Int {
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
-        let (targets, begun) = try await client.preflight { [node] layout throws(Refusal) in
-            guard layout.isUp(node) else { throw Refusal("node \(node) is down", isTransient: true) }
+        let (targets, begun) = try await client.preflight { [node] layout throws(CommandRefusal) in
+            guard layout.isUp(node) else { throw CommandRefusal("node \(node) is down", isTransient: true) }
             var spread = ReplicaSpread(onto: node, of: view, among: layout.stayingNodes)
             let targets = spread.moves()
             for partition in layout.partitions {
                 guard let target = targets[partition.place], let obstacle = layout.obstacle(to: target, for: partition) else { continue }
-                throw Refusal("node \(node) has joined, but replicas cannot move to it: \(obstacle)", isTransient: true)
+                throw CommandRefusal("node \(node) has joined, but replicas cannot move to it: \(obstacle)", isTransient: true)
             }
             // The moves of an interrupted run count toward the node's share, but have not arrived.
             return (targets, layout.partitions.filter { $0.move?.adding.contains(node) ?? false })

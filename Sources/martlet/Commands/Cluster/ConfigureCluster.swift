@@ -34,9 +34,9 @@ struct ConfigureCluster: AsyncParsableCommand {
     }
 
     /// Rejects Martlet's own settings and limits, which a node reads only when it starts. The cluster knows only Kafka's names.
-    static func requireDynamic(_ keys: [String]) throws(Refusal) {
+    static func requireDynamic(_ keys: [String]) throws(CommandRefusal) {
         guard let key = keys.first(where: { LimitKeys.all[$0] != nil || OwnKey(rawValue: $0) != nil }) else { return }
-        throw Refusal(
+        throw CommandRefusal(
             "\(key) cannot change at run time: set it in the configuration of each node, and do a rolling restart (martlet cluster upgrade)"
         )
     }
@@ -49,7 +49,7 @@ struct ConfigureCluster: AsyncParsableCommand {
             if !changes.isEmpty { try await client.alterNodeConfigs(node, changes, at: node.map { .node($0) } ?? .controller) }
             let lines: [Line]
             do throws(KafkaClientError) {
-                let source = node == nil ? ConfigSource.allNodes : ConfigSource.node
+                let source = node == nil ? ConfigSourceName.allNodes : ConfigSourceName.node
                 lines = try await client.nodeConfigs(node).filter { $0.configSource == source }.map {
                     Line(setting: $0.name, value: $0.value)
                 }

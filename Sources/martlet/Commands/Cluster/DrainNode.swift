@@ -20,17 +20,17 @@ struct DrainNode: AsyncParsableCommand {
     @Option(help: "table or json.") var output: OutputFormat = .table
 
     /// Each partition needs another replica that can lead it.
-    static func check(_ node: Int32, _ layout: ClusterLayout) throws(Refusal) {
-        guard layout.nodes[node] != nil else { throw Refusal("node \(node) is not part of the cluster") }
+    static func check(_ node: Int32, _ layout: ClusterLayout) throws(CommandRefusal) {
+        guard layout.nodes[node] != nil else { throw CommandRefusal("node \(node) is not part of the cluster") }
         guard layout.nodes[node]?.state != .leaving else {
-            throw Refusal("node \(node) is being decommissioned; `martlet cluster activate \(node)` cancels that", isTransient: true)
+            throw CommandRefusal("node \(node) is being decommissioned; `martlet cluster activate \(node)` cancels that", isTransient: true)
         }
         guard layout.isUp(node) else { return }
         for partition in layout.partitions where partition.replicas.count > 1 && partition.replicas.contains(node) {
             guard !partition.replicas.contains(where: { $0 != node && layout.isUp($0) && layout.nodes[$0]?.state == .active }) else {
                 continue
             }
-            throw Refusal(
+            throw CommandRefusal(
                 "node \(node) cannot be drained: the other replicas of \(partition.place) are down, drained or being decommissioned",
                 isTransient: true)
         }
@@ -39,12 +39,12 @@ struct DrainNode: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             do {
-                try await client.preflight { [node] layout throws(Refusal) in try Self.check(node, layout) }
+                try await client.preflight { [node] layout throws(CommandRefusal) in try Self.check(node, layout) }
             } catch KafkaClientError.refused(.clusterAuthorizationFailed, _, _) {
                 Console.note("not checking whether other nodes can take over: that needs Describe on the cluster")
             }
             try await client.alterNodeConfigs(node, [ConfigChange(key: "node.state", value: "drained")])
-            try await Progress.wait("leaderships on node \(node)", client, timeout: cluster.timeout) { view in
+            try await ProgressWait.wait("leaderships on node \(node)", client, timeout: cluster.timeout) { view in
                 view.topics.reduce(0) { $0 + $1.partitions.count { $0.leader == node && $0.replicas != [node] } }
             }
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }

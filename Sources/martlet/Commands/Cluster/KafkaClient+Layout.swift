@@ -10,11 +10,11 @@ extension KafkaClient {
     private static let statePatience: Duration = .seconds(5)
 
     /// Plans a change on the cluster's current layout. Changes nothing.
-    func preflight<Plan: Sendable>(_ plan: @Sendable (ClusterLayout) throws(Refusal) -> Plan) async throws -> Plan {
+    func preflight<Plan: Sendable>(_ plan: @Sendable (ClusterLayout) throws(CommandRefusal) -> Plan) async throws -> Plan {
         var deadline: ContinuousClock.Instant?
         while true {
             let layout = try await layout(withStates: true)
-            do throws(Refusal) {
+            do throws(CommandRefusal) {
                 return try plan(layout)
             } catch {
                 let end = deadline ?? .now + Self.preflightPatience

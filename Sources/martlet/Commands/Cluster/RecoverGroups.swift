@@ -50,7 +50,7 @@ struct RecoverGroups: AsyncParsableCommand {
         if let lost = target.lost, !execute || !topic.isEmpty {
             let copy = lost.survivor.map { "; node \($0) has the most complete copy" } ?? ""
             let problem = "has lost its majority with the disks of nodes \(lost.emptied.abridged)\(copy)"
-            guard !execute else { throw Refusal("the metadata \(problem). Recover everything first: omit --topic") }
+            guard !execute else { throw CommandRefusal("the metadata \(problem). Recover everything first: omit --topic") }
             Console.note("the coordinators and partitions on those disks are affected too")
             places = [Place(name: "\(Self.metadata)-0", isRecovered: false, problem: problem)]
         } else {

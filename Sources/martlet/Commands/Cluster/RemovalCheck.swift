@@ -10,19 +10,19 @@ struct RemovalCheck {
     let voters: [Int32]
 
     /// - Returns: how the removal lowers fault tolerance, if it does.
-    func admit(_ layout: ClusterLayout, hasConsent: Bool) throws(Refusal) -> String? {
+    func admit(_ layout: ClusterLayout, hasConsent: Bool) throws(CommandRefusal) -> String? {
         let topics = Dictionary(layout.partitions.map { ($0.place.topic, $0.replicas.count) }, uniquingKeysWith: max)
         let removal = NodeRemoval(
             of: NodeID(node), remaining: layout.stayingNodes.count { $0 != node }, voters: voters.count,
             topics: topics.map { ($0.key, $0.value) })
-        if let reason = removal.refusal(hasConsent: hasConsent) { throw Refusal(reason) }
+        if let reason = removal.refusal(hasConsent: hasConsent) { throw CommandRefusal(reason) }
         let fewerRacks = rackLoss(layout)
         if let fewerRacks, !hasConsent {
-            throw Refusal(
+            throw CommandRefusal(
                 "\(fewerRacks). Add a node to its rack first, or run `martlet cluster remove-node \(node) --allow-lower-fault-tolerance`")
         }
         if let obstacle = status(layout).obstacle ?? voterObstacle(layout) {
-            throw Refusal("node \(node) cannot be removed now: \(obstacle)", isTransient: true)
+            throw CommandRefusal("node \(node) cannot be removed now: \(obstacle)", isTransient: true)
         }
         return removal.toleranceLoss ?? fewerRacks
     }
@@ -43,7 +43,7 @@ struct RemovalCheck {
     }
 
     /// A replica counts until its move has ended, not only until the move has begun.
-    func status(_ layout: ClusterLayout) -> MoveWatch.Status {
+    func status(_ layout: ClusterLayout) -> ReassignmentWait.Status {
         let left = layout.partitions.filter { $0.replicas.contains(node) || $0.move?.removing.contains(node) ?? false }
         let staying = layout.stayingNodes.filter { $0 != node }
         let obstacles = left.lazy.compactMap { partition -> String? in
@@ -54,7 +54,7 @@ struct RemovalCheck {
             }
             return layout.obstacle(to: partition.replicas.map { $0 == node ? successor : $0 }, for: partition)
         }
-        return MoveWatch.Status(left: left.count, obstacle: obstacles.first)
+        return ReassignmentWait.Status(left: left.count, obstacle: obstacles.first)
     }
 
     private func voterObstacle(_ layout: ClusterLayout) -> String? {

@@ -37,19 +37,19 @@ struct RemoveNode: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             let check = RemovalCheck(node: node, voters: try await client.voters())
-            let (loss, replicas, isListed) = try await client.preflight { [allowLowerFaultTolerance] layout throws(Refusal) in
+            let (loss, replicas, isListed) = try await client.preflight { [allowLowerFaultTolerance] layout throws(CommandRefusal) in
                 (try check.admit(layout, hasConsent: allowLowerFaultTolerance), check.status(layout).left, layout.nodes[check.node] != nil)
             }
             if let loss { Console.note("warning: \(loss)") }
             if dryRun {
-                guard isListed else { throw Refusal("node \(node) is not part of the cluster") }
+                guard isListed else { throw CommandRefusal("node \(node) is not part of the cluster") }
                 return try NodeChange(node: node, state: "removable").tell(
                     output, "node \(node) can be removed: \(replicas) replicas would move to other nodes")
             }
             try await markLeaving(client)
             let advice =
                 "The removal continues in the cluster: run this command again, or cancel it with `martlet cluster activate \(node)`"
-            try await MoveWatch(subject: "replicas on node \(node)", timeout: cluster.timeout, advice: advice).wait(
+            try await ReassignmentWait(subject: "replicas on node \(node)", timeout: cluster.timeout, advice: advice).wait(
                 client, status: check.status)
             try await unregister(client, advice)
             try NodeChange(node: node, state: "removed").tell(

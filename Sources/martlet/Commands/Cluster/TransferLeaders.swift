@@ -43,10 +43,11 @@ struct TransferLeaders: AsyncParsableCommand {
         guard count.map({ $0 > 0 }) ?? true else { throw ValidationError("--count \(count ?? 0): expected 1 or more") }
     }
 
-    static func check(_ node: Int32, _ layout: ClusterLayout) throws(Refusal) {
-        guard layout.isUp(node) else { throw Refusal("node \(node) is down", isTransient: true) }
+    static func check(_ node: Int32, _ layout: ClusterLayout) throws(CommandRefusal) {
+        guard layout.isUp(node) else { throw CommandRefusal("node \(node) is down", isTransient: true) }
         guard let state = layout.nodes[node]?.state, state != .active else { return }
-        throw Refusal("node \(node) is \(state.rawValue), so it leads nothing until `martlet cluster activate \(node)`", isTransient: true)
+        throw CommandRefusal(
+            "node \(node) is \(state.rawValue), so it leads nothing until `martlet cluster activate \(node)`", isTransient: true)
     }
 
     func run() async throws {
@@ -59,9 +60,9 @@ struct TransferLeaders: AsyncParsableCommand {
             }
             let plan = LeaderTransfer(to: to, from: from, asked: asked, count: count, view)
             if !plan.moves.isEmpty {
-                try await client.preflight { [to] layout throws(Refusal) in try Self.check(to, layout) }
+                try await client.preflight { [to] layout throws(CommandRefusal) in try Self.check(to, layout) }
                 try await client.moveReplicas(plan.moves)
-                try await Progress.wait("leadership transfers to node \(to)", client, timeout: cluster.timeout) { view in
+                try await ProgressWait.wait("leadership transfers to node \(to)", client, timeout: cluster.timeout) { view in
                     view.topics.reduce(0) { left, topic in
                         left + topic.partitions.count { plan.moves[TopicPartition(topic.name, $0.index)] != nil && $0.leader != to }
                     }

@@ -34,7 +34,7 @@ struct OffsetLine: Codable, Equatable {
     /// Reads a file's text: JSON or a table, which its first character tells.
     static func read(_ text: String) throws(Malformed) -> [OffsetLine] {
         let isJSON = text.first { !$0.isWhitespace }.map { "{[".contains($0) } ?? false
-        let lines = isJSON ? try OffsetObjects.read(text) : try OffsetTable.read(text)
+        let lines = isJSON ? try OffsetObjects.read(text) : try OffsetsCSV.read(text)
         var offsets: [String?: [TopicPartition: Int64]] = [:]
         for line in lines {
             let other = offsets[line.group, default: [:]].updateValue(line.offset, forKey: line.place)

@@ -82,7 +82,7 @@ struct AlterTopic: AsyncParsableCommand {
     private func plan(_ client: KafkaClient) async throws -> ReassignmentPlan? {
         guard let replicationFactor else { return nil }
         guard let topic = TopicSelection(argument: name), topic.partitions == nil else {
-            throw Refusal("\(name) is not a topic name; `martlet topics reassign` changes single partitions")
+            throw CommandRefusal("\(name) is not a topic name; `martlet topics reassign` changes single partitions")
         }
         return try await options.plan(.replicationFactor(Int(replicationFactor)), for: [topic], client)
     }
@@ -103,7 +103,7 @@ struct AlterTopic: AsyncParsableCommand {
             }
             if let plan { try await options.execute(plan, client, timeout: cluster.timeout) }
         } catch  where !applied.isEmpty {
-            let cause = (error as? Refusal)?.reason ?? "\(error)"
+            let cause = (error as? CommandRefusal)?.reason ?? "\(error)"
             throw KafkaClientError.invalid("\(cause). Already changed: \(applied.joined(separator: " and "))")
         }
     }

@@ -73,7 +73,8 @@ struct CreateTopics: AsyncParsableCommand {
         var seen: [String: String] = [:]
         for topic in topics {
             if let other = seen.updateValue(topic.name, forKey: TopicName.collisionKey(topic.name)), other != topic.name || !ifNotExists {
-                throw Refusal(other == topic.name ? "\(other) is named twice" : "\(other) and \(topic.name) differ only in '.' and '_'")
+                throw CommandRefusal(
+                    other == topic.name ? "\(other) is named twice" : "\(other) and \(topic.name) differ only in '.' and '_'")
             }
             do throws(KafkaClientError) {
                 try await client.createTopics([topic], validateOnly: true)

@@ -77,7 +77,7 @@ struct DescribeTopics: AsyncParsableCommand {
     private func configs(of name: String, _ client: KafkaClient) async throws -> [String: String?]? {
         do throws(KafkaClientError) {
             let all = try await client.topicConfigs(name)
-            let shown = all.filter { allConfigs || $0.configSource == ConfigSource.topic || ($0.configSource < 0 && !$0.isDefault) }
+            let shown = all.filter { allConfigs || $0.configSource == ConfigSourceName.topic || ($0.configSource < 0 && !$0.isDefault) }
             return Dictionary(shown.map { ($0.name, $0.value) }) { first, _ in first }
         } catch {
             guard case .unsupported = error else { throw error }
@@ -113,7 +113,7 @@ struct DescribeTopics: AsyncParsableCommand {
 }
 
 /// Where a setting's value comes from, by Kafka's numbers (KIP-226).
-enum ConfigSource {
+enum ConfigSourceName {
     static let topic: Int8 = 1
     static let node: Int8 = 2
     static let allNodes: Int8 = 3

@@ -10,7 +10,7 @@ final class TestCore: CoreBody, RequestServer {
 
     let environment: MachineEnvironment
     private let behaviour: Behaviour
-    private var serverDoor: CoreDoor?
+    private var serverDoor: CoreConnections?
     /// Requests to be answered in the next turn.
     var later: [Request] = []
     private(set) var requestCount = 0
@@ -20,10 +20,10 @@ final class TestCore: CoreBody, RequestServer {
     init(core: Int, environment: MachineEnvironment, limits: ConnectionLimits, budget: NodeBudget, behaviour: @escaping Behaviour) {
         self.environment = environment
         self.behaviour = behaviour
-        serverDoor = CoreDoor(core: core, environment: environment, limits: limits, budget: budget, server: self)
+        serverDoor = CoreConnections(core: core, environment: environment, limits: limits, budget: budget, server: self)
     }
 
-    var door: CoreDoor {
+    var door: CoreConnections {
         guard let serverDoor else { preconditionFailure("set by the initializer") }
         return serverDoor
     }

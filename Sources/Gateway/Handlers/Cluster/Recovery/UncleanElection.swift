@@ -14,7 +14,7 @@ final class UncleanElection {
         var topic: String
         var index: Int32
         /// nil: there is no such partition.
-        var group: GroupID?
+        var group: RaftGroupID?
         var replicas: [NodeID]
 
         /// For a client that named what does not exist.
@@ -56,7 +56,7 @@ final class UncleanElection {
 
     /// - Parameter partitions: nil: all that the name has; so does an empty list, of what is no topic.
     static func places(_ topic: String, _ partitions: [Int32]?, _ image: MetadataImage) -> [Place] {
-        let known: [(group: GroupID, replicas: [NodeID])] =
+        let known: [(group: RaftGroupID, replicas: [NodeID])] =
             switch topic {
             case shards: image.shards.map { shards in shards.groups.map { ($0, shards.replicas) } } ?? []
             case transactions: image.transactionShards.map { shards in shards.groups.map { ($0, shards.replicas) } } ?? []
@@ -98,7 +98,7 @@ final class UncleanElection {
         let image = core.metadata
         let registered = Dictionary(uniqueKeysWithValues: image.nodes.keys.compactMap { node in image.voter(on: node).map { (node, $0) } })
         let reports = Dictionary(grouping: reports, by: \.group)
-        var waits: [GroupID: [NodeID]] = [:]
+        var waits: [RaftGroupID: [NodeID]] = [:]
         for place in orphans {
             guard let group = place.group else { continue }
             let lost = LostGroup(
@@ -118,7 +118,7 @@ final class UncleanElection {
 
     /// Waits for those that shall have a leader now.
     /// - Parameter waits: groups that cannot have one, and the nodes that may change it.
-    private func finish(_ waits: [GroupID: [NodeID]], before: Set<GroupID>? = nil) {
+    private func finish(_ waits: [RaftGroupID: [NodeID]], before: Set<RaftGroupID>? = nil) {
         let started = before ?? Set(orphans.compactMap(\.group))
         let open = orphans.contains { place in place.group.map { waits[$0] == nil } ?? false }
         guard !open || core.now >= deadline else {
@@ -128,7 +128,7 @@ final class UncleanElection {
         done(places.map { outcome(of: $0, waits, started) })
     }
 
-    private func outcome(of place: Place, _ waits: [GroupID: [NodeID]], _ started: Set<GroupID>) -> Outcome {
+    private func outcome(of place: Place, _ waits: [RaftGroupID: [NodeID]], _ started: Set<RaftGroupID>) -> Outcome {
         func made(_ code: ErrorCode, _ message: String? = nil) -> Outcome {
             Outcome(topic: place.topic, index: place.index, code: code, message: message ?? (code.isNone ? nil : code.message))
         }

@@ -74,7 +74,7 @@ struct UpgradeCourse {
     /// - Parameters:
     ///   - command: as it was before the look began, so that a command which has ended is judged by what came after it.
     ///   - now: since this run began.
-    mutating func next(_ sight: UpgradeSight, command: CommandState, at now: Duration) -> Step {
+    mutating func next(_ sight: UpgradeObservation, command: CommandState, at now: Duration) -> Step {
         self.now = now
         if let doubt = doubt(sight) { return .stop(doubt: doubt) }
         switch phase {
@@ -97,7 +97,7 @@ struct UpgradeCourse {
     }
 
     /// What no waiting makes good.
-    func doubt(_ sight: UpgradeSight) -> String? {
+    func doubt(_ sight: UpgradeObservation) -> String? {
         if let change = sight.change { return change }
         let excused: Int32? =
             switch phase {
@@ -117,13 +117,13 @@ struct UpgradeCourse {
         }
     }
 
-    private mutating func begin(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeSight) -> Step {
+    private mutating func begin(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeObservation) -> Step {
         progress.turn = turn
         enter(.draining(turn, isResumed: isResumed))
         return sight.active.contains(turn.node) ? .drain(turn.node) : restartIfSafe(turn, isResumed: isResumed, sight)
     }
 
-    private mutating func restartIfSafe(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeSight) -> Step {
+    private mutating func restartIfSafe(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeObservation) -> Step {
         // A node that an earlier run left broken may need this very restart, for instance into the release before.
         let isAloneAtFault = isResumed && Set(sight.lacks.compactMap(\.node)) == [turn.node]
         if !isAloneAtFault {
@@ -135,7 +135,9 @@ struct UpgradeCourse {
         return .restart(turn.node)
     }
 
-    private mutating func awaitReturn(_ turn: UpgradeProgress.Turn, wasAway: Bool, _ command: CommandState, _ sight: UpgradeSight) -> Step {
+    private mutating func awaitReturn(_ turn: UpgradeProgress.Turn, wasAway: Bool, _ command: CommandState, _ sight: UpgradeObservation)
+        -> Step
+    {
         let node = turn.node
         phase = .restarting(turn, wasAway: wasAway)
         switch command {

@@ -7,7 +7,7 @@ struct UpgradeOutcome {
     /// False if all nodes were restarted and the cluster is degraded. After only some nodes, their settings are expected to differ.
     private(set) var isSuccess = true
 
-    init(restarted: [Int32], _ sight: UpgradeSight) {
+    init(restarted: [Int32], _ sight: UpgradeObservation) {
         let nodes = "restarted nodes \(UpgradeRun.list(restarted))"
         let isHealthy = sight.securityProblems.values.allSatisfy { $0.isEmpty }
         lines = [isHealthy ? "\(nodes); the cluster is healthy" : "\(nodes); the security settings need attention:"]

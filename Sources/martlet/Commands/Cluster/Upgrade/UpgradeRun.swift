@@ -27,7 +27,7 @@ struct UpgradeRun {
     /// - Returns: false if it has stopped at a doubt, or has left the cluster degraded.
     mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
         let before = try await client.report().featureLevel
-        let sight: UpgradeSight
+        let sight: UpgradeObservation
         do {
             try file.append(entry)
             sight = try await takeSteps(file)
@@ -55,7 +55,7 @@ struct UpgradeRun {
     }
 
     /// - Returns: the last look at the cluster.
-    private mutating func takeSteps(_ file: UpgradeFile) async throws -> UpgradeSight {
+    private mutating func takeSteps(_ file: UpgradeFile) async throws -> UpgradeObservation {
         let began = ContinuousClock.now
         var last: UpgradeCourse.Step?
         while true {

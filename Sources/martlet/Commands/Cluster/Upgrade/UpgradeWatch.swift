@@ -14,10 +14,10 @@ struct UpgradeWatch {
         self.options = options
     }
 
-    mutating func look() async -> UpgradeSight {
+    mutating func look() async -> UpgradeObservation {
         var once = options
         once.retryTimeout = .zero
-        var answers: [(node: Int32, answer: Result<UpgradeSight.Answer, KafkaClientError>)] = []
+        var answers: [(node: Int32, answer: Result<UpgradeObservation.Answer, KafkaClientError>)] = []
         for node in nodes {
             let client = clients[node.id] ?? KafkaClient(bootstrap: [node.address], options: once)
             clients[node.id] = client
@@ -34,7 +34,7 @@ struct UpgradeWatch {
                 answers.append((node.id, .failure(error)))
             }
         }
-        return UpgradeSight(clusterID: clusterID, answers)
+        return UpgradeObservation(clusterID: clusterID, answers)
     }
 
     func close() async {

@@ -92,7 +92,7 @@ struct ReassignPartitions: AsyncParsableCommand {
     }
 
     private func cancelMoves(_ selection: [TopicSelection]?, _ client: KafkaClient) async throws -> [ReassignmentPlan.Step] {
-        let steps = try await client.preflight { layout throws(Refusal) in try Self.cancellation(of: selection, in: layout) }
+        let steps = try await client.preflight { layout throws(CommandRefusal) in try Self.cancellation(of: selection, in: layout) }
         if output == .table { ReassignmentOptions.show(steps) }
         guard !options.dryRun, !steps.isEmpty else { return steps }
         do throws(KafkaClientError) {
@@ -103,23 +103,23 @@ struct ReassignPartitions: AsyncParsableCommand {
         }
         guard !options.noWait else { return steps }
         let cancelled = Set(steps.map(\.place))
-        let watch = MoveWatch(subject: "partitions to move back", timeout: cluster.timeout, advice: "The cluster keeps trying")
+        let watch = ReassignmentWait(subject: "partitions to move back", timeout: cluster.timeout, advice: "The cluster keeps trying")
         try await watch.wait(client) { layout in
             let moving = layout.partitions.filter { cancelled.contains($0.place) && $0.move != nil }
-            return MoveWatch.Status(
+            return ReassignmentWait.Status(
                 left: moving.count, obstacle: moving.lazy.compactMap { layout.obstacle(to: $0.replicas, for: $0) }.first)
         }
         return steps
     }
 
     /// From the target of each reassignment in progress back to the former replicas.
-    static func cancellation(of selection: [TopicSelection]?, in layout: ClusterLayout) throws(Refusal) -> [ReassignmentPlan.Step] {
+    static func cancellation(of selection: [TopicSelection]?, in layout: ClusterLayout) throws(CommandRefusal) -> [ReassignmentPlan.Step] {
         var steps: [ReassignmentPlan.Step] = []
         for partition in try layout.partitions(in: selection) {
             guard let move = partition.move else { continue }
             let place = partition.place
             if let node = move.removing.first(where: { layout.nodes[$0]?.state == .leaving }) {
-                throw Refusal(
+                throw CommandRefusal(
                     "\(place) moves because node \(node) is being decommissioned: cancel that first, with `martlet cluster activate \(node)`",
                     isTransient: true)
             }

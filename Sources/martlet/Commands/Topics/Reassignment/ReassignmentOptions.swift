@@ -12,7 +12,7 @@ struct ReassignmentOptions: ParsableArguments {
     /// Checks everything, including the user's ACLs. Changes nothing.
     func plan(_ goal: ReassignmentPlan.Goal, for selection: [TopicSelection]?, _ client: KafkaClient) async throws -> ReassignmentPlan {
         try await client.reassign([:])
-        return try await client.preflight { [allowLowerFaultTolerance] layout throws(Refusal) in
+        return try await client.preflight { [allowLowerFaultTolerance] layout throws(CommandRefusal) in
             try ReassignmentPlan(goal, for: selection, in: layout, hasConsent: allowLowerFaultTolerance)
         }
     }

@@ -25,7 +25,7 @@ struct ReassignmentPlan: Equatable {
     private(set) var toleranceLoss: String?
 
     /// - Parameter selection: nil for all topics.
-    init(_ goal: Goal, for selection: [TopicSelection]?, in layout: ClusterLayout, hasConsent: Bool) throws(Refusal) {
+    init(_ goal: Goal, for selection: [TopicSelection]?, in layout: ClusterLayout, hasConsent: Bool) throws(CommandRefusal) {
         try Self.check(goal, layout)
         var chooser = ReplicaChooser(layout)
         for partition in try layout.partitions(in: selection) {
@@ -37,10 +37,10 @@ struct ReassignmentPlan: Equatable {
                 }
             try add(partition, target, layout)
         }
-        if let toleranceLoss, !hasConsent { throw Refusal("\(toleranceLoss). To accept that, add --allow-lower-fault-tolerance") }
+        if let toleranceLoss, !hasConsent { throw CommandRefusal("\(toleranceLoss). To accept that, add --allow-lower-fault-tolerance") }
     }
 
-    private static func check(_ goal: Goal, _ layout: ClusterLayout) throws(Refusal) {
+    private static func check(_ goal: Goal, _ layout: ClusterLayout) throws(CommandRefusal) {
         let named: [Int32]
         switch goal {
         case .replicas(let nodes): named = nodes
@@ -48,31 +48,31 @@ struct ReassignmentPlan: Equatable {
         case .replicationFactor(let count):
             let available = layout.stayingNodes.count
             guard count > available else { return }
-            throw Refusal("replication factor \(count) needs \(count) nodes, and the cluster has \(available) that accept replicas")
+            throw CommandRefusal("replication factor \(count) needs \(count) nodes, and the cluster has \(available) that accept replicas")
         }
         if let unknown = named.first(where: { layout.nodes[$0] == nil }) {
-            throw Refusal("node \(unknown) is not part of the cluster: see martlet cluster nodes")
+            throw CommandRefusal("node \(unknown) is not part of the cluster: see martlet cluster nodes")
         }
     }
 
-    private mutating func add(_ partition: ClusterLayout.Partition, _ target: [Int32], _ layout: ClusterLayout) throws(Refusal) {
+    private mutating func add(_ partition: ClusterLayout.Partition, _ target: [Int32], _ layout: ClusterLayout) throws(CommandRefusal) {
         let place = partition.place
         if let move = partition.move {
             guard target == partition.replicas else {
-                throw Refusal("\(place) is already being reassigned: wait for that, or cancel it with --cancel", isTransient: true)
+                throw CommandRefusal("\(place) is already being reassigned: wait for that, or cancel it with --cancel", isTransient: true)
             }
             let before = target.filter { !move.adding.contains($0) } + move.removing
             return steps.append(Step(topic: place.topic, partition: place.partition, from: before, to: target))
         }
         guard target != partition.replicas else { return }
         if let repeated = target.first(where: { node in target.count { $0 == node } > 1 }) {
-            throw Refusal("\(place) would have two replicas on node \(repeated)")
+            throw CommandRefusal("\(place) would have two replicas on node \(repeated)")
         }
         let leaving = target.filter { layout.nodes[$0]?.state == .leaving }
         if let node = leaving.first(where: { !partition.replicas.contains($0) || target.count > partition.replicas.count }) {
-            throw Refusal("node \(node) is being decommissioned, so \(place) cannot be assigned to it", isTransient: true)
+            throw CommandRefusal("node \(node) is being decommissioned, so \(place) cannot be assigned to it", isTransient: true)
         }
-        if let obstacle = layout.obstacle(to: target, for: partition) { throw Refusal(obstacle, isTransient: true) }
+        if let obstacle = layout.obstacle(to: target, for: partition) { throw CommandRefusal(obstacle, isTransient: true) }
         toleranceLoss = toleranceLoss ?? Self.loss(partition, target, layout)
         steps.append(Step(topic: place.topic, partition: place.partition, from: partition.replicas, to: target))
     }
@@ -94,16 +94,16 @@ struct ReassignmentPlan: Equatable {
 
 extension ClusterLayout {
     /// - Parameter selection: nil for all topics.
-    func partitions(in selection: [TopicSelection]?) throws(Refusal) -> [Partition] {
+    func partitions(in selection: [TopicSelection]?) throws(CommandRefusal) -> [Partition] {
         guard let selection else { return partitions }
         let counts = Dictionary(partitions.map { ($0.place.topic, Int32(1)) }, uniquingKeysWith: +)
         var wanted: Set<TopicPartition> = []
         for part in selection {
             guard let count = counts[part.topic] else {
-                throw Refusal("topic \(part.topic) does not exist; `martlet topics list` shows the existing topics")
+                throw CommandRefusal("topic \(part.topic) does not exist; `martlet topics list` shows the existing topics")
             }
             if let missing = part.partitions?.first(where: { $0 >= count }) {
-                throw Refusal("partition \(missing) of \(part.topic): the topic has \(count) partitions")
+                throw CommandRefusal("partition \(missing) of \(part.topic): the topic has \(count) partitions")
             }
             wanted.formUnion((part.partitions ?? Array(0..<count)).map { TopicPartition(part.topic, $0) })
         }

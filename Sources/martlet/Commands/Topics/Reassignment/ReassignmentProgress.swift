@@ -11,7 +11,7 @@ struct ReassignmentProgress {
     init(_ targets: [TopicPartition: [Int32]]) { self.targets = targets }
 
     /// - Throws: if a reassignment was cancelled or replaced, or its topic deleted.
-    mutating func status(_ layout: ClusterLayout) throws(KafkaClientError) -> MoveWatch.Status {
+    mutating func status(_ layout: ClusterLayout) throws(KafkaClientError) -> ReassignmentWait.Status {
         let onCourse = layout.partitions.filter { targets[$0.place] == $0.replicas }
         let diverged = Set(targets.keys).subtracting(onCourse.map(\.place)).sorted()
         divergences = diverged.isEmpty ? 0 : divergences + 1
@@ -20,15 +20,17 @@ struct ReassignmentProgress {
                 "the reassignment of \(diverged.abridged) did not finish: it was cancelled or replaced, or the topic was deleted")
         }
         let moving = onCourse.filter { $0.move != nil }
-        return MoveWatch.Status(
+        return ReassignmentWait.Status(
             left: moving.count + diverged.count, obstacle: moving.lazy.compactMap { layout.obstacle(to: $0.replicas, for: $0) }.first)
     }
 
-    /// - Parameter timeout: see ``MoveWatch``.
+    /// - Parameter timeout: see ``ReassignmentWait``.
     static func wait(for targets: [TopicPartition: [Int32]], _ client: KafkaClient, timeout: Double) async throws {
         var progress = ReassignmentProgress(targets)
         let advice =
             "The reassignment continues in the cluster: see `martlet topics reassignments`, or cancel it with `martlet topics reassign --cancel`"
-        try await MoveWatch(subject: "partitions to reassign", timeout: timeout, advice: advice).wait(client) { try progress.status($0) }
+        try await ReassignmentWait(subject: "partitions to reassign", timeout: timeout, advice: advice).wait(client) {
+            try progress.status($0)
+        }
     }
 }

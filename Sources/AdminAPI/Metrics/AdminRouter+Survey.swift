@@ -1,0 +1,130 @@
+import Environment
+import NIOCore
+import Node
+import RecordLog
+import Storage
+
+// Asks the cores for committed offsets, then everybody for the ends of partitions, then for when the first records behind the offsets were written. In
+// this order: who reads a partition's end first and the committed offset later finds a consumer ahead of what it reads.
+
+extension AdminRouter {
+    /// How long other nodes may take to tell the ends of what they lead. A replica here tells it well enough then.
+    private static let peerMax: TimeAmount = .milliseconds(400)
+
+    /// How long the node's own cores may take. One that works takes a turn.
+    private static let coresMax: TimeAmount = .seconds(10)
+
+    struct CoresAreSilent: Error, CustomStringConvertible {
+        var description: String { "the node's cores have not responded for 10 s" }
+    }
+
+    /// For what the cores tell. They may stand still, or end.
+    private func answer<Value: Sendable>(_: Value.Type) -> EventLoopPromise<Value> {
+        let promise = loop.makePromise(of: Value.self)
+        let patience = loop.scheduleTask(in: Self.coresMax) { promise.fail(CoresAreSilent()) }
+        promise.futureResult.whenComplete { _ in patience.cancel() }
+        return promise
+    }
+
+    /// Fails if the cores do not answer.
+    func survey(_ node: Node) -> EventLoopFuture<Survey> {
+        let cores = answer([CoreReport].self)
+        node.report { cores.succeed($0) }
+        return cores.futureResult.flatMap { cores in
+            let survey = Survey(
+                node: node, version: self.version, isReady: self.obstacle == nil, cores: cores, seriesMax: self.limits.seriesMax)
+            let partitions = self.answer([PartitionReport].self)
+            node.partitions { partitions.succeed($0) }
+            return partitions.futureResult.flatMap { partitions in
+                var survey = survey
+                survey.partitions = Dictionary(uniqueKeysWithValues: partitions.lazy.map { ($0.group, $0) })
+                return self.addLags(to: survey)
+            }
+        }
+    }
+
+    // MARK: - Lag
+
+    private func addLags(to survey: Survey) -> EventLoopFuture<Survey> {
+        endsElsewhere(survey).flatMap { ends in
+            var lags = survey.lags
+            lags.setEnds { group in
+                if let told = ends[group] { return (told.start, told.end) }
+                return survey.partitions[group].map { ($0.logStart, $0.logEnd) }
+            }
+            let open = lags.measure(survey.groups, known: self.scrapes.value.times, max: self.limits.seriesMax)
+            let measured = survey.with(lags)
+            return self.times(of: open.places, survey).map { times in
+                var lags = measured.lags
+                for (time, (place, entry)) in zip(times, zip(open.places, open.entries)) {
+                    guard let time else { continue }
+                    lags.times[entry] = time.milliseconds
+                    // What is written does not change, and most groups stand still most of the time.
+                    if time.isExact { self.scrapes.value.times[place] = time.milliseconds }
+                }
+                if self.scrapes.value.times.count > 2 * lags.times.count + 1000 { self.scrapes.value.times = [:] }
+                return measured.with(lags)
+            }
+        }
+    }
+
+    /// What other nodes tell of the partitions that they lead.
+    private func endsElsewhere(_ survey: Survey) -> EventLoopFuture<[RaftGroupID: LogEnds]> {
+        let elsewhere = survey.lags.partitions.map(\.group).filter { survey.partitions[$0]?.isLeading != true }
+        let answers = byLeader(elsewhere, survey.node) { $0 }.map { leader, partitions in
+            ask([], by: survey.node) { survey.node.askLogEnds(of: partitions, ledBy: leader, $0) }
+        }
+        return EventLoopFuture.whenAllSucceed(answers, on: loop).map { answers in
+            Dictionary(answers.joined().lazy.map { ($0.group, $0) }) { $1 }
+        }
+    }
+
+    /// When records were written: as a replica here knows, or else the partition's leader.
+    private func times(of places: [PartitionOffset], _ survey: Survey) -> EventLoopFuture<[RecordTime?]> {
+        guard !places.isEmpty else { return loop.makeSucceededFuture([]) }
+        let here = places.indices.filter { places[$0].offset < survey.partitions[places[$0].group]?.logEnd ?? 0 }
+        let local = answer([RecordTime?].self)
+        survey.node.times(of: here.map { places[$0] }) { local.succeed($0) }
+        var answers = [local.futureResult.map { (here, $0) }]
+        if here.count < places.count {
+            let hereToo = Set(here)
+            let elsewhere = places.indices.filter { !hereToo.contains($0) }
+            for (leader, entries) in byLeader(elsewhere, survey.node, { places[$0].group }) {
+                let asked = entries.map { places[$0] }
+                answers.append(ask([], by: survey.node) { survey.node.askTimes(of: asked, ledBy: leader, $0) }.map { (entries, $0) })
+            }
+        }
+        return EventLoopFuture.whenAllSucceed(answers, on: loop).map { answers in
+            var times: [RecordTime?] = Array(repeating: nil, count: places.count)
+            for (entries, found) in answers { for (entry, time) in zip(entries, found) { times[entry] = time } }
+            return times
+        }
+    }
+
+    // MARK: - Other nodes
+
+    /// What is to be asked of which node, in pieces that are not too large: votes and heartbeats go the same way.
+    private func byLeader<Asked>(_ asked: [Asked], _ node: Node, _ group: (Asked) -> RaftGroupID) -> [(NodeID, [Asked])] {
+        var byLeader: [NodeID: [Asked]] = [:]
+        for (one, leader) in zip(asked, node.gateway.leaders.leaders(of: asked.map(group))) {
+            if let leader, leader.node != node.configuration.id { byLeader[leader.node, default: []].append(one) }
+        }
+        return byLeader.sorted { $0.key < $1.key }.flatMap { leader, asked in
+            stride(from: 0, to: asked.count, by: Node.askedMax).map { (leader, Array(asked[$0...].prefix(Node.askedMax))) }
+        }
+    }
+
+    /// Succeeds in any case: with `fallback` if there is no answer in time.
+    private func ask<Answer: Sendable>(
+        _ fallback: Answer, by node: Node, _ question: (@escaping @Sendable (Answer) -> Void) -> UInt64
+    ) -> EventLoopFuture<Answer> {
+        let answer = loop.makePromise(of: Answer.self)
+        let number = question { answer.succeed($0) }
+        let patience = loop.scheduleTask(in: Self.peerMax) {
+            node.forget(number)
+            answer.succeed(fallback)
+        }
+        answer.futureResult.whenComplete { _ in patience.cancel() }
+        return answer.futureResult
+    }
+}

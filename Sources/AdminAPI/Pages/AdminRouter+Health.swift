@@ -1,0 +1,49 @@
+import Environment
+import NIOCore
+import Platform
+import Synchronization
+
+// What orchestrators and load balancers ask.
+
+extension AdminRouter {
+    /// How long a core may take to answer. One that works takes microseconds.
+    private static let lifeMax: Duration = .seconds(2)
+
+    /// Asks every core for a sign of life. While a node opens what is on its disk its cores are busy with that: to restart it would only begin anew.
+    func checkLife(_ reply: @escaping @Sendable (AdminResponse) -> Void) {
+        guard let cores = stage.running?.cores else { return reply(.text(.ok, "the node is starting")) }
+        let signs = (0..<cores.coreCount).map { core in
+            let sign = loop.makePromise(of: Void.self)
+            cores.loop(of: core).execute { sign.succeed() }
+            let patience = loop.scheduleTask(in: .nanoseconds(Self.lifeMax.nanosecondsSaturating)) { sign.fail(NoSign(core: core)) }
+            sign.futureResult.whenComplete { _ in patience.cancel() }
+            return sign.futureResult
+        }
+        EventLoopFuture.andAllSucceed(signs, on: loop).whenComplete { result in
+            switch result {
+            case .success: reply(.text(.ok, "all \(signs.count) cores are responsive"))
+            case .failure(let error): reply(.text(.serviceUnavailable, "\(error)"))
+            }
+        }
+    }
+
+    private struct NoSign: Error, CustomStringConvertible {
+        var core: Int
+        var description: String { "core \(core) has not responded for \(AdminRouter.lifeMax)" }
+    }
+
+    /// 200 when clients may come, else 503 and why not.
+    var readiness: AdminResponse {
+        if let obstacle { .text(.serviceUnavailable, "not ready: \(obstacle)") } else { .text(.ok, "ready") }
+    }
+
+    /// What keeps clients away, in words; nil if nothing does.
+    var obstacle: String? {
+        switch stage {
+        case .starting: "this node is looking for its cluster, or loading its data from disk"
+        case .opened(let node, _): node.obstacle() ?? "this node is about to accept clients"
+        case .serving(let node, _): node.obstacle()
+        case .stopping: "this node is stopping"
+        }
+    }
+}

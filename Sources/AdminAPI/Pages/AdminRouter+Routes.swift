@@ -1,0 +1,63 @@
+import Gateway
+import Metrics
+import NIOCore
+import NIOHTTP1
+import Node
+
+// Leads each request to its page.
+
+extension AdminRouter {
+    /// Answers in any case, on the admin HTTP's loop: the node's cores may stand still, or end.
+    /// - Parameter promise: for a caller that may stop waiting, which it says by an answer of its own.
+    func answer(_ request: AdminRequest, promise: EventLoopPromise<AdminResponse>? = nil) -> EventLoopFuture<AdminResponse> {
+        let answered = promise ?? loop.makePromise(of: AdminResponse.self)
+        // Only the first answer counts.
+        let patience = loop.scheduleTask(in: TimeAmount(limits.answerMax)) {
+            answered.succeed(.text(.serviceUnavailable, "the node's cores have not responded for \(self.limits.answerMax)"))
+        }
+        let page = AdminPage(path: request.path)
+        if request.isForConsole { serveConsole(request, answered) } else { respond(to: request, page) { answered.succeed($0) } }
+        return answered.futureResult.map { response in
+            patience.cancel()
+            let name = request.isForConsole ? AdminPage.console : page?.rawValue ?? "unknown"
+            let dimensions = [("page", name), ("status", "\(response.status.code)")]
+            Counter(label: "martlet_admin_requests_total", dimensions: dimensions).increment()
+            return response
+        }
+    }
+
+    private func respond(to request: AdminRequest, _ page: AdminPage?, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
+        if leadsToConsole(request) { return reply(.toConsole) }
+        guard hosts?.admits(request.host, to: page) ?? true else {
+            return reply(
+                .text(.forbidden, "this node is not known as \(request.host): use its address or its advertised name, or set admin.token"))
+        }
+        guard page?.isForEverybody == true || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
+        else {
+            var refusal = AdminResponse.text(
+                .unauthorized, "authentication required: send the token from admin.token (Authorization: Bearer TOKEN)")
+            refusal.headers.add(name: "WWW-Authenticate", value: "Bearer")
+            return reply(refusal)
+        }
+        guard let page else {
+            let asked = "\(request.method.rawValue) \(request.path)"
+            return reply(.text(.notFound, "\(asked): there is no such page; the pages are:\n\(AdminPage.list)"))
+        }
+        guard page.methods.contains(request.method) else { return reply(.takesOnly(page.methods)) }
+        // Probes, metrics and the status remain, so that an operator can see what is wrong.
+        if page == .group || page == .connections, let shortfall = stage.running?.node.gateway.securityShortfall {
+            return reply(.text(.serviceUnavailable, shortfall.refusal))
+        }
+        switch page {
+        case .overview: reply(.text(.ok, AdminPage.list))
+        case .live: checkLife(reply)
+        case .ready: reply(readiness)
+        case .metrics: scrape(reply)
+        case .status: showStatus(reply)
+        case .group: showGroup(at: request.path, reply)
+        case .connections: showConnections(reply)
+        case .raft: showRaft(all: request.query == "all", reply)
+        case .logLevel: reply(request.method == .PUT ? changeLogLevel(request) : .text(.ok, logLevel.level.name))
+        }
+    }
+}

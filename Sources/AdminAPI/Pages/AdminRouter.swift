@@ -1,0 +1,61 @@
+import Environment
+import NIOCore
+import Node
+import Platform
+import Synchronization
+
+/// Knows how far the node is, and answers what is asked of it. Any thread.
+final class AdminRouter: Sendable {
+    enum Stage: Sendable {
+        /// It looks for its cluster, or opens what is on its disk.
+        case starting
+        case opened(Node, EventLoopCores)
+        /// Clients are let in.
+        case serving(Node, EventLoopCores)
+        case stopping(Node, EventLoopCores)
+
+        var running: (node: Node, cores: EventLoopCores)? {
+            switch self {
+            case .starting: nil
+            case .opened(let node, let cores), .serving(let node, let cores), .stopping(let node, let cores): (node, cores)
+            }
+        }
+    }
+
+    let version: String
+    /// Of the admin HTTP itself.
+    let loop: any EventLoop
+    let limits: AdminLimits
+    let logLevel: LogThreshold
+    let access: AdminAccess
+    let hosts: AdminHosts?
+    let reported: MetricRegistry
+    let scrapes: NIOLoopBoundBox<Scrapes>
+    let console: (any ConsoleBackend)?
+    /// How many connections are being sent events.
+    let streams: NIOLoopBoundBox<Int>
+    let slots: NIOLoopBoundBox<AdminSlots>
+    private let state = Mutex(Stage.starting)
+
+    init(_ configuration: AdminServer.Configuration, loop: any EventLoop) {
+        version = configuration.version
+        limits = configuration.limits
+        logLevel = configuration.logLevel
+        access = configuration.access
+        hosts = configuration.hosts
+        reported = configuration.reported
+        console = configuration.console
+        self.loop = loop
+        streams = NIOLoopBoundBox.makeBoxSendingValue(0, eventLoop: loop)
+        slots = NIOLoopBoundBox.makeBoxSendingValue(AdminSlots(), eventLoop: loop)
+        scrapes = NIOLoopBoundBox.makeBoxSendingValue(Scrapes(), eventLoop: loop)
+    }
+
+    var stage: Stage { state.withLock { $0 } }
+
+    func runs(_ node: Node, on cores: EventLoopCores) { state.withLock { $0 = .opened(node, cores) } }
+
+    func letsClientsIn() { state.withLock { if case .opened(let node, let cores) = $0 { $0 = .serving(node, cores) } } }
+
+    func stops() { state.withLock { stage in if let (node, cores) = stage.running { stage = .stopping(node, cores) } } }
+}

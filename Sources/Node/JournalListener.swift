@@ -1,0 +1,29 @@
+import Environment
+import Journal
+import Replication
+import Synchronization
+
+/// Brings the journal's news to the cores: what is durable, and which groups it wants checkpointed.
+final class JournalListener: JournalClient {
+    private let inboxes: [Inbox<ReplicationCore>]
+    private let environment: any NodeEnvironment
+    private let slowSyncs = Mutex(SlowSyncs())
+
+    init(inboxes: [Inbox<ReplicationCore>], environment: any NodeEnvironment) {
+        self.inboxes = inboxes
+        self.environment = environment
+    }
+
+    func journaled(core: Int, batches: [UInt64]) { inboxes[core].post { $0.journaled(batches) } }
+
+    func checkpointWanted(_ groups: [RaftGroupID]) {
+        // Each core takes those that are its own.
+        for inbox in inboxes { inbox.post { $0.checkpoint(groups) } }
+    }
+
+    func syncWasSlow(_ took: Duration) {
+        if let line = slowSyncs.withLock({ $0.note(took, at: environment.clock.now) }) { environment.log(.warning, line) }
+    }
+
+    func journalFailed(_ reason: String) { environment.crash("journal: \(reason)") }
+}

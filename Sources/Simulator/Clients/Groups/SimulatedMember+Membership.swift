@@ -1,0 +1,97 @@
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import NIOCore
+
+// How a member comes into a generation, and out of its group.
+
+extension SimulatedMember {
+    private static let protocolName = "range"
+
+    func join(_ link: ClientLink, _ world: SimulatedWorld) {
+        isAsking = true
+        var request = JoinGroupRequest()
+        (request.groupId, request.memberId, request.groupInstanceId) = (history.name, memberID, instance)
+        (request.sessionTimeoutMs, request.rebalanceTimeoutMs, request.protocolType) = (sessionTimeout, rebalanceTimeout, "consumer")
+        request.protocols = [.with { ($0.name, $0.metadata) = (Self.protocolName, history.places.subscription) }]
+        let newest = history.newest
+        let versions: ClosedRange<Int16> = instance != nil ? 5...9 : isOld ? 0...3 : 4...9
+        history.joinBegins()
+        link.ask(request, versions, world) { [unowned self, life] (answer, world) throws(SimulationFailure) in
+            history.joinEnds(isKnown: answer != nil, at: world.queue.now)
+            let isCurrent = life == self.life
+            if isCurrent { isAsking = false }
+            guard let answer else { return }
+            if answer.errorCode == .none {
+                try history.joined(answer, life: life, instance: instance, newest: newest)
+                world.saw(.generationJoined)
+            }
+            guard isCurrent, case .joining = state else { return }
+            switch answer.errorCode {
+            case .none: joined(answer)
+            case .memberIdRequired where !isOld && instance == nil && memberID.isEmpty && !answer.memberId.isEmpty:
+                memberID = answer.memberId
+            default: try heed(answer.errorCode, "joins")
+            }
+        }
+    }
+
+    private func joined(_ answer: JoinGroupResponse) {
+        (memberID, generation, owned) = (answer.memberId, answer.generationId, [])
+        guard answer.leader == memberID, !answer.skipAssignment else {
+            state = .syncing([])
+            return
+        }
+        state = .syncing(
+            answer.members.enumerated().map { number, member in
+                let partitions = history.places.indices.filter { $0 % answer.members.count == number }.map { Int32($0) }
+                return .with {
+                    $0.memberId = member.memberId
+                    $0.assignment = GroupAssignment(generation: answer.generationId, partitions: partitions).bytes
+                }
+            })
+    }
+
+    func sync(_ assignments: [SyncGroupRequest.SyncGroupRequestAssignment], _ link: ClientLink, _ world: SimulatedWorld) {
+        isAsking = true
+        var request = SyncGroupRequest()
+        (request.groupId, request.generationId, request.memberId) = (history.name, generation, memberID)
+        (request.groupInstanceId, request.protocolType, request.protocolName) = (instance, "consumer", Self.protocolName)
+        request.assignments = assignments
+        let newest = history.newest
+        let (asked, node) = (world.queue.now, link.peer?.node)
+        let versions: ClosedRange<Int16> = instance != nil ? 3...5 : isOld ? 0...2 : 1...5
+        link.ask(request, versions, world) { [unowned self, life, memberID, generation] (answer, world) throws(SimulationFailure) in
+            let isCurrent = life == self.life
+            if isCurrent { isAsking = false }
+            guard let answer else { return }
+            var partitions: [Int32] = []
+            if answer.errorCode == .none {
+                partitions = try history.synced(answer.assignment, member: memberID, generation: generation, newest: newest)
+                world.saw(.assignmentGiven)
+            }
+            guard isCurrent, case .syncing = state else { return }
+            guard answer.errorCode == .none else { return try heed(answer.errorCode, "syncs") }
+            owned = partitions
+            state = .stable
+            try heard(asked, by: node, world)
+        }
+    }
+
+    /// Leaves; whether it was heard it waits not to hear.
+    func leave(_ link: ClientLink, by way: Coverage, _ world: SimulatedWorld) {
+        let isBatch = instance != nil || random.chance(0.5)
+        var request = LeaveGroupRequest()
+        request.groupId = history.name
+        if isBatch {
+            request.members = [.with { ($0.memberId, $0.groupInstanceId) = (memberID, instance) }]
+        } else {
+            request.memberId = memberID
+        }
+        link.ask(request, isBatch ? 3...5 : 0...2, world) { [unowned self, memberID] (answer, world) throws(SimulationFailure) in
+            guard let answer, answer.errorCode == .none, answer.members.allSatisfy({ $0.errorCode == .none }) else { return }
+            history.left(memberID)
+            world.saw(way)
+        }
+    }
+}

@@ -1,0 +1,280 @@
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import NIOCore
+
+/// A member of a consumer group as Kafka's clients are: joins, syncs, beats, commits for what it owns, leaves; dies without a word, with its
+/// connections closed or left open, and comes again. Sometimes it commits as who it was before, which must be refused.
+///
+/// What holds: ``GroupHistory``.
+final class SimulatedMember: SimulatedClient {
+    enum State {
+        /// No process runs.
+        case away(until: Int64)
+        case joining
+        /// Has its generation; as its leader, with what it assigns.
+        case syncing([SyncGroupRequest.SyncGroupRequestAssignment])
+        case stable
+    }
+
+    private let index: Int
+    var random: SeededRandom
+    let links: GroupLinks
+    let history: GroupHistory
+    /// Of a static member.
+    let instance: String?
+    /// A client of before MEMBER_ID_REQUIRED.
+    let isOld: Bool
+    let sessionTimeout: Int32
+    let rebalanceTimeout: Int32
+    var state = State.away(until: 0)
+    var life: GroupHistory.Life
+    var memberID = ""
+    var generation: Int32 = -1
+    var owned: [Int32] = []
+    /// Who it was before.
+    private var former: (id: String, generation: Int32)?
+    /// When what the coordinator answered last as to a member of the generation was asked for.
+    var heardAt: Int64 = -1
+    /// The node that answered it.
+    private var heardBy: Int?
+    /// Told under the present id and generation; proven or not by the next heartbeat that is answered well.
+    private var claims: [Claim] = []
+    var isAsking = false
+    private var isBeating = false
+    private var nextBeat: Int64 = 0
+    private var nextCommit: Int64 = 0
+    private var finishing = false
+
+    /// What holds if this member was one of its generation all the while.
+    private struct Claim {
+        let generation: Int32
+        let member: String
+        let toldAt: Int64
+        let check: () throws(SimulationFailure) -> Void
+    }
+
+    private static let beatPause: Int64 = 150_000_000
+
+    init(
+        index: Int, name: String, instance: String?, history: GroupHistory, traffic: GroupTraffic, nodes: Int, random: SeededRandom
+    ) {
+        self.index = index
+        self.random = random
+        self.history = history
+        self.instance = instance
+        let drawsOld = self.random.chance(0.3)
+        isOld = instance == nil && drawsOld
+        sessionTimeout = Int32.random(in: 500...Int32(max(500, traffic.sessionMax.milliseconds)), using: &self.random)
+        rebalanceTimeout = Int32.random(in: 500...2500, using: &self.random)
+        life = GroupHistory.Life(client: index, number: 0)
+        links = GroupLinks(client: index, name: name, group: history.name, nodes: nodes, random: self.random.fork())
+    }
+
+    /// The id under which the coordinator knows it; nil: it does not live.
+    var livingID: String? { if case .away = state { nil } else { memberID } }
+
+    var isIdle: Bool {
+        switch state {
+        case .away: true
+        case .stable: history.newest == generation
+        case .joining, .syncing: false
+        }
+    }
+
+    /// Has its assignment of the generation, and was heard in it after its client last closed a connection and after the moment given.
+    func isSettled(in generation: Int32, since moment: Int64) -> Bool {
+        guard case .stable = state, self.generation == generation else { return false }
+        return heardAt > max(moment, links.hungUpAt)
+    }
+
+    var isAway: Bool { if case .away = state { true } else { false } }
+
+    var answers: Int { links.answers }
+
+    func finish() { finishing = true }
+    func link(_ connection: UInt64) -> ClientLink? { links.link(connection) }
+
+    func step(_ world: SimulatedWorld) {
+        defer { world.wake(index, after: Int64.random(in: 1...30_000_000, using: &random)) }
+        let now = world.queue.now
+        if case .away(let until) = state {
+            guard !finishing, now >= until else { return }
+            begin(world)
+        }
+        links.step(world, mayHangUp: !finishing)
+        if !finishing, random.chance(world.profile.traffic.groups.goingChance) { return go(world) }
+        guard let link = links.toCoordinator(world) else { return }
+        defer { link.flush(world) }
+        guard !isAsking else { return }
+        guard history.isAnchored else { return commit(as: "", -1, link, world) }
+        switch state {
+        case .away: break
+        case .joining: join(link, world)
+        case .syncing(let assignments): sync(assignments, link, world)
+        case .stable: work(link, world)
+        }
+    }
+
+    // MARK: - Lives
+
+    private func begin(_ world: SimulatedWorld) {
+        // What the last process left open is closed by now.
+        links.hangUp(world)
+        life.number += 1
+        (isAsking, isBeating) = (false, false)
+        (memberID, generation, owned) = ("", -1, [])
+        heardBy = nil
+        state = .joining
+    }
+
+    /// Dies, with or without closing its connections, or leaves.
+    private func go(_ world: SimulatedWorld) {
+        world.saw(.memberWentAway)
+        if case .stable = state, !isAsking, random.chance(0.4), let coordinator = links.toCoordinator(world) {
+            // Now and then it has not heard yet that the coordinator changed, and does not ask again.
+            let former = life.number % 4 == 3 ? links.toFormerCoordinator(world) : nil
+            let link = former ?? coordinator
+            leave(link, by: former == nil ? .memberLeft : .memberLeftThroughAnother, world)
+            link.flush(world)
+        } else if random.chance(0.6) {
+            links.hangUp(world)
+        }
+        stayAway(world)
+    }
+
+    private func stayAway(_ world: SimulatedWorld) {
+        noteFormer()
+        life.number += 1
+        state = .away(until: world.queue.now + Int64.random(in: 1...4_000_000_000, using: &random))
+    }
+
+    func noteFormer() { if generation >= 0, !memberID.isEmpty { former = (memberID, generation) } }
+
+    /// Begins again, under the same id or none.
+    func rejoin(keepsID: Bool) {
+        noteFormer()
+        if !keepsID { memberID = "" }
+        state = .joining
+    }
+
+    // MARK: - A stable member's work
+
+    private func work(_ link: ClientLink, _ world: SimulatedWorld) {
+        let now = world.queue.now
+        if !isBeating, now >= nextBeat {
+            nextBeat = now + Self.beatPause
+            beat(link, world)
+        }
+        guard now >= nextCommit else { return }
+        nextCommit = now + Int64.random(in: 1...200_000_000, using: &random)
+        switch Int.random(in: 0..<11, using: &random) {
+        case 0: if let former { commit(as: former.id, former.generation, link, world) }
+        case 10: describe(link, world)
+        case 1...3:
+            isAsking = true
+            OffsetFetch(history: history).ask(link, using: &random, world) { [unowned self, life] code in
+                guard life == self.life else { return }
+                isAsking = false
+                if code.isOfCoordinator { links.forgetCoordinator() }
+            }
+        default: commit(as: memberID, generation, link, world)
+        }
+    }
+
+    /// The coordinator has answered as to a member of the generation what was asked for at that time.
+    func heard(_ asked: Int64, by node: Int?, _ world: SimulatedWorld) throws(SimulationFailure) {
+        heardAt = max(heardAt, asked)
+        if let node, let heardBy, node != heardBy { world.saw(.generationOutlivedCoordinator) }
+        heardBy = node ?? heardBy
+        let proven = claims.filter { $0.generation == generation && $0.member == memberID && $0.toldAt <= asked }
+        claims.removeAll { $0.generation != generation || $0.member != memberID || $0.toldAt <= asked }
+        for claim in proven { try claim.check() }
+    }
+
+    /// - Parameter check: throws if what was told now cannot be true of a group that this one is a member of.
+    private func claim(_ world: SimulatedWorld, _ check: @escaping () throws(SimulationFailure) -> Void) {
+        claims.append(Claim(generation: generation, member: memberID, toldAt: world.queue.now, check: check))
+    }
+
+    private func describe(_ link: ClientLink, _ world: SimulatedWorld) {
+        isAsking = true
+        let request = DescribeGroupsRequest.with { $0.groups = [history.name] }
+        link.ask(request, 0...6, world) { [unowned self, life, generation] (answer, world) throws(SimulationFailure) in
+            guard life == self.life else { return }
+            isAsking = false
+            guard let answer else { return }
+            guard let description = answer.groups.first else { throw history.failure("a description is not answered") }
+            if description.errorCode.isOfCoordinator { return links.forgetCoordinator() }
+            guard generation == self.generation, case .stable = state else { return }
+            claim(world) { [history, unowned world] () throws(SimulationFailure) in
+                try history.described(description, generation: generation)
+                world.saw(.groupDescribed)
+            }
+        }
+    }
+
+    private func beat(_ link: ClientLink, _ world: SimulatedWorld) {
+        isBeating = true
+        let (asked, node) = (world.queue.now, link.peer?.node)
+        let request = HeartbeatRequest.with {
+            ($0.groupId, $0.generationId, $0.memberId, $0.groupInstanceId) = (history.name, generation, memberID, instance)
+        }
+        link.ask(request, instance == nil ? 0...4 : 3...4, world) { [unowned self, life] (answer, world) throws(SimulationFailure) in
+            guard life == self.life else { return }
+            isBeating = false
+            guard let answer, request.memberId == memberID, request.generationId == generation, case .stable = state else { return }
+            if answer.errorCode == .none { try heard(asked, by: node, world) }
+            try history.disturbed(self, answer.errorCode, world)
+            try heed(answer.errorCode, "beats")
+        }
+    }
+
+    private func commit(as id: String, _ generation: Int32, _ link: ClientLink, _ world: SimulatedWorld) {
+        let places = generation == self.generation && !owned.isEmpty ? owned.map { Int($0) } : Array(history.places.indices)
+        guard let place = places.randomElement(using: &random) else { return }
+        isAsking = true
+        let now = world.queue.now
+        let commit = history.beginCommit([place], generation: generation, member: id, at: now)
+        var request = history.request(commit)
+        if generation >= 0 { request.groupInstanceId = instance }
+        let node = link.peer?.node
+        let isOwn = generation >= 0 && id == memberID && generation == self.generation
+        link.ask(request, instance == nil ? 1...9 : 7...9, world) { [unowned self, life] (answer, world) throws(SimulationFailure) in
+            if life == self.life { isAsking = false }
+            guard let answer else { return }
+            let code = answer.topics.first?.partitions.first?.errorCode ?? .unknownServerError
+            try history.answered(commit, code, at: world.queue.now)
+            if code == .none {
+                world.saw(generation >= 0 ? .memberCommitted : .offsetCommitted)
+            } else if !isOwn {
+                world.saw(.commitFenced)
+            }
+            guard life == self.life else { return }
+            if code.isOfCoordinator { return links.forgetCoordinator() }
+            if isOwn, code == .none, memberID == id, self.generation == generation { try heard(now, by: node, world) }
+            if let instance, !isOwn, id != memberID, [.unknownMemberId, .illegalGeneration].contains(code), case .stable = state {
+                claim(world) { [history] () throws(SimulationFailure) in
+                    throw history.failure("\(id), in whose place as \(instance) another has come, is told \(code): it is not fenced")
+                }
+            }
+            guard isOwn, memberID == id, self.generation == generation, case .stable = state else { return }
+            try history.disturbed(self, code, world)
+            switch code {
+            case .illegalGeneration, .unknownMemberId, .fencedInstanceId, .rebalanceInProgress: try heed(code, "commits")
+            default: break
+            }
+        }
+    }
+
+    /// Does what a client does when it is told so.
+    func heed(_ code: ErrorCode, _ what: String) throws(SimulationFailure) {
+        switch code {
+        case .none: break
+        case .rebalanceInProgress, .illegalGeneration: rejoin(keepsID: true)
+        case .unknownMemberId, .fencedInstanceId: rejoin(keepsID: false)
+        case _ where code.isOfCoordinator: links.forgetCoordinator()
+        default: throw history.failure("a member \(what) and is told \(code)")
+        }
+    }
+}

@@ -1,0 +1,18 @@
+/// Why a command changes nothing.
+struct CommandRefusal: Error, Equatable, CustomStringConvertible {
+    var reason: String
+    /// The cause may pass within seconds, as an election does, or may be a node's outdated copy of the metadata.
+    var isTransient = false
+
+    init(_ reason: String, isTransient: Bool = false) { (self.reason, self.isTransient) = (reason, isTransient) }
+
+    var description: String { "\(reason). Nothing was changed" }
+}
+
+extension Sequence where Element: CustomStringConvertible {
+    /// The first few elements, and how many others there are.
+    var abridged: String {
+        let names = map(\.description)
+        return names.prefix(3).joined(separator: ", ") + (names.count > 3 ? " and \(names.count - 3) more" : "")
+    }
+}

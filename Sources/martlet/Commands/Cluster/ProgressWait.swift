@@ -1,0 +1,26 @@
+import ArgumentParser
+import Foundation
+import KafkaClient
+
+/// Waiting for a cluster, with a line whenever it has come nearer.
+enum ProgressWait {
+    /// Until `count` finds nothing left.
+    /// - Parameter timeout: seconds.
+    static func wait(
+        _ what: String, _ client: KafkaClient, timeout: Double, count: (ClusterView) -> Int
+    ) async throws {
+        let began = ContinuousClock.now
+        var last: Int?
+        while true {
+            let left = count(try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) })
+            if left == 0 { return }
+            if left != last { Console.note("remaining \(what): \(left)") }
+            last = left
+            if ContinuousClock.now - began > .seconds(timeout) {
+                throw ValidationError(
+                    "remaining \(what) after \(timeout) s: \(left). Is another node available for them? See martlet cluster status")
+            }
+            try await Task.sleep(for: .milliseconds(200))
+        }
+    }
+}

@@ -1,0 +1,44 @@
+import KafkaClient
+
+/// Waits while replicas move. Copying may take any time, but a move that needs a node that is down is awaited only for the timeout.
+struct ReassignmentWait {
+    struct Status: Equatable {
+        /// The number of partitions that have not arrived.
+        var left: Int
+        /// Why some cannot arrive now.
+        var obstacle: String?
+    }
+
+    /// What is counted, in the plural.
+    let subject: String
+    /// Seconds.
+    let timeout: Double
+    /// What the user can do after the command has given up.
+    let advice: String
+
+    private static let interval: Duration = .milliseconds(250)
+
+    func wait(_ client: KafkaClient, status: (ClusterLayout) throws -> Status) async throws {
+        var last: Status?
+        var blockedSince: ContinuousClock.Instant?
+        while true {
+            let now = try status(try await client.layout())
+            if now.left == 0 { return }
+            if now.left != last?.left { Console.note("remaining \(subject): \(now.left)") }
+            if let obstacle = now.obstacle {
+                if last?.obstacle == nil { Console.note("waiting, because \(obstacle)") }
+                // The other moves are still progressing.
+                let since = now.left == last?.left ? blockedSince ?? .now : .now
+                blockedSince = since
+                guard ContinuousClock.now - since < .seconds(timeout) else {
+                    throw KafkaClientError.invalid(
+                        "remaining \(subject): \(now.left), without progress for \(timeout) s (--timeout), because \(obstacle). \(advice)")
+                }
+            } else {
+                blockedSince = nil
+            }
+            last = now
+            try await Task.sleep(for: Self.interval)
+        }
+    }
+}

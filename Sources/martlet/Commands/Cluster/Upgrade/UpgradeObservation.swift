@@ -1,0 +1,119 @@
+import ClusterHealth
+import ClusterMetadata
+import KafkaClient
+
+/// One look at all nodes of a cluster, as far as an upgrade cares.
+struct UpgradeObservation {
+    /// What one node has told.
+    struct Answer {
+        var view: ClusterView
+        var account: NodeAccount
+        var state: NodeState
+    }
+
+    /// Something that keeps the cluster from being whole.
+    struct Lack: Equatable {
+        /// The node that is at fault; nil: it cannot be told.
+        var node: Int32?
+        var text: String
+    }
+
+    var nodeCount: Int
+    /// Nodes that did not answer, or whose connection has ended since the look before, and why.
+    var silent: [Int32: String] = [:]
+    /// The first of each node, and the first that is nobody's.
+    var lacks: [Lack] = []
+    /// Nodes that answered, and are not drained.
+    var active: Set<Int32> = []
+    /// By node: how many partitions it leads that another could lead.
+    var leaderships: [Int32: Int] = [:]
+    /// By node: something that has no majority without it.
+    var outages: [Int32: String] = [:]
+    /// In what the cluster is no longer the one that the upgrade was planned for.
+    var change: String?
+    /// By node: what is wrong with its security settings. They are not ``lacks``, because a rolling restart is how settings change.
+    var securityProblems: [Int32: [NodeAccount.Problem]] = [:]
+
+    /// Why the node serves no client with the settings that it registered last, and the remedy; nil if it may serve.
+    func refusal(of node: Int32) -> String? {
+        let problem = securityProblems[node]?.first { HealthProblem.Kind($0.kind) == .servesNoClient }
+        return problem.map { "\($0.text): \($0.remedy)" }
+    }
+}
+
+extension UpgradeObservation {
+    /// Every node counts: one that has just started takes all replicas for complete until it hears otherwise.
+    init(clusterID: String?, _ answers: [(node: Int32, answer: Result<Answer, KafkaClientError>)]) {
+        self.init(nodeCount: answers.count)
+        let nodes = answers.map(\.node)
+        var told: [(node: Int32, answer: Answer)] = []
+        for (node, result) in answers {
+            if nodeCount < 3 { outages[node] = "the cluster has fewer than three nodes" }
+            switch result {
+            case .success(let answer):
+                told.append((node, answer))
+                if answer.state == .active { active.insert(node) }
+                for problem in answer.account.problems where HealthProblem.Kind(problem.kind).isDiskProblem {
+                    lack(node, "node \(node): \(problem.text.plain())")
+                }
+            case .failure(let error):
+                silent[node] = "\(error)"
+                lack(node, "node \(node) does not respond")
+            }
+        }
+        // The controller has the newest metadata.
+        let newest = told.first(where: { $0.answer.view.controller == $0.node }) ?? told.first
+        securityProblems = newest?.answer.account.securityProblems ?? [:]
+        for (node, answer) in told {
+            for problem in answer.account.problems where HealthProblem.Kind(problem.kind) == .anonymousSuperUser {
+                securityProblems[node, default: []].append(problem)
+            }
+            noteChange(answer, of: node, among: nodes, clusterID)
+            for other in nodes where other != node && answer.account.hears?.contains(other) != true {
+                lack(other, "node \(node) has no contact with node \(other)")
+            }
+            notePartitions(answer.view)
+            if answer.view.controller == nil { lack(nil, "node \(node) knows of no controller") }
+            if answer.account.shardsLacking > 0 { lack(nil, "coordinator shards are under-replicated") }
+        }
+    }
+
+    private mutating func noteChange(_ answer: Answer, of node: Int32, among nodes: [Int32], _ clusterID: String?) {
+        if answer.account.node == nil {
+            change = "node \(node) does not report its status: it is not a Martlet node, or this user lacks Describe on the cluster"
+        } else if answer.account.node != node || answer.view.clusterID != clusterID {
+            change = "a different node, or a node of another cluster, responds at the address of node \(node)"
+        } else if answer.state == .leaving {
+            change = "node \(node) is leaving the cluster"
+        } else if let newcomer = answer.view.brokers.first(where: { !nodes.contains($0.id) }) {
+            change = "node \(newcomer.id) has joined the cluster"
+        }
+    }
+
+    private mutating func notePartitions(_ view: ClusterView) {
+        var led: [Int32: Int] = [:]
+        for topic in view.topics {
+            for partition in topic.partitions {
+                let place = TopicPartition(topic.name, partition.index)
+                for replica in partition.replicas where partition.replicas.count < 3 && outages[replica] == nil {
+                    outages[replica] = "topic \(topic.name) has fewer than three replicas"
+                }
+                guard partition.leader >= 0 else {
+                    lack(nil, "\(place) has no leader")
+                    continue
+                }
+                for replica in partition.replicas where !partition.inSync.contains(replica) {
+                    lack(replica, "\(place) is out of sync on node \(replica)")
+                }
+                if partition.replicas.contains(where: { $0 != partition.leader && active.contains($0) }) {
+                    led[partition.leader, default: 0] += 1
+                }
+            }
+        }
+        leaderships.merge(led, uniquingKeysWith: max)
+    }
+
+    private mutating func lack(_ node: Int32?, _ text: @autoclosure () -> String) {
+        if !lacks.contains(where: { $0.node == node }) { lacks.append(Lack(node: node, text: text())) }
+    }
+}
