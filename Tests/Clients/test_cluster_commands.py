@@ -14,6 +14,7 @@ from kafka import KafkaAdminClient, TopicPartition
 from harness.cluster import Cluster
 from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
 from harness.node import binary
+from harness.waiting import until
 from harness.wire import Wire
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
@@ -139,8 +140,10 @@ def test_a_node_that_comes_back_gets_its_leaderships_bit_by_bit(new_cluster):
         assert wire.create_topic("many", 900, replicas=3) == 0
     cluster.wait_whole()
     first = cluster.nodes[0]
-    share = leaders(cluster, "many").count(1)
-    assert share > 200, "leaders are spread"
+    # A node that stalls while it creates the partitions loses leaderships, and gets them back over some seconds.
+    share = sum(partition["replicas"][0] == 1 for partition in cluster.partitions("many"))
+    assert share > 200, "preferred leaders are spread"
+    until("node 1 leads its share", lambda: leaders(cluster, "many").count(1) == share)
     first.kill()
     end = time.monotonic() + 30
     while {1, -1} & set(leaders(cluster, "many")):
@@ -154,11 +157,11 @@ def test_a_node_that_comes_back_gets_its_leaderships_bit_by_bit(new_cluster):
         seen.append((time.monotonic(), leaders(cluster, "many").count(1)))
     a_second = 2 * (os.cpu_count() or 1) * 16
     for number, (since, before) in enumerate(seen):
-        for until, after in seen[number + 1 :]:
+        for later, after in seen[number + 1 :]:
             # Steps are a second apart: a stretch of time may hold one more than it has whole seconds, and its ends lie anywhere in the time that
             # an answer took.
-            steps = int(until - since) + 2
-            assert after - before <= steps * a_second, f"{after - before} leaderships came back within {until - since:.2f} s"
+            steps = int(later - since) + 2
+            assert after - before <= steps * a_second, f"{after - before} leaderships came back within {later - since:.2f} s"
 
 
 def test_librdkafka_keeps_its_sequence_while_leaders_hand_over(new_cluster: Callable[..., Cluster]) -> None:

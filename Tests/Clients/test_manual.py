@@ -13,7 +13,9 @@ pytestmark = pytest.mark.sleeps(seconds=60)
 def run_page(page: str, directory: pathlib.Path) -> list[str]:
     """The lines that the page's commands print."""
     transcript = run_blocks(runnable_blocks((ROOT / page).read_text()), directory)
-    assert transcript.status == 0, f"{page}:\n{transcript.trace[-4000:]}\nstandard output:\n{transcript.stdout[-2000:]}"
+    # The first line is all that a short report shows.
+    failed = [line for line in transcript.trace.splitlines() if line.startswith("+")][-1:]
+    assert transcript.status == 0, f"{page}: {failed}\n{transcript.trace[-4000:]}\nstandard output:\n{transcript.stdout[-2000:]}"
     return transcript.stdout.splitlines()
 
 

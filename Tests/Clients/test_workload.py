@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.computes(seconds=60), pytest.mark.timeout(600 + 2 * SE
 
 @pytest.fixture
 def links() -> Iterator[Links | None]:
-    """Only a long run cuts links: their addresses are fixed, so no other test may use them at the same time."""
+    """Only a long run cuts links: two tests that choose their addresses at the same moment could get the same ones."""
     made = Links(3) if SECONDS and Links.allowed() else None
     yield made
     if made:

@@ -2,6 +2,7 @@
 
 import itertools
 import os
+import re
 import subprocess
 
 
@@ -10,10 +11,19 @@ def ip(*words: str) -> None:
     subprocess.run(["ip", *words], check=True, timeout=20)
 
 
+def unused_subnets(count: int) -> list[int]:
+    """Third bytes of 10.99.x.0 that no interface has. A test run that was killed leaves its interfaces behind, and they would get the clients' packets."""
+    addresses = subprocess.run(["ip", "-oneline", "-4", "address"], capture_output=True, text=True, check=True, timeout=20).stdout
+    used = {int(byte) for byte in re.findall(r"inet 10\.99\.(\d+)\.", addresses)}
+    unused = [byte for byte in range(1, 255) if byte not in used]
+    assert len(unused) >= count, "10.99.0.0/16 is in use: `ip netns list` shows the namespaces that killed test runs have left"
+    return unused[:count]
+
+
 class Links:
     """A wire between each two nodes, and one from each node to the clients, which no cut touches.
 
-    Nodes know each other as 10.98.0.N, clients know them as 10.99.N.2.
+    Nodes know each other as 10.98.0.N, and clients know them as 10.99.x.2.
     """
 
     NOBODY = "02:00:00:00:00:01"
@@ -26,15 +36,16 @@ class Links:
 
     def __init__(self, count: int):
         self.numbers = range(1, count + 1)
+        self.subnets = dict(zip(self.numbers, unused_subnets(count)))
         self.cuts: set[tuple[int, int]] = set()
         for n in self.numbers:
             ip("netns", "add", self.name(n))
             ip("-n", self.name(n), "link", "set", "lo", "up")
             ip("-n", self.name(n), "addr", "add", f"10.98.0.{n}/32", "dev", "lo")
             ip("link", "add", self.name(n), "type", "veth", "peer", "name", "clients", "netns", self.name(n))
-            ip("addr", "add", f"10.99.{n}.1/30", "dev", self.name(n))
+            ip("addr", "add", f"10.99.{self.subnets[n]}.1/30", "dev", self.name(n))
             ip("link", "set", self.name(n), "up")
-            ip("-n", self.name(n), "addr", "add", f"10.99.{n}.2/30", "dev", "clients")
+            ip("-n", self.name(n), "addr", "add", f"{self.client_host(n)}/30", "dev", "clients")
             ip("-n", self.name(n), "link", "set", "clients", "up")
         for a, b in itertools.combinations(self.numbers, 2):
             ip("-n", self.name(a), "link", "add", f"node-{b}", "type", "veth", "peer", "name", f"node-{a}", "netns", self.name(b))
@@ -52,7 +63,7 @@ class Links:
         return ["ip", "netns", "exec", self.name(number)]
 
     def client_host(self, number: int) -> str:
-        return f"10.99.{number}.2"
+        return f"10.99.{self.subnets[number]}.2"
 
     def peer_host(self, number: int) -> str:
         return f"10.98.0.{number}"
