@@ -1,0 +1,43 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Replication
+import Storage
+
+/// One job of a core, with the state that it needs. ``NodeCore`` calls its services in the order of its list. Confined to its core.
+protocol CoreService: AnyObject {
+    /// Does the work that is due. It is called in every turn of the core, so it must return at once when nothing is due.
+    /// - Returns: when the service needs its next turn; nil if it needs none.
+    func turn(at now: Instant) -> Instant?
+
+    /// Reacts to a change of the cluster's metadata.
+    /// - Parameter image: the metadata after the change. ``GatewayCore/metadata`` may already be newer.
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage)
+}
+
+extension CoreService {
+    func turn(at now: Instant) -> Instant? { nil }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {}
+}
+
+/// The parts of a core that its services work with. It does not refer to the ``NodeCore`` or to any service, so a service may keep it.
+struct CoreContext {
+    let node: Node
+    /// The number of the core.
+    let index: Int
+    let replication: ReplicationCore
+    let gateway: GatewayCore
+    let engine: EmbeddedEngine
+
+    var environment: any NodeEnvironment { node.environment }
+
+    /// Whether this core drives the metadata, and runs the services that a node has only once.
+    var isHome: Bool { index == node.home }
+
+    /// Whether this core drives a Raft group, if the node has a replica of it.
+    func owns(_ group: RaftGroupID) -> Bool { node.gateway.owner(of: group) == index }
+
+    /// Requests another turn of the core.
+    func wake() { node.environment.cores.wake(core: index) }
+}
