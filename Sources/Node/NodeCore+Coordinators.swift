@@ -5,9 +5,25 @@ import Gateway
 import GroupCoordinator
 import Raft
 
-// The coordinator shards that this core owns.
+/// Runs the coordinator shards that this core owns.
+final class CoordinatorHost: CoreService {
+    let context: CoreContext
+    let opener: ReplicaOpener
+    let rebalances: RebalanceMeter
 
-extension NodeCore {
+    var node: Node { context.node }
+    var gateway: GatewayCore { context.gateway }
+
+    init(_ context: CoreContext, opener: ReplicaOpener) {
+        self.context = context
+        self.opener = opener
+        rebalances = RebalanceMeter { [environment = context.environment] in environment.log(.info, $0) }
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        Instant.earliest(gateway.coordinators.timePassed(at: now), gateway.transactions.timePassed(at: now))
+    }
+
     /// - Parameter former: the replicas that shards had before, by the first of their groups, if they had others.
     func openShards(of image: MetadataImage, after former: [RaftGroupID: [NodeID]] = [:]) throws(StartError) {
         let (groupSettings, transactionSettings) = (groupSettings(image), transactionSettings(image))
@@ -16,16 +32,17 @@ extension NodeCore {
             let hasLeft = image.coordinatorsLeft[placement.first]?.contains(node.configuration.id) ?? false
             let isNewcomer =
                 hasLeft || former[placement.first].map { !$0.contains(node.configuration.id) } ?? !founders.contains(node.identity.voter)
-            for group in placement.groups where owns(group) && replication.replica(group) == nil && isHere(group, placement.replicas) {
-                let isNewcomer = isNewcomer || postponed[group] == true
-                if postpones(group, isNewcomer: isNewcomer) { continue }
+            for group in placement.groups
+            where context.owns(group) && context.replication.replica(group) == nil && opener.isHere(group, placement.replicas) {
+                let isNewcomer = isNewcomer || opener.wasPostponedAsNewcomer(group)
+                if opener.postpones(group, isNewcomer: isNewcomer) { continue }
                 let first = Configuration(voters: founders)
                 if placement.first == .firstOfTransactions {
                     try openTransactionShard(group, first, transactionSettings, isNewcomer: isNewcomer)
                 } else {
                     try openShard(group, first, groupSettings, isNewcomer: isNewcomer)
                 }
-                if image.preferredLeader(of: group) == node.configuration.id { replication.replica(group)?.campaign() }
+                if image.preferredLeader(of: group) == node.configuration.id { context.replication.replica(group)?.campaign() }
             }
         }
     }
@@ -72,12 +89,12 @@ extension NodeCore {
                 shard?.tell { groups, decision in groups.topicsDeleted(ends, &decision) }
             }
         }
-        shard.replica = try add(
+        shard.replica = try opener.add(
             group, GroupMachine(shard), checkpoint?.mark ?? .initial(first), in: GroupShard.directory(of: group), isNewcomer: isNewcomer)
         gateway.coordinators.insert(shard)
     }
 
-    func applyToCoordinators(_ delta: MetadataDelta, _ image: MetadataImage) {
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         if delta.shardsPlaced {
             do throws(StartError) {
                 try openShards(of: image, after: delta.formerShardReplicas)

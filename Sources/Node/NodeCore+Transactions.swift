@@ -10,7 +10,7 @@ import TransactionCoordinator
 
 // The coordinators of transactions that this core owns, and how what they decide gets to the partitions.
 
-extension NodeCore {
+extension CoordinatorHost {
     func openTransactionShard(
         _ group: RaftGroupID, _ first: Configuration, _ settings: TransactionSettings, isNewcomer: Bool
     ) throws(StartError) {
@@ -35,7 +35,7 @@ extension NodeCore {
                 }
             }
         }
-        shard.replica = try add(
+        shard.replica = try opener.add(
             group, shard, checkpoint?.mark ?? .initial(first), in: TransactionShard.directory(of: group), isNewcomer: isNewcomer)
         gateway.transactions.insert(shard)
     }

@@ -24,6 +24,7 @@ final class LostManifests {
         var attempts = 0
     }
 
+    private let context: CoreContext
     private let link: RepairLink
     private var lost: [RaftGroupID: Lost] = [:]
     /// Since the node started.
@@ -32,16 +33,19 @@ final class LostManifests {
     /// Manifests requested at a time. Others wait.
     private static let requestsMax = 4
 
-    init(link: RepairLink) { self.link = link }
+    init(_ context: CoreContext, link: RepairLink) {
+        self.context = context
+        self.link = link
+    }
 
     func contains(_ group: RaftGroupID) -> Bool { lost[group] != nil }
 
-    func add(_ group: RaftGroupID, at place: ArchivePlace, _ journaled: RecoveredGroup, cause: RecordLogError, _ core: NodeCore) {
-        core.node.environment.log(.error, "partition \(place.topic)-\(place.partition) cannot be opened on this node: \(cause)")
+    func add(_ group: RaftGroupID, at place: ArchivePlace, _ journaled: RecoveredGroup, cause: RecordLogError) {
+        context.environment.log(.error, "partition \(place.topic)-\(place.partition) cannot be opened on this node: \(cause)")
         foundCount += 1
         lost[group] = Lost(topic: place.topic, partition: place.partition, cause: cause.description, released: journaled.released)
-        core.node.restoreRecovered(group, journaled)
-        core.replication.closedReplicas[group] = journaled.entries.last?.position ?? journaled.released
+        context.node.restoreRecovered(group, journaled)
+        context.replication.closedReplicas[group] = journaled.entries.last?.position ?? journaled.released
     }
 
     var problem: NodeProblem? {
@@ -56,77 +60,79 @@ final class LostManifests {
     }
 
     /// - Returns: when more is due.
-    func turn(of core: NodeCore, at now: Instant) -> Instant? {
+    func turn(at now: Instant) -> Instant? {
         guard !lost.isEmpty else { return nil }
         let due = lost.compactMap { group, entry in entry.due.flatMap { $0 <= now ? ($0, group) : nil } }.sorted { $0 < $1 }
         let free = Self.requestsMax - lost.values.count { $0.due == nil }
-        for (_, group) in due.prefix(max(0, free)) { request(group, core) }
+        for (_, group) in due.prefix(max(0, free)) { request(group) }
         return lost.values.compactMap(\.due).filter { $0 > now }.min()
     }
 
     /// - Returns: nil if the partition is not in the current metadata.
-    private func record(of group: RaftGroupID, _ core: NodeCore) -> PartitionRecord? {
-        guard let entry = lost[group], core.node.hasRecovered(group),
-            let record = core.gateway.metadata.partition(entry.topic, entry.partition), record.group == group
+    private func record(of group: RaftGroupID) -> PartitionRecord? {
+        guard let entry = lost[group], context.node.hasRecovered(group),
+            let record = context.gateway.metadata.partition(entry.topic, entry.partition), record.group == group
         else { return nil }
         return record
     }
 
-    private func request(_ group: RaftGroupID, _ core: NodeCore) {
+    private func request(_ group: RaftGroupID) {
         // Deleting the topic takes the group's Raft state, and removes its files.
-        guard let entry = lost[group], core.node.hasRecovered(group) else { return end(group, core) }
-        let others = record(of: group, core)?.replicas.filter { $0 != core.node.configuration.id } ?? []
-        let leader = core.gateway.shared.leaders.leader(of: group)?.node
-        let candidates = (leader.map { $0 == core.node.configuration.id ? [] : [$0] } ?? []) + others
-        guard !candidates.isEmpty else { return retry(group, core) }
+        guard let entry = lost[group], context.node.hasRecovered(group) else { return end(group) }
+        let others = record(of: group)?.replicas.filter { $0 != context.node.configuration.id } ?? []
+        let leader = context.gateway.shared.leaders.leader(of: group)?.node
+        let candidates = (leader.map { $0 == context.node.configuration.id ? [] : [$0] } ?? []) + others
+        guard !candidates.isEmpty else { return retry(group) }
         lost[group]?.due = nil
         link.send(.manifest(including: entry.released), of: group, to: candidates[entry.attempts % candidates.count]) {
-            [self, unowned core] response in
-            guard case .manifest(let bytes) = response, core.node.hasRecovered(group) else { return retry(group, core) }
+            [weak self] response in
+            guard let self else { return }
+            guard case .manifest(let bytes) = response, context.node.hasRecovered(group) else { return retry(group) }
             do throws(RecordLogError) {
-                install(try ManifestCopy(bytes), group, core)
+                install(try ManifestCopy(bytes), group)
             } catch {
-                retry(group, core, after: error.description)
+                retry(group, after: error.description)
             }
         }
     }
 
-    private func install(_ copy: ManifestCopy, _ group: RaftGroupID, _ core: NodeCore) {
-        let (environment, inbox) = (core.node.environment, core.node.inboxes[core.index])
+    private func install(_ copy: ManifestCopy, _ group: RaftGroupID) {
+        let (environment, inbox) = (context.environment, context.node.inboxes[context.index])
         environment.backgroundLane.run {
-            let result = Result { () throws(DiskError) in try copy.install(on: environment.disk, directory: NodeCore.directory(of: group)) }
+            let result = Result { () throws(DiskError) in
+                try copy.install(on: environment.disk, directory: PartitionHost.directory(of: group))
+            }
             if case .failure(let error) = result, error.kind == .syncFailed {
                 return environment.crash("replacing the manifest of Raft group \(group): \(error)")
             }
-            inbox.post { $0.selfRepair.lostManifests.installed(group, result, $0) }
+            inbox.post { $0.selfRepair.lostManifests.finishInstalling(group, result, $0.partitions) }
         }
     }
 
-    private func installed(_ group: RaftGroupID, _ result: Result<Void, DiskError>, _ core: NodeCore) {
-        if case .failure(let error) = result { return retry(group, core, after: error.description) }
-        guard let entry = lost[group], let record = record(of: group, core) else { return retry(group, core) }
-        end(group, core)
-        core.node.environment.log(
+    private func finishInstalling(_ group: RaftGroupID, _ result: Result<Void, DiskError>, _ partitions: PartitionHost) {
+        if case .failure(let error) = result { return retry(group, after: error.description) }
+        guard let entry = lost[group], let record = record(of: group) else { return retry(group) }
+        end(group)
+        context.environment.log(
             .warning, "partition \(entry.topic)-\(entry.partition): replaced the manifest with that of another replica")
-        core.open(record, of: entry.topic, core.gateway.metadata)
-        core.shareTail()
+        partitions.openRepaired(record, of: entry.topic)
     }
 
-    private func retry(_ group: RaftGroupID, _ core: NodeCore, after failure: String? = nil) {
+    private func retry(_ group: RaftGroupID, after failure: String? = nil) {
         guard var entry = lost[group] else { return }
         if let failure, failure != entry.cause {
-            core.node.environment.log(.warning, "partition \(entry.topic)-\(entry.partition): cannot replace the manifest yet: \(failure)")
+            context.environment.log(.warning, "partition \(entry.topic)-\(entry.partition): cannot replace the manifest yet: \(failure)")
             entry.cause = failure
         }
-        entry.due = core.node.environment.clock.now + .milliseconds(min(2000, 50 * (entry.attempts + 1)))
+        entry.due = context.environment.clock.now + .milliseconds(min(2000, 50 * (entry.attempts + 1)))
         entry.attempts += 1
         lost[group] = entry
-        core.node.environment.cores.wake(core: core.index)
+        context.wake()
     }
 
-    private func end(_ group: RaftGroupID, _ core: NodeCore) {
+    private func end(_ group: RaftGroupID) {
         lost[group] = nil
-        core.replication.closedReplicas[group] = nil
-        core.node.environment.cores.wake(core: core.index)
+        context.replication.closedReplicas[group] = nil
+        context.wake()
     }
 }

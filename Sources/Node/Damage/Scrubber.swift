@@ -9,6 +9,7 @@ import TransactionCoordinator
 
 /// Verifies the files of all Raft groups of one core, at a bounded rate, so that damage is found while healthy copies still exist.
 final class Scrubber {
+    private let context: CoreContext
     private let limits: ScrubLimits
     /// The Raft groups that this pass has not begun, last first.
     private var waiting: [RaftGroupID] = []
@@ -28,20 +29,21 @@ final class Scrubber {
     private static let stepBytesMin: Int64 = 64 << 10
     private static let firstDelay: Duration = .seconds(60)
 
-    init(_ limits: ScrubLimits, at now: Instant) {
-        self.limits = limits
+    init(_ context: CoreContext, at now: Instant) {
+        self.context = context
+        limits = context.node.configuration.limits.scrub
         due = now + min(Self.firstDelay, limits.interval)
     }
 
     /// - Returns: when the next step is due.
-    func turn(of core: NodeCore, at now: Instant) -> Instant? {
+    func turn(at now: Instant) -> Instant? {
         guard let due, due <= now else { return due }
         self.due = nil
-        if passBegan == nil { beginPass(core, at: now) }
+        if passBegan == nil { beginPass(at: now) }
         if let (group, scrub) = current {
-            step(scrub, of: group, core)
+            step(scrub, of: group)
         } else if let group = waiting.popLast() {
-            begin(group, core)
+            begin(group)
         } else {
             passCount += 1
             self.due = max(now + .milliseconds(1), (passBegan.take() ?? now) + limits.interval)
@@ -49,54 +51,56 @@ final class Scrubber {
         return self.due
     }
 
-    private func beginPass(_ core: NodeCore, at now: Instant) {
+    private func beginPass(at now: Instant) {
         passBegan = now
         // In a fixed order, a node that restarts more often than a pass takes would never reach the last groups.
-        var random = core.node.environment.random(for: "scrub")
-        waiting = core.replication.groups.shuffled(using: &random)
+        var random = context.environment.random(for: "scrub")
+        waiting = context.replication.groups.shuffled(using: &random)
     }
 
-    private func begin(_ group: RaftGroupID, _ core: NodeCore) {
-        if let partition = core.engine.partition(group) {
+    private func begin(_ group: RaftGroupID) {
+        if let partition = context.engine.partition(group) {
             let scrub = PartitionScrub(partition)
             current = (group, scrub)
-            return step(scrub, of: group, core)
+            return step(scrub, of: group)
         }
-        guard let replica = core.replication.replica(group), replica.hasCheckpoint else { return rest(after: 0, core) }
-        let (disk, isTransactions) = (core.node.environment.disk, core.gateway.transactions[group] != nil)
-        replica.offCore(on: core.node.environment.backgroundLane) {
+        guard let replica = context.replication.replica(group), replica.hasCheckpoint else { return rest(after: 0) }
+        let (disk, isTransactions) = (context.environment.disk, context.gateway.transactions[group] != nil)
+        replica.offCore(on: context.environment.backgroundLane) {
             Self.checkpointFailure(of: group, isTransactions: isTransactions, on: disk)
-        } done: { [self, unowned core] failure in
-            if let failure, core.replication.replica(group) === replica {
-                core.node.environment.log(.warning, "the checkpoint of Raft group \(group) is \(failure), and is written again")
-                rewriteCheckpoint(of: group, core)
+        } done: { [weak self] failure in
+            guard let self else { return }
+            if let failure, context.replication.replica(group) === replica {
+                context.environment.log(.warning, "the checkpoint of Raft group \(group) is \(failure), and is written again")
+                rewriteCheckpoint(of: group)
             }
-            rest(after: 0, core)
+            rest(after: 0)
         }
     }
 
-    private func step(_ scrub: PartitionScrub, of group: RaftGroupID, _ core: NodeCore) {
-        scrub.step(bytesMax: Self.stepBytes) { [self, unowned core] outcome in
+    private func step(_ scrub: PartitionScrub, of group: RaftGroupID) {
+        scrub.step(bytesMax: Self.stepBytes) { [weak self] outcome in
+            guard let self else { return }
             switch outcome {
-            case .read(let bytes): return rest(after: bytes, core)
-            case .manifestLost: rewriteCheckpoint(of: group, core)
+            case .read(let bytes): return rest(after: bytes)
+            case .manifestLost: rewriteCheckpoint(of: group)
             case .finished: current = nil
             }
-            rest(after: 0, core)
+            rest(after: 0)
         }
     }
 
-    private func rewriteCheckpoint(of group: RaftGroupID, _ core: NodeCore) {
+    private func rewriteCheckpoint(of group: RaftGroupID) {
         rewrittenCount += 1
-        core.replication.checkpoint([group], always: true)
+        context.replication.checkpoint([group], always: true)
     }
 
-    private func rest(after bytes: Int64, _ core: NodeCore) {
-        let environment = core.node.environment
+    private func rest(after bytes: Int64) {
+        let environment = context.environment
         bytesRead += UInt64(bytes)
         let rate = max(1, limits.bytesPerSecond / environment.cores.coreCount)
         due = environment.clock.now + .seconds(Double(max(bytes, Self.stepBytesMin)) / Double(rate))
-        environment.cores.wake(core: core.index)
+        context.wake()
     }
 
     /// Blocks.

@@ -55,7 +55,10 @@ extension Node {
         case .endTransaction: take(end: question, number: number, from: peer)
         case .joinTransaction: take(join: question, number: number, from: peer)
         case .openTransaction: tellOpenTransaction(question, number: number, to: peer)
-        case nil: inboxes[home].post { core in core.asked(number, question, by: peer) }
+        case nil:
+            inboxes[home].post { [peers] core in
+                core.gateway.controller?.asked(question) { peers.send(PeerFrame(notes: [.answer(number: number, $0)]), to: peer) }
+            }
         }
     }
 

@@ -1,11 +1,56 @@
+import ClusterMetadata
 import Environment
+import Gateway
+import Raft
 import Replication
+import Storage
+
+/// Removes the replicas that were reassigned to other nodes, once their Raft groups no longer need them. Confined to its core.
+final class MovedReplicaRemover {
+    private let context: CoreContext
+    private let leftovers: LeftoverCleaner
+    private var departures = DepartureCheck()
+
+    init(_ context: CoreContext, leftovers: LeftoverCleaner) {
+        self.context = context
+        self.leftovers = leftovers
+    }
+
+    func removeUnneeded(_ image: MetadataImage) {
+        guard leftovers.hasSearched else { return }
+        let id = context.node.configuration.id
+        let isHasty = context.node.configuration.mutant == .replicaDeletedDuringReassignment
+        let kept = isHasty ? Set(image.groups(on: id)) : image.groupsKept(by: id)
+        var removed: [RaftGroupID] = []
+        var suspects: [MemberReport] = []
+        for group in context.replication.groups where group != .metadata && !kept.contains(group) {
+            let (isDispensable, isIgnored) = (context.replication.isDispensable(group), context.replication.isIgnoredByLeader(group))
+            guard isDispensable || isIgnored, let replica = context.replication.memberReport(of: group) else { continue }
+            if context.node.configuration.mutant == .movedReplicaKept, !isDispensable { continue }
+            // Only for a partition does the metadata prove that the reassignment has ended. A shard that is moving may still need this vote.
+            let wasRemovedWhileDown = group.isPartition && image.moves[group] == nil && context.node.hasCaughtUp && isIgnored
+            let knowsOfRemoval = context.replication.replica(group)?.configuration.isMember(replica.member) == false
+            if wasRemovedWhileDown || (isDispensable && (knowsOfRemoval || isHasty)) {
+                removed.append(group)
+            } else {
+                suspects.append(replica)
+            }
+        }
+        for group in removed + departures.confirm(suspects, on: context.node).sorted() {
+            context.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its replica from this node")
+            context.engine.remove(group)
+            context.gateway.coordinators.remove(group)
+            context.gateway.transactions.remove(group)
+            context.replication.remove(group, livesOn: true, at: context.environment.clock.now)
+        }
+    }
+}
 
 /// Confirms that Raft groups have removed this node's replicas, before the node deletes them. Confined to one core.
 ///
 /// A replica that was removed while it was down never receives that entry. But a voter that has not yet heard from a newly elected leader looks
 /// the same from here, and its group may need its vote. Only the other members can tell the two apart.
-struct DepartureCheck {
+private struct DepartureCheck {
     private var poll: MemberPoll?
     /// The state of each local replica when the poll began.
     private var asked: [RaftGroupID: MemberReport] = [:]

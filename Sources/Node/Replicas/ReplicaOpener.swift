@@ -1,36 +1,111 @@
 import ClusterMetadata
 import Environment
+import Gateway
+import Journal
+import Raft
+import Replication
 
-// Groups that wait for the metadata of which this node lacks the end.
-//
-// A node that starts again begins with metadata of an earlier time. That may have groups here which have left since, or were deleted, and of which nothing is on
-// disk any more: opened all the same, such a member would have forgotten what it acknowledged and whom it voted for, and others may still count on both.
+/// Starts the replica of any Raft group from its checkpoint and the journal's later entries, or postpones it. Confined to its core.
+///
+/// A node restarts with stale metadata. That may place Raft groups here which have since been moved or deleted, and have no files left.
+/// If such a replica were opened, it would have forgotten its vote and the entries that it acknowledged, and other members may still rely
+/// on both. It is therefore postponed until the metadata has caught up.
+final class ReplicaOpener {
+    /// How a postponed replica will start.
+    private enum Start {
+        case asMember
+        /// The Raft group already runs on other nodes, and this replica joins it.
+        case asNewcomer
+    }
 
-extension NodeCore {
-    /// Whether a group must not be opened yet; it is opened when the metadata has caught up, if it is here then.
-    /// - Parameter isNewcomer: see ``openPartition(_:of:_:isNewcomer:)``.
+    private let context: CoreContext
+    private var postponed: [RaftGroupID: Start] = [:]
+
+    init(_ context: CoreContext) { self.context = context }
+
+    /// Whether this node has a replica of a Raft group. That includes a replica that was reassigned, until its group has removed it.
+    func isHere(_ group: RaftGroupID, _ replicas: [NodeID]) -> Bool {
+        replicas.contains(context.node.configuration.id)
+            || context.node.hasRecovered(group) && context.node.configuration.mutant != .reassignedReplicaNotOpened
+    }
+
+    // MARK: - Postponing
+
+    /// Postpones a replica if it must not be opened yet.
+    /// - Returns: whether it was postponed.
     func postpones(_ group: RaftGroupID, isNewcomer: Bool = false) -> Bool {
-        guard node.isBehindItself, !node.hasRecovered(group) else { return false }
-        postponed[group] = isNewcomer
+        guard context.node.isBehindItself, !context.node.hasRecovered(group) else { return false }
+        postponed[group] = isNewcomer ? .asNewcomer : .asMember
         return true
     }
 
-    /// The metadata has caught up.
-    func openPostponed() {
-        guard !postponed.isEmpty else { return }
-        let image = gateway.metadata
-        do throws(StartError) {
-            try openShards(of: image)
+    var hasPostponed: Bool { !postponed.isEmpty }
+
+    func isPostponed(_ group: RaftGroupID) -> Bool { postponed[group] != nil }
+
+    func wasPostponedAsNewcomer(_ group: RaftGroupID) -> Bool { postponed[group] == .asNewcomer }
+
+    /// Call this when the metadata has caught up, after opening the replicas that it still places here.
+    func forgetPostponed() { postponed = [:] }
+
+    // MARK: - Starting
+
+    /// Adds a replica to the core's ``ReplicationCore``.
+    /// - Parameters:
+    ///   - mark: the end of the checkpoint that `machine` was loaded from.
+    ///   - directory: the directory of that checkpoint.
+    ///   - given: the group's part of the journal, if the caller has already taken it.
+    ///   - isNewcomer: the group already runs on other nodes. This is ignored if the replica has state of its own.
+    ///   - firstTerm: a new group elects its first leader after this term.
+    func add(
+        _ group: RaftGroupID, _ machine: any StateMachine, _ mark: SnapshotMark, in directory: String, _ given: RecoveredGroup? = nil,
+        isNewcomer: Bool = false, firstTerm: Term = .zero
+    ) throws(StartError) -> Replica {
+        let journaled = given ?? context.node.takeRecovered(group)
+        // A checkpoint may remain from a removed replica. The later entries and the vote of that replica are forgotten all the same.
+        let isNewcomer = isNewcomer && journaled.entries.isEmpty && (mark.index == .zero || journaled.isForgotten)
+        guard journaled.released.index <= mark.index else {
+            throw .group(
+                group,
+                "its checkpoint ends at entry \(mark.index), but the journal has released all entries through "
+                    + "\(journaled.released.index): start this node with an empty data directory, or restore a single-node cluster from "
+                    + "a backup")
+        }
+        let continues = journaled.term(at: mark.index) == mark.term
+        if !continues, context.node.configuration.mutant != .checkpointNameNotSynced {
+            // The journal will restart after the mark, so the checkpoint must be durable. The process may have died before it synced the
+            // checkpoint's directory.
+            do throws(DiskError) { try context.environment.disk.syncPath(directory) } catch { throw .disk(error) }
+        }
+        let keeps = continues || context.node.configuration.mutant == .staleSuffixKept
+        let entries = keeps ? journaled.entries.filter { $0.index > mark.index } : []
+        var hardState = journaled.hardState ?? .initial
+        if journaled.isForgotten, mark.index == .zero, !isNewcomer { hardState.term = max(hardState.term, firstTerm) }
+        // The snapshot has a newer term than any that this member has seen, so the member has not voted in that term.
+        if hardState.term < mark.term { hardState = HardState(term: mark.term, vote: nil) }
+        // A newcomer must not follow a leader from before its last removal.
+        if isNewcomer, let heard = context.gateway.shared.leaders.lastTerm(of: group), heard > hardState.term {
+            hardState = HardState(term: heard, vote: nil)
+        }
+        var recovered = Recovered(hardState: hardState, mark: mark, entries: entries)
+        recovered.isNewcomer = isNewcomer
+        do throws(RecoveryError) {
+            return try context.replication.add(group, machine: machine, recovered: recovered, restartsJournal: !continues)
         } catch {
-            node.environment.crash("coordinator shards: \(error)")
+            throw .group(group, "its journal and its checkpoint contradict each other: \(error)")
         }
-        for name in image.topicNamesInOrder {
-            for partition in image.topics[name]?.partitions ?? []
-            where postponed[partition.group] != nil && partition.replicas.contains(node.configuration.id) {
-                open(partition, of: name, image)
-            }
-        }
-        postponed = [:]
-        shareTail()
     }
+}
+
+extension RecoveredGroup {
+    /// The term of an entry; nil if the journal ends before it or has released it. If the node stopped after it installed a snapshot and
+    /// before the journal recorded that, the term differs from the snapshot's, and the later entries do not continue the snapshot.
+    func term(at index: LogIndex) -> Term? {
+        if index == released.index { return released.term }
+        guard let first = entries.first?.index, let last = entries.last?.index, index >= first, index <= last else { return nil }
+        return entries[Int(index.rawValue - first.rawValue)].term
+    }
+
+    /// Whether the journal has nothing of the group at all.
+    var isForgotten: Bool { hardState == nil && released == .zero && entries.isEmpty }
 }

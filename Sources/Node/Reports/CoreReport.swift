@@ -28,7 +28,7 @@ extension NodeCore {
             groups: gateway.coordinators.all.filter(\.isLeading).map { $0.logic.report($0.image) },
             transactions: gateway.transactions.all.filter(\.isLeading).map { ($0.logic.shown, $0.logic.tally) },
             selfRepair: selfRepairCounts,
-            rebalanceJoins: rebalances.joins,
-            rebalanceSyncs: rebalances.syncs)
+            rebalanceJoins: coordinators.rebalances.joins,
+            rebalanceSyncs: coordinators.rebalances.syncs)
     }
 }

@@ -11,8 +11,16 @@ struct LaggingReplicaAnnouncer {
 
     private static let repeatInterval: Duration = .seconds(10)
 
-    /// - Returns: who is to be told now.
-    mutating func listeners(for lacking: SyncTable.Lacking, among living: [NodeID], at now: Instant) -> [NodeID] {
+    /// Reports to all nodes which replicas are lagging in the Raft groups that this core leads.
+    mutating func announce(_ lacking: SyncTable.Lacking, _ context: CoreContext, at now: Instant) {
+        context.node.gateway.sync.note(lacking, from: context.node.configuration.id, core: context.index)
+        for other in listeners(for: lacking, among: context.node.nodes.living, at: now) {
+            context.node.peers.send(PeerFrame(notes: [.request(number: 0, SyncCoding.encode(lacking, core: context.index))]), to: other)
+        }
+    }
+
+    /// - Returns: the nodes whose report is due.
+    private mutating func listeners(for lacking: SyncTable.Lacking, among living: [NodeID], at now: Instant) -> [NodeID] {
         if lacking != self.lacking {
             self.lacking = lacking
             told = [:]
@@ -49,16 +57,6 @@ enum SyncCoding {
             return (group, try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in NodeID(try reader.int()) })
         }
         return (core, SyncTable.Lacking(groups, uniquingKeysWith: { first, _ in first }))
-    }
-}
-
-extension NodeCore {
-    /// Tells everybody which replicas of the groups led here lack something.
-    func tell(_ lacking: SyncTable.Lacking, at now: Instant) {
-        node.gateway.sync.note(lacking, from: node.configuration.id, core: index)
-        for other in syncNews.listeners(for: lacking, among: node.nodes.living, at: now) {
-            node.peers.send(PeerFrame(notes: [.request(number: 0, SyncCoding.encode(lacking, core: index))]), to: other)
-        }
     }
 }
 

@@ -70,7 +70,7 @@ extension Node {
         }
         ask({ core in
             groups.compactMap { group in
-                guard core.owns(group), let partition = core.engine.report(group), partition.isLeading else { return nil }
+                guard core.context.owns(group), let partition = core.engine.report(group), partition.isLeading else { return nil }
                 return LogEnds(group: group, start: partition.logStart, end: partition.logEnd)
             }
         }) { [questions] (ends: [[LogEnds]]) in

@@ -21,9 +21,9 @@ extension Node {
         let leader = gateway.leaders.leader(of: shard)?.node
         inboxes[gateway.owner(of: shard)].post { core in
             guard let coordinator = core.gateway.coordinators[shard], coordinator.isLeading else {
-                return done(.elsewhere(leader == core.node.configuration.id ? nil : leader))
+                return done(.elsewhere(leader == core.context.node.configuration.id ? nil : leader))
             }
-            done(coordinator.logic.inspect(group, at: core.node.environment.clock.now).map { .here($0) } ?? .unknown)
+            done(coordinator.logic.inspect(group, at: core.context.node.environment.clock.now).map { .here($0) } ?? .unknown)
         }
     }
 
@@ -40,7 +40,7 @@ extension Node {
         let share = (count + inboxes.count - 1) / inboxes.count
         ask({ core in
             let door = core.gateway.door
-            return (door?.report(atMost: share, at: core.node.environment.clock.now) ?? [], door?.connectionCount ?? 0)
+            return (door?.report(atMost: share, at: core.context.node.environment.clock.now) ?? [], door?.connectionCount ?? 0)
         }) { (answers: [([ConnectionReport], Int)]) in
             done(Array(answers.flatMap(\.0).prefix(count)), answers.reduce(0) { $0 + $1.1 })
         }

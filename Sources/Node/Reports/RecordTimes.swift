@@ -50,7 +50,7 @@ extension Node {
     /// When records were written, of partitions with a replica here. `done` gets one for each place, on any thread.
     public func times(of places: [PartitionOffset], _ done: @escaping @Sendable ([RecordTime?]) -> Void) {
         ask({ core in
-            let own = places.indices.filter { core.owns(places[$0].group) }
+            let own = places.indices.filter { core.context.owns(places[$0].group) }
             return (own, core.engine.times(of: own.lazy.map { places[$0] }, searchesMax: Self.searchesMax))
         }) { [environment] (answers: [([Int], [RecordTimeLookup])]) in
             environment.readLane.run {

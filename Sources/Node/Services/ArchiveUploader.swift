@@ -3,78 +3,95 @@ import Environment
 import RecordLog
 import Storage
 
-// What the partitions that this core leads send to the archive, a few objects at a time, and first what waits the longest.
+/// Uploads the segments of the partitions that this core leads to tiered storage, and removes the objects of deleted partitions.
+///
+/// It uploads a few objects at a time, and begins with the partition that has waited longest.
+final class ArchiveUploader: CoreService {
+    /// The removal of the first of ``deleted``.
+    private enum Removal {
+        case allowed(from: Instant)
+        case running
+    }
 
-struct ArchivingSchedule {
-    /// Whether any partition here has to do with the archive.
-    var isNeeded = false
-    var next = Instant.origin
-    /// Reports go through all objects of all partitions, so they are not made after each one that is sent.
-    var nextReport = Instant.origin
-    /// Objects on their way.
-    var busy = 0
-    /// Deleted partitions, whose objects go, too.
-    var discarded: [ArchivePlace] = []
-    var pausedUntil = Instant.origin
+    private static let interval: Duration = .seconds(1)
+    /// The wait after a failed attempt to remove objects.
+    private static let removalBackoff: Duration = .seconds(60)
 
-    static let interval: Duration = .seconds(1)
-    /// After an attempt to remove objects that failed.
-    static let pause: Duration = .seconds(60)
-}
+    private let context: CoreContext
+    private let features: PartitionFeatures
+    private var next = Instant.origin
+    /// A report visits every object of every partition, so it is not repeated after each upload.
+    private var nextReport = Instant.origin
+    private var uploadCount = 0
+    /// Deleted partitions whose objects are still in the archive.
+    private var deleted: [ArchivePlace] = []
+    private var removal = Removal.allowed(from: .origin)
 
-extension NodeCore {
-    /// - Returns: when it is to be looked at next; nil: nothing is archived here.
-    func archiveLogs(at now: Instant) -> Instant? {
-        guard archiving.isNeeded || !archiving.discarded.isEmpty else { return nil }
-        guard now >= archiving.next else { return archiving.next }
-        archiving.next = now + ArchivingSchedule.interval
-        let archived = engine.archived
-        archiving.isNeeded = !archived.isEmpty
-        if now >= archiving.nextReport || archived.isEmpty {
-            archiving.nextReport = archiving.next
-            let reports = archived.filter(\.isLeading).compactMap { partition in
-                partition.archiveReport.map { (topic: partition.settings.place.topic, report: $0) }
-            }
-            node.gateway.archive.note(reports, ofCore: index)
+    init(_ context: CoreContext, features: PartitionFeatures) {
+        self.context = context
+        self.features = features
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        guard features.usesArchive || !deleted.isEmpty else { return nil }
+        guard now >= next else { return next }
+        next = now + Self.interval
+        let archived = context.engine.archived
+        features.usesArchive = !archived.isEmpty
+        if now >= nextReport || archived.isEmpty {
+            nextReport = next
+            report(archived)
         }
-        guard let store = node.environment.archive else { return archiving.next }
-        discardArchives(from: store, at: now)
-        var due = archived.compactMap { partition in partition.archivingUrgency(at: now).map { (partition, $0) } }
+        guard let store = context.environment.archive else { return next }
+        removeNextDeleted(from: store, at: now)
+        startUploads(of: archived, to: store, at: now)
+        return next
+    }
+
+    /// Schedules the removal of a deleted partition's objects. Every replica does this, because any node may fail before it has finished.
+    func removeObjects(of partition: Partition) {
+        if partition.hasArchive { deleted.append(partition.settings.place) }
+    }
+
+    private func report(_ partitions: [Partition]) {
+        let reports = partitions.filter(\.isLeading).compactMap { partition in
+            partition.archiveReport.map { (topic: partition.settings.place.topic, report: $0) }
+        }
+        context.node.gateway.archive.note(reports, ofCore: context.index)
+    }
+
+    private func startUploads(of partitions: [Partition], to store: any ObjectStore, at now: Instant) {
+        var due = partitions.compactMap { partition in partition.archivingUrgency(at: now).map { (partition, $0) } }
         due.sort { ($1.1, $0.0.group) < ($0.1, $1.0.group) }
-        for (partition, _) in due.prefix(max(0, node.configuration.limits.archive.uploadsMax - archiving.busy)) {
-            archiving.busy += 1
-            partition.archive(in: store) { [weak self] in
-                guard let self else { return }
-                archiving.busy -= 1
-                // The last partition may have left the archive, and failed to remove its objects.
-                archiving.isNeeded = true
-                archiving.next = node.environment.clock.now
-                node.environment.cores.wake(core: index)
-            }
+        for (partition, _) in due.prefix(max(0, context.node.configuration.limits.archive.uploadsMax - uploadCount)) {
+            uploadCount += 1
+            partition.archive(in: store) { [weak self] in self?.finishUpload() }
         }
-        return archiving.next
     }
 
-    /// The topic was deleted: each node that has a replica removes what the archive holds of it, since any of them may be gone before it is done.
-    func discardArchive(of group: RaftGroupID) {
-        guard let partition = engine.partition(group), partition.hasArchive else { return }
-        archiving.discarded.append(partition.settings.place)
+    private func finishUpload() {
+        uploadCount -= 1
+        // The last partition may have left the archive, and failed to remove its objects.
+        features.usesArchive = true
+        next = context.environment.clock.now
+        context.wake()
     }
 
-    private func discardArchives(from store: any ObjectStore, at now: Instant) {
-        guard now >= archiving.pausedUntil, let place = archiving.discarded.first else { return }
-        archiving.pausedUntil = .distantFuture
-        gateway.offCore(on: node.environment.archivingLane) { _ in
+    private func removeNextDeleted(from store: any ObjectStore, at now: Instant) {
+        guard case .allowed(let start) = removal, now >= start, let place = deleted.first else { return }
+        removal = .running
+        context.gateway.offCore(on: context.environment.archivingLane) { _ in
             Partition.remove(place, from: store) { _ in true }
         } done: { [weak self] failure in
             guard let self else { return }
             if let failure {
-                node.environment.log(.warning, "cannot remove \(place.prefix) of a deleted topic from the archive, will retry: \(failure)")
-                archiving.pausedUntil = node.environment.clock.now + ArchivingSchedule.pause
+                context.environment.log(
+                    .warning, "cannot remove \(place.prefix) of a deleted topic from the archive, will retry: \(failure)")
+                removal = .allowed(from: context.environment.clock.now + Self.removalBackoff)
             } else {
-                archiving.discarded.removeFirst()
-                (archiving.pausedUntil, archiving.next) = (.origin, .origin)
-                node.environment.cores.wake(core: index)
+                deleted.removeFirst()
+                (removal, next) = (.allowed(from: .origin), .origin)
+                context.wake()
             }
         }
     }

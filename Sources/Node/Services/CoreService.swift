@@ -21,6 +21,26 @@ extension CoreService {
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {}
 }
 
+/// The services of a core, in the order in which they run.
+struct CoreServiceList {
+    private let services: [any CoreService]
+
+    /// - Parameter services: nil stands for a service that this core does not run.
+    init(_ services: [(any CoreService)?]) { self.services = services.compactMap { $0 } }
+
+    /// Gives every service its turn.
+    /// - Returns: the earliest of their deadlines.
+    func turn(at now: Instant) -> Instant? {
+        var deadline: Instant?
+        for service in services { deadline = Instant.earliest(deadline, service.turn(at: now)) }
+        return deadline
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        for service in services { service.metadataChanged(delta, image) }
+    }
+}
+
 /// The parts of a core that its services work with. It does not refer to the ``NodeCore`` or to any service, so a service may keep it.
 struct CoreContext {
     let node: Node

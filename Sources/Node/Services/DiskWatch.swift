@@ -7,7 +7,7 @@ import Replication
 
 /// Runs the ``SlowDiskDetector`` of a node: feeds it the journal's timings and the peers' reports, and passes its verdict to the cores and
 /// to operators. Confined to the home core.
-struct DiskWatch {
+final class DiskWatch: CoreService {
     /// Older nodes would log a warning for each report.
     private static let featureLevel: Int16 = 10
     /// How often a slow node tries again to transfer what it still leads.
@@ -16,46 +16,47 @@ struct DiskWatch {
     private static let remedy = "check the disk and other programs that use it; if it does not recover, replace the disk or the node"
 
     private let node: Node
+    private let replication: ReplicationCore
     private var detector: SlowDiskDetector
     private var next = Instant.origin
     private var nextRetry = Instant.origin
     private var disks = SlowDisks()
     private var problem: NodeProblem?
 
-    init(_ node: Node) {
-        self.node = node
+    init(_ context: CoreContext) {
+        (node, replication) = (context.node, context.replication)
         detector = SlowDiskDetector(node.configuration.limits.disk)
     }
 
     /// Called in every turn. In a cluster the heartbeats between the nodes cause enough turns.
     /// - Returns: when it needs a turn; nil if any later one will do.
-    mutating func look(featureLevel: Int16, at now: Instant) -> Instant? {
+    func turn(at now: Instant) -> Instant? {
         if now >= next {
             // A little early, so that it never misses the turn of the next heartbeat.
             next = now + SlowDiskDetector.interval * 9 / 10
-            let living = featureLevel >= Self.featureLevel ? node.nodes.living : []
+            let living = replication.featureLevel >= Self.featureLevel ? node.nodes.living : []
             let actions = detector.observe(node.journal.takeActivity(), living: living, at: now)
             if actions.probes { node.journal.probe() }
             if let report = actions.report {
                 for peer in living { node.peers.send(PeerFrame(notes: [.request(number: 0, report.encoded)]), to: peer) }
             }
-            tellCores(at: now)
-            tellOperators()
+            updateCores(at: now)
+            reportProblem()
         }
         return detector.isAlert ? next : nil
     }
 
-    mutating func hear(_ bytes: ByteBuffer, from peer: NodeID) {
+    func hear(_ bytes: ByteBuffer, from peer: NodeID) {
         do throws(EntryCodingError) {
             let now = node.environment.clock.now
             detector.hear(try DiskReport(decoding: bytes), from: peer, at: now)
-            tellCores(at: now)
+            updateCores(at: now)
         } catch {
             node.environment.log(.warning, "cannot decode the disk report from node \(peer): \(error)")
         }
     }
 
-    private mutating func tellCores(at now: Instant) {
+    private func updateCores(at now: Instant) {
         let own = node.configuration.id
         let current = detector.disks(own: own)
         guard current != disks || (current.slow.contains(own) && now >= nextRetry) else { return }
@@ -67,7 +68,7 @@ struct DiskWatch {
         for inbox in node.replicationInboxes { inbox.post { SlowDiskAvoidance($0).adopt(current) } }
     }
 
-    private mutating func tellOperators() {
+    private func reportProblem() {
         let text: String? =
             if let finding = detector.finding {
                 "the disk is slow: a journal sync took at least \(finding.latency.milliseconds) ms, against "

@@ -7,20 +7,25 @@ import KafkaProtocol
 import Replication
 
 /// Looks at a core's Raft groups for the health verdict. It uses turns that happen anyway, at least one every 10 s. Confined to its core.
-struct HealthWatch {
+final class HealthWatch: CoreService {
     private static let interval: Duration = .seconds(1)
 
+    private let context: CoreContext
     private var next = Instant.origin
     private var moves = MoveWatch()
 
-    mutating func look(at now: Instant, _ replication: ReplicationCore, _ gateway: GatewayCore) {
-        guard now >= next else { return }
+    init(_ context: CoreContext) { self.context = context }
+
+    func turn(at now: Instant) -> Instant? {
+        guard now >= next else { return nil }
+        let (replication, gateway) = (context.replication, context.gateway)
         next = now + Self.interval
         let groupsMax = gateway.shared.limits.groups.groupsMax
         let findings = NodeHealth.CoreFindings(
             stalledMoves: moves.stalled(among: Self.moves(replication, gateway), on: gateway.shared.node, at: now),
             fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax })
         gateway.shared.health.note(findings, ofCore: gateway.index)
+        return nil
     }
 
     private static func moves(_ replication: ReplicationCore, _ gateway: GatewayCore) -> [MoveWatch.Move] {

@@ -24,7 +24,7 @@ struct ErasureTimes {
 ///
 /// It does not track deletions. A record is written before it is deleted, so a limit on its age in the journal covers every kind of deletion.
 /// A journal that got no entries since the last round is left alone.
-struct JournalEraser {
+final class JournalEraser: CoreService {
     private static let stepInterval: Duration = .milliseconds(250)
     private static let problemKey = "erasure of the journal"
 
@@ -46,8 +46,7 @@ struct JournalEraser {
         if node.journal.erasure.hasRecords { recordsSince = now + (.zero - times.delay) }
     }
 
-    /// - Returns: when to call it again.
-    mutating func look(at now: Instant) -> Instant {
+    func turn(at now: Instant) -> Instant? {
         guard now >= next else { return next }
         let status = node.journal.erasure
         if let round, status.rounds > round.after { self.round = nil }
@@ -86,7 +85,7 @@ struct JournalEraser {
         }
     }
 
-    private mutating func noteOverdue(_ isOverdue: Bool) {
+    private func noteOverdue(_ isOverdue: Bool) {
         guard isOverdue != self.isOverdue else { return }
         self.isOverdue = isOverdue
         let problem = isOverdue ? times.problem("the journal") : nil

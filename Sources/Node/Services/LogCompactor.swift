@@ -5,64 +5,76 @@ import NIOCore
 import Replication
 import Storage
 
-// Compaction: a core cleans its partitions one after another, first the one that needs it most.
+/// Compacts the partitions of a core one at a time, beginning with the one that needs it most.
+final class LogCompactor: CoreService {
+    private enum State {
+        case waiting(until: Instant)
+        case compacting
+    }
 
-/// When a core looks next for logs to compact.
-struct CleaningSchedule {
-    var next: Instant
-    var isBusy = false
-}
+    private let context: CoreContext
+    private var state: State
 
-extension NodeCore {
-    func cleanLogs(at now: Instant) {
-        guard !cleaning.isBusy, now >= cleaning.next else { return }
+    init(_ context: CoreContext, at now: Instant) {
+        self.context = context
+        state = .waiting(until: now)
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        if case .waiting(let next) = state, now >= next { compactNext(at: now) }
+        guard case .waiting(let next) = state else { return nil }
+        return next
+    }
+
+    private func compactNext(at now: Instant) {
         func value(_ name: String) -> String? {
-            gateway.metadata.brokerValue(name, node: node.configuration.id, staticConfigs: node.configuration.settings)
+            context.gateway.metadata.brokerValue(
+                name, node: context.node.configuration.id, staticConfigs: context.node.configuration.settings)
         }
         let pause = Duration.milliseconds(value("log.cleaner.backoff.ms").flatMap { Int64($0) } ?? 15_000)
-        cleaning.next = now + pause
-        let compacted = engine.compacted
+        state = .waiting(until: now + pause)
+        let compacted = context.engine.compacted
         guard !compacted.isEmpty else { return }
-        tellCleaned(compacted)
+        reportProgress(compacted)
         guard value("log.cleaner.enable") != "false" else { return }
-        let wall = node.environment.clock.wallTime
+        let wall = context.environment.clock.wallTime
         func mostUrgent(by urgency: (Partition) -> Double?) -> Partition? {
             compacted.compactMap { partition in urgency(partition).map { (partition, $0) } }.max {
                 ($0.1, $1.0.group) < ($1.1, $0.0.group)
             }?.0
         }
-        let means = CompactionBudget(
+        let budget = CompactionBudget(
             keyBytesMax: value("log.cleaner.dedupe.buffer.size").flatMap { Int($0) } ?? 128 << 20,
-            freeBytesMin: 2 * node.configuration.limits.journal.freeBytesReserve)
-        // One archive at a time, too: each has a table of keys in memory.
+            freeBytesMin: 2 * context.node.configuration.limits.journal.freeBytesReserve)
+        // Only one archived log at a time, because each pass keeps a table of keys in memory.
         if !compacted.contains(where: \.isCleaningArchive) {
-            mostUrgent { $0.archiveCleaningUrgency(at: wall) }?.beginCleaningArchive(at: wall, means)
+            mostUrgent { $0.archiveCleaningUrgency(at: wall) }?.beginCleaningArchive(at: wall, budget)
         }
         guard let partition = mostUrgent(by: { $0.cleaningUrgency(at: wall) }) else { return }
-        cleaning.isBusy = true
-        partition.clean(at: wall, means) { [weak self, weak partition] in
+        state = .compacting
+        partition.clean(at: wall, budget) { [weak self, weak partition] in
             guard let self else { return }
-            cleaning.isBusy = false
-            // The next one soon, unless this one came to nothing. Between them the disk is left to the journal, whose syncs take longer beside a cleaning.
-            let end = node.environment.clock.now
-            if partition?.cleanings.trouble == nil { cleaning.next = end + min((end - now) * 2, pause) }
+            // Continue soon, unless this pass failed. The pause leaves the disk to the journal, whose syncs are slower during a pass.
+            let end = context.environment.clock.now
+            state = .waiting(until: partition?.cleanings.trouble == nil ? end + min((end - now) * 2, pause) : now + pause)
             if let partition {
-                node.gateway.compaction.note(partition.cleanings.trouble, of: partition.group)
-                replication.checkpoint([partition.group], always: true)
+                context.node.gateway.compaction.note(partition.cleanings.trouble, of: partition.group)
+                context.replication.checkpoint([partition.group], always: true)
             }
-            node.environment.cores.wake(core: index)
+            context.wake()
         }
     }
 
-    /// Tells those who lead how far this node's replicas are.
-    private func tellCleaned(_ partitions: [Partition]) {
-        var news: [NodeID: [(group: RaftGroupID, end: Int64)]] = [:]
+    /// Reports to the leaders how far this node has compacted its replicas.
+    private func reportProgress(_ partitions: [Partition]) {
+        var progress: [NodeID: [(group: RaftGroupID, end: Int64)]] = [:]
         for partition in partitions {
             guard let end = partition.cleanedNews, let leader = partition.leader else { continue }
-            news[leader, default: []].append((partition.group, end))
+            progress[leader, default: []].append((partition.group, end))
         }
-        for (leader, groups) in news.sorted(by: { $0.key < $1.key }) {
-            node.peers.send(PeerFrame(notes: [.request(number: 0, CleaningCoding.encode(groups, by: node.identity.voter))]), to: leader)
+        for (leader, groups) in progress.sorted(by: { $0.key < $1.key }) {
+            context.node.peers.send(
+                PeerFrame(notes: [.request(number: 0, CleaningCoding.encode(groups, by: context.node.identity.voter))]), to: leader)
         }
     }
 }

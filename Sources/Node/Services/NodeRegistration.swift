@@ -1,6 +1,68 @@
 import ClusterMetadata
 import Environment
 
+/// Keeps this node's addresses, data directory and security settings registered with the controller. Runs on the home core.
+///
+/// A node that is already registered still sends one request after it starts, because the response proves that its metadata has caught up.
+final class NodeRegistration: CoreService {
+    private enum State {
+        case idle
+        /// A request to the controller is in flight.
+        case requested
+        /// The cluster has removed this node, and the log says so.
+        case removed
+    }
+
+    private let context: CoreContext
+    private let heartbeats: PeerHeartbeats
+    private var state = State.idle
+
+    init(_ context: CoreContext, heartbeats: PeerHeartbeats) {
+        self.context = context
+        self.heartbeats = heartbeats
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        if heartbeats.didBeat, state != .requested { registerIfNeeded() }
+        return nil
+    }
+
+    private func registerIfNeeded() {
+        guard let controller = context.gateway.controller, controller.image.clusterID != .zero else { return }
+        let node = context.node
+        let record = node.record
+        let registration = Registration(of: node)
+        let isCurrent = controller.image.nodes[record.id] == record && registration.commands(for: controller.image).isEmpty
+        guard !node.hasCaughtUp || !isCurrent else { return }
+        guard !controller.image.wasRemoved(record.id) else {
+            if state != .removed {
+                node.environment.log(
+                    .warning,
+                    "this node was removed from the cluster; to add it back, run `martlet cluster add-node \(record.id)` against another node"
+                )
+            }
+            state = .removed
+            return
+        }
+        state = .requested
+        controller.perform { image in
+            // A node that lacks the cluster's feature level learns that from the image, and stops.
+            // A node that restarts learns of its removal only now.
+            guard image.objection(to: record.id, knowing: record.features) == nil, !image.wasRemoved(record.id) else {
+                return MetadataDecision([], ())
+            }
+            let commands: [MetadataCommand] = image.nodes[record.id] == record ? [] : [.registerNode(record)]
+            var next = image
+            for command in commands { next.replay(command) }
+            return MetadataDecision(commands + registration.commands(for: next), ())
+        } done: { [weak self] result in
+            // The next heartbeat finds the result in the metadata.
+            self?.state = .idle
+            if case .success = result { self?.context.node.noteCaughtUp() }
+        }
+    }
+}
+
 /// What a node has to put into the metadata besides its record: its security settings, and the first user.
 struct Registration {
     private let node: NodeID

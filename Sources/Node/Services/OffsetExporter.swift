@@ -1,70 +1,79 @@
 import Environment
 import GroupCoordinator
 
-// Committed offsets in the archive: a small file for each group, for people to read, and for a cluster that is made anew.
-//
-// What is there of groups that this cluster does not know stays: it is what an earlier cluster has left for this one. So the file of a group stays, too, that was deleted
-// when its coordinator died.
+/// Copies committed offsets to the archive, as one small file per consumer group, for operators and for a cluster that is restored.
+///
+/// Files of groups that this cluster does not know are kept, because an earlier cluster may have left them for this one. The file of a
+/// group that was deleted just as its coordinator failed is therefore kept too.
+final class OffsetExporter: CoreService {
+    private enum State {
+        case waiting(until: Instant)
+        case writing
+    }
 
-struct OffsetCopying {
-    var next = Instant.origin
-    var isBusy = false
-    var failures = 0
-    /// Each round begins with another shard: groups that commit all the time would else keep those of later shards out for ever.
-    var round = 0
+    /// The age of the files while the store keeps up.
+    private static let interval: Duration = .seconds(2)
+    /// The longest wait after a failure.
+    private static let backoffMax: Duration = .seconds(60)
+    /// Files that are written in one round.
+    private static let filesMax = 100
 
-    /// So old are the files, if the store keeps up.
-    static let interval: Duration = .seconds(2)
-    /// The longest time between two attempts while it does not.
-    static let pauseMax: Duration = .seconds(60)
-    /// Files that are written one after the other before other groups are looked at.
-    static let togetherMax = 100
-}
+    private let context: CoreContext
+    private var state = State.waiting(until: .origin)
+    private var failures = 0
+    /// Each round begins with another shard. Otherwise groups that commit all the time would starve the groups of later shards.
+    private var round = 0
 
-extension NodeCore {
-    /// - Returns: when it is to be looked at next; nil: there is no archive.
-    func copyOffsets(at now: Instant) -> Instant? {
-        guard let store = node.environment.archive else { return nil }
-        guard now >= offsetCopying.next, !offsetCopying.isBusy else { return offsetCopying.isBusy ? nil : offsetCopying.next }
-        offsetCopying.next = now + OffsetCopying.interval
-        var files: [OffsetFile] = []
-        let shards = gateway.coordinators.all.filter(\.isLeading)
-        offsetCopying.round += 1
-        let first = offsetCopying.round % max(1, shards.count)
-        for shard in shards[first...] + shards[..<first] where files.count < OffsetCopying.togetherMax {
-            files += shard.logic.takeUncopied(atMost: OffsetCopying.togetherMax - files.count, shard.image)
+    init(_ context: CoreContext) { self.context = context }
+
+    func turn(at now: Instant) -> Instant? {
+        guard let store = context.environment.archive, case .waiting(let due) = state else { return nil }
+        guard now >= due else { return due }
+        let next = now + Self.interval
+        let files = takeChangedFiles()
+        guard !files.isEmpty else {
+            state = .waiting(until: next)
+            return next
         }
-        guard !files.isEmpty else { return offsetCopying.next }
-        offsetCopying.isBusy = true
-        gateway.offCore(on: node.environment.archivingLane) { [files] _ in
+        state = .writing
+        context.gateway.offCore(on: context.environment.archivingLane) { _ in
             Self.write(files, to: store)
         } done: { [weak self] (left: (files: ArraySlice<OffsetFile>, failure: ObjectStoreError?)) in
-            self?.copied(allBut: left.files, left.failure, isMore: files.count == OffsetCopying.togetherMax)
+            guard let self else { return }
+            if let failure = left.failure {
+                retry(left.files, after: failure)
+            } else {
+                failures = 0
+                state = .waiting(until: files.count == Self.filesMax ? context.environment.clock.now : next)
+            }
+            context.wake()
         }
         return nil
     }
 
-    private func copied(allBut files: ArraySlice<OffsetFile>, _ failure: ObjectStoreError?, isMore: Bool) {
-        offsetCopying.isBusy = false
-        let now = node.environment.clock.now
-        if let failure {
-            for file in files {
-                // Whoever leads by now begins with all groups.
-                if let group = gateway.metadata.shards?.group(for: file.group) { gateway.coordinators[group]?.logic.copyAgain(file.group) }
-            }
-            if offsetCopying.failures == 0 {
-                node.environment.log(.warning, "committed offsets cannot be copied into the archive: \(failure)")
-            }
-            offsetCopying.failures += 1
-            offsetCopying.next = now + min(OffsetCopying.pauseMax, OffsetCopying.interval * (1 << min(offsetCopying.failures, 5)))
-        } else {
-            offsetCopying.failures = 0
-            if isMore { offsetCopying.next = now }
+    private func takeChangedFiles() -> [OffsetFile] {
+        var files: [OffsetFile] = []
+        let shards = context.gateway.coordinators.all.filter(\.isLeading)
+        round += 1
+        let first = round % max(1, shards.count)
+        for shard in shards[first...] + shards[..<first] where files.count < Self.filesMax {
+            files += shard.logic.takeUncopied(atMost: Self.filesMax - files.count, shard.image)
         }
-        node.environment.cores.wake(core: index)
+        return files
     }
 
-    /// - Returns: those that are not written, and why.
+    private func retry(_ files: ArraySlice<OffsetFile>, after failure: ObjectStoreError) {
+        let gateway = context.gateway
+        for file in files {
+            // If the shard has another leader by now, that leader copies all groups anyway.
+            if let group = gateway.metadata.shards?.group(for: file.group) { gateway.coordinators[group]?.logic.copyAgain(file.group) }
+        }
+        if failures == 0 { context.environment.log(.warning, "committed offsets cannot be copied into the archive: \(failure)") }
+        failures += 1
+        state = .waiting(until: context.environment.clock.now + min(Self.backoffMax, Self.interval * (1 << min(failures, 5))))
+    }
+
+    /// - Returns: the files that were not written, and the reason.
     private static func write(
         _ files: [OffsetFile], to store: any ObjectStore
     ) -> (files: ArraySlice<OffsetFile>, failure: ObjectStoreError?) {

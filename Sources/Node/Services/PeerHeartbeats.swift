@@ -1,107 +1,60 @@
 import ClusterMetadata
 import Environment
-import NIOCore
-import Raft
 import Replication
 
-// What a node does for its place among others: signs of life, its entry in the metadata, what others ask of it. On its home core.
+/// Sends heartbeats to the other nodes, and declares unresponsive ones lost. Runs on the home core.
+///
+/// Liveness is tracked per pair of nodes, not per Raft group.
+final class PeerHeartbeats: CoreService {
+    private static let interval: Duration = .milliseconds(100)
+    /// A node that has sent nothing for this long is lost. A node whose process ends is lost at once, because its connections break.
+    private static let silenceMax: Duration = .milliseconds(500)
 
-extension NodeCore {
-    var isHome: Bool { index == node.home }
+    private let context: CoreContext
+    private var lastSent: Instant?
+    /// Whether heartbeats were sent in the current turn. Later services in the list use it to run at the same pace.
+    private(set) var didBeat = false
 
-    /// Once a turn.
-    /// - Returns: when there is more to do.
-    func meetPeers(at now: Instant) -> Instant? {
-        guard isHome else { return nil }
-        let peers = self.peers
-        if let limit = watch.beats(at: now, hasPeers: !peers.isEmpty, node.nodes) {
-            for peer in peers { node.peers.send(PeerFrame(), to: peer) }
-            for silent in node.nodes.loseSilent(since: limit) { node.lost(silent) }
-            keepRegistered(at: now)
-            let presence = node.nodes.presence(seenBy: node.configuration.id)
-            lookForAbsent(presence, at: now)
-            // Who leads the metadata and is cut off does not know it for a while.
-            if node.gateway.leaders.leader(of: .metadata) != nil, !presence.lacksMajority(gateway.metadata.shards?.replicas ?? []) {
-                node.gateway.noteMetadata(heardAt: now)
-            }
-            for line in majorities.look(gateway.metadata, presence, at: now) {
-                node.environment.log(.warning, line)
-            }
+    init(_ context: CoreContext) { self.context = context }
+
+    func turn(at now: Instant) -> Instant? {
+        didBeat = false
+        let (node, peers) = (context.node, peers)
+        guard !peers.isEmpty else {
+            lastSent = nil
+            return nil
         }
-        return Instant.earliest(watch.next, gateway.controller?.timePassed(at: now))
+        if let lastSent, now < lastSent + Self.interval { return lastSent + Self.interval }
+        // This node stalled, or the clock jumped. What the peers sent in the meantime may still be unread.
+        if lastSent.map({ now - $0 > Self.interval * 2.5 }) ?? true { node.nodes.forgive(at: now) }
+        (lastSent, didBeat) = (now, true)
+        for peer in peers { node.peers.send(PeerFrame(), to: peer) }
+        for silent in node.nodes.loseSilent(since: now + (.zero - Self.silenceMax)) { node.lost(silent) }
+        return now + Self.interval
     }
 
-    /// Who is away for long is left out of what clients are told. Those that wait for a silent node must ask to hear of it.
-    private func lookForAbsent(_ presence: Presence, at now: Instant) {
-        let silent = node.nodes.silent().filter(node.gateway.leaders.isReplaced)
-        let absent = absences.look(for: gateway.metadata.nodes.keys, presence, silent: silent, at: now)
-        let news = absent.subtracting(node.nodes.absent)
-        node.nodes.note(absent: absent)
-        guard !news.isDisjoint(with: silent) else { return }
-        for inbox in node.gateway.inboxes { inbox.post { $0.haveClientsAskAnew() } }
-    }
-
-    /// Every other node that there is, or shall be.
+    /// All other nodes that are registered, configured or connected.
     private var peers: [NodeID] {
-        let known = gateway.metadata.nodes.keys
-        let first = (node.configuration.firstVoters ?? []).map(\.node)
+        let known = context.gateway.metadata.nodes.keys
+        let first = (context.node.configuration.firstVoters ?? []).map(\.node)
         // An emptied node knows the others only from their connections.
-        let met: [NodeID] = node.acquaintances.map(\.node)
-        return Set(known).union(first).union(met).subtracting([node.configuration.id]).sorted()
+        let met: [NodeID] = context.node.acquaintances.map(\.node)
+        return Set(known).union(first).union(met).subtracting([context.node.configuration.id]).sorted()
     }
+}
 
-    /// A question of another node: so far they ask only the controller.
-    func asked(_ number: UInt64, _ question: ByteBuffer, by peer: NodeID) {
-        gateway.controller?.asked(question) { [peers = node.peers] answer in
-            peers.send(PeerFrame(notes: [.answer(number: number, answer)]), to: peer)
-        }
-    }
+/// Passes the registered addresses of the other nodes, and the cluster's feature level, to the peer network. Runs on the home core.
+final class PeerAddressUpdater: CoreService {
+    private let node: Node
 
-    /// Nodes may have come, or moved.
-    func learnAddresses(_ image: MetadataImage) {
+    init(_ node: Node) { self.node = node }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        guard delta.nodesChanged else { return }
         node.peers.agreed(featureLevel: image.featureLevel)
         for other in image.nodesInOrder where other.id != node.configuration.id {
             guard let endpoint = other.endpoint(listener: Endpoint.peers) else { continue }
             node.peers.learn(other.id, host: endpoint.host, port: Int(endpoint.port))
-        }
-    }
-
-    // MARK: - Registration
-
-    /// Has the controller know this node as it is: where clients reach it, on which disk it stands. A node that it knows asks all the same, once: the
-    /// answer comes when this one has caught up.
-    private func keepRegistered(at now: Instant) {
-        guard !isRegistering, let controller = gateway.controller, controller.image.clusterID != .zero else { return }
-        let record = node.record
-        let registration = Registration(of: node)
-        let isCurrent = controller.image.nodes[record.id] == record && registration.commands(for: controller.image).isEmpty
-        guard !node.hasCaughtUp || !isCurrent else { return }
-        guard !controller.image.wasRemoved(record.id) else {
-            if !hasToldOfRemoval {
-                node.environment.log(
-                    .warning,
-                    "this node was removed from the cluster; to add it back, run `martlet cluster add-node \(record.id)` against another node"
-                )
-            }
-            hasToldOfRemoval = true
-            return
-        }
-        hasToldOfRemoval = false
-        isRegistering = true
-        controller.perform { image in
-            // One that does not know what the others use learns so from the image, and stops.
-            // A node that restarts learns of its removal only now.
-            guard image.objection(to: record.id, knowing: record.features) == nil, !image.wasRemoved(record.id) else {
-                return MetadataDecision([], ())
-            }
-            let commands: [MetadataCommand] = image.nodes[record.id] == record ? [] : [.registerNode(record)]
-            var next = image
-            for command in commands { next.replay(command) }
-            return MetadataDecision(commands + registration.commands(for: next), ())
-        } done: { [weak self] result in
-            // Whatever came of it shows in the metadata at the next beat.
-            self?.isRegistering = false
-            if case .success = result { self?.node.noteCaughtUp() }
         }
     }
 }

@@ -3,55 +3,82 @@ import Environment
 import Gateway
 import Raft
 import Replication
-import Storage
 
-// Where the replicas of groups stand, and who leads them: this node's leaders bring about what the metadata says.
-
-extension NodeCore {
-    private static let steerInterval: Duration = .seconds(1)
-    /// Leaderships handed over by one core at an interval: a node that comes back gets its share bit by bit.
+/// Moves the members and the leadership of the Raft groups that this core leads toward the assignment in the metadata.
+///
+/// Each round ends with the core's own replicas: it removes those that have moved away, and opens those that are missing.
+final class ReplicaSteering: CoreService {
+    private static let interval: Duration = .seconds(1)
+    /// Leadership transfers per core and round, so that a restarted node gets its share gradually.
     private static let handOversMax = 16
 
-    /// - Returns: when it is to be called again; nil: never, there is nobody else.
-    func steerGroups(at now: Instant) -> Instant? {
-        let image = gateway.metadata
-        guard image.nodes.count > 1 || node.founders.count > 1 || (isHome && !node.acquaintances.isEmpty) else { return nil }
-        let isPresenceNew = steeredPresence != replication.presenceVersion
-        guard isPresenceNew || nextSteering <= now, !isResigning else { return max(nextSteering, now + Self.steerInterval) }
-        nextSteering = now + Self.steerInterval
-        steeredPresence = replication.presenceVersion
-        replication.forgetLacking()
-        let renewed = Set(node.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
+    private let context: CoreContext
+    private let partitions: PartitionHost
+    private let movedReplicas: MovedReplicaRemover
+    private var laggingReplicas = LaggingReplicaAnnouncer()
+    private var next: Instant
+    /// The ``ReplicationCore/presenceVersion`` of the last round.
+    private var steeredPresence = 0
+    /// The node is about to stop, and gives up its leaderships.
+    private var isResigning = false
+
+    init(_ context: CoreContext, partitions: PartitionHost, movedReplicas: MovedReplicaRemover, at now: Instant) {
+        self.context = context
+        self.partitions = partitions
+        self.movedReplicas = movedReplicas
+        next = now
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        if delta.nodesChanged { next = context.environment.clock.now }
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        let image = context.gateway.metadata
+        guard image.nodes.count > 1 || context.node.founders.count > 1 || (context.isHome && !context.node.acquaintances.isEmpty) else {
+            return nil
+        }
+        let isPresenceNew = steeredPresence != context.replication.presenceVersion
+        guard isPresenceNew || next <= now, !isResigning else { return max(next, now + Self.interval) }
+        steerGroups(image, at: now)
+        return next
+    }
+
+    private func steerGroups(_ image: MetadataImage, at now: Instant) {
+        next = now + Self.interval
+        steeredPresence = context.replication.presenceVersion
+        context.replication.forgetLacking()
+        let renewed = Set(context.node.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
         var handOvers = 0
         var arrived: [RaftGroupID: [NodeID]] = [:]
         func steer(_ group: RaftGroupID, toward wanted: @autoclosure () -> WantedMembers?) {
-            guard replication.isLed(group), let wanted = wanted() else { return }
-            replication.look(for: wanted.voters, of: group, renewed: renewed)
+            guard context.replication.isLed(group), let wanted = wanted() else { return }
+            context.replication.look(for: wanted.voters, of: group, renewed: renewed)
             guard handOvers < Self.handOversMax else { return }
-            switch replication.steer(group, toward: wanted, renewed: renewed) {
+            switch context.replication.steer(group, toward: wanted, renewed: renewed) {
             case .onTheWay: break
             case .handingOver: handOvers += 1
             case .arrived: if image.moves[group] != nil { arrived[group] = wanted.voters.map(\.node) }
             }
         }
         // A drained node does not wait for a preferred leader whose disk is slow.
-        let isActive = image.state(of: node.configuration.id) == .active
-        let servesAllClients = image.servesAllClients(node.configuration.id)
+        let isActive = image.state(of: context.node.configuration.id) == .active
+        let servesAllClients = image.servesAllClients(context.node.configuration.id)
         func leader(_ preferred: NodeID?, _ replicas: [NodeID]) -> NodeID? {
             // A node that some clients cannot use does not wait for a preferred leader that is down.
             guard servesAllClients else {
-                let living = node.nodes.living
+                let living = context.node.nodes.living
                 let candidates = ((preferred.map { [$0] } ?? []) + replicas).filter(living.contains)
-                return image.betterLeader(than: node.configuration.id, among: candidates) ?? preferred
+                return image.betterLeader(than: context.node.configuration.id, among: candidates) ?? preferred
             }
             guard let preferred, !isActive else { return preferred }
-            return SlowDiskAvoidance(replication).firstCandidate(among: [preferred] + image.leaderCandidates(among: replicas))
+            return SlowDiskAvoidance(context.replication).firstCandidate(among: [preferred] + image.leaderCandidates(among: replicas))
         }
         // Admin clients must reach the controller.
         let controller = servesAllClients ? nil : leader(nil, image.shards?.replicas ?? [])
-        if isHome { steer(.metadata, toward: metadataMembers(image, leader: controller)) }
+        if context.isHome { steer(.metadata, toward: metadataMembers(image, leader: controller)) }
         for shards in image.coordinators {
-            for group in shards.groups where owns(group) {
+            for group in shards.groups where context.owns(group) {
                 steer(group, toward: members(shards.replicas, leader: leader(image.preferredLeader(of: group), shards.replicas), image))
             }
         }
@@ -60,23 +87,22 @@ extension NodeCore {
             let wanted = leader(image.leader(among: partition.replicas), partition.replicas)
             steer(partition.group, toward: members(partition.replicas, leader: wanted, image))
         }
-        if !arrived.isEmpty { tell(arrived) }
-        tell(replication.lacking, at: now)
-        if isHome { carryOutPlan(image) }
-        leaveGroups(image)
-        for (partition, topic) in own.missing { openMissing(partition, of: topic, image) }
-        return nextSteering
+        if !arrived.isEmpty { reportArrivals(arrived) }
+        laggingReplicas.announce(context.replication.lacking, context, at: now)
+        if context.isHome { carryOutPlan(image) }
+        movedReplicas.removeUnneeded(image)
+        for (partition, topic) in own.missing { partitions.openMissing(partition, of: topic, image) }
     }
 
-    /// Those of this core that are led here, and those that are not here and shall be. In order of group: the simulator's runs repeat.
+    /// This core's partitions that are led here, and those that are assigned here but not open. Sorted, so that simulations repeat.
     private func ownPartitions(_ image: MetadataImage) -> (led: [PartitionRecord], missing: [(PartitionRecord, topic: String)]) {
         var led: [PartitionRecord] = []
         var missing: [(PartitionRecord, topic: String)] = []
         for topic in image.topics.values {
-            for partition in topic.partitions where owns(partition.group) {
-                if replication.isLed(partition.group) {
+            for partition in topic.partitions where context.owns(partition.group) {
+                if context.replication.isLed(partition.group) {
                     led.append(partition)
-                } else if isMissing(partition) {
+                } else if partitions.isMissing(partition) {
                     missing.append((partition, topic.name))
                 }
             }
@@ -84,69 +110,40 @@ extension NodeCore {
         return (led.sorted { $0.group < $1.group }, missing.sorted { $0.0.group < $1.0.group })
     }
 
-    /// Has the controller know that partitions have come to their new replicas. Told again with the next step, should it not get there.
-    private func tell(_ arrived: [RaftGroupID: [NodeID]]) {
-        node.inboxes[node.home].post { core in core.gateway.controller?.perform({ $0.endMoves(arrivedAt: arrived) }, done: { _ in }) }
+    /// Reports finished reassignments to the controller. A lost report is repeated in the next round.
+    private func reportArrivals(_ arrived: [RaftGroupID: [NodeID]]) {
+        context.node.inboxes[context.node.home].post { core in
+            core.gateway.controller?.perform({ $0.endMoves(arrivedAt: arrived) }, done: { _ in })
+        }
     }
 
-    /// What the controller does by itself.
+    /// On the controller, proposes the reassignments that the cluster plans by itself.
     private func carryOutPlan(_ image: MetadataImage) {
-        guard let controller = gateway.controller, controller.isLeading else { return }
-        let living = Set(node.nodes.living + [node.configuration.id])
+        guard let controller = context.gateway.controller, controller.isLeading else { return }
+        let living = Set(context.node.nodes.living + [context.node.configuration.id])
         guard !image.plan(living: living).isEmpty else { return }
         controller.perform({ image in MetadataDecision(image.plan(living: living), ()) }, done: { _ in })
     }
 
-    /// nil if one of the nodes is not registered (any more): nothing is changed then.
+    /// - Returns: nil if one of the nodes is not registered. The Raft group is then left as it is.
     private func members(_ replicas: [NodeID], leader: NodeID?, _ image: MetadataImage) -> WantedMembers? {
         let voters = replicas.compactMap { image.voter(on: $0) }
         return voters.count == replicas.count ? WantedMembers(voters: voters, leader: leader) : nil
     }
 
-    /// Those that vote in the coordinator shards vote here too; everybody else learns.
+    /// The voters of the coordinator shards also vote in the metadata quorum. All other nodes are learners.
     private func metadataMembers(_ image: MetadataImage, leader: NodeID?) -> WantedMembers? {
         guard let shards = image.shards, let wanted = members(shards.replicas, leader: nil, image) else { return nil }
-        let others = image.nodesInOrder.compactMap { image.voter(on: $0.id) } + node.acquaintances
+        let others = image.nodesInOrder.compactMap { image.voter(on: $0.id) } + context.node.acquaintances
         return WantedMembers(
-            voters: wanted.voters, learners: others.filter { !wanted.voters.contains($0) && $0 != node.identity.voter }, leader: leader)
+            voters: wanted.voters, learners: others.filter { !wanted.voters.contains($0) && $0 != context.node.identity.voter },
+            leader: leader)
     }
 
-    /// Hands over what this core leads, since the node is about to stop.
-    /// - Returns: how many groups are still to be taken over.
-    public func resign() -> Int {
+    /// Transfers this core's leaderships, because the node is about to stop.
+    /// - Returns: the number of Raft groups that still wait for another leader.
+    func resign() -> Int {
         isResigning = true
-        return replication.resign()
-    }
-
-    // MARK: - Leaving
-
-    /// Drops replicas that shall stand elsewhere, once their groups no longer count on them.
-    private func leaveGroups(_ image: MetadataImage) {
-        guard hasLookedForLeftovers else { return }
-        let id = node.configuration.id
-        let isHasty = node.configuration.mutant == .replicaDeletedDuringReassignment
-        let kept = isHasty ? Set(image.groups(on: id)) : image.groupsKept(by: id)
-        var removed: [RaftGroupID] = []
-        var suspects: [MemberReport] = []
-        for group in replication.groups where group != .metadata && !kept.contains(group) {
-            let (isDispensable, isIgnored) = (replication.isDispensable(group), replication.isIgnoredByLeader(group))
-            guard isDispensable || isIgnored, let replica = replication.memberReport(of: group) else { continue }
-            if node.configuration.mutant == .movedReplicaKept, !isDispensable { continue }
-            // Only for a partition does the metadata prove that the reassignment has ended. A shard that is moving may still need this vote.
-            let wasRemovedWhileDown = group.isPartition && image.moves[group] == nil && node.hasCaughtUp && isIgnored
-            let knowsOfRemoval = replication.replica(group)?.configuration.isMember(replica.member) == false
-            if wasRemovedWhileDown || (isDispensable && (knowsOfRemoval || isHasty)) {
-                removed.append(group)
-            } else {
-                suspects.append(replica)
-            }
-        }
-        for group in removed + departures.confirm(suspects, on: node).sorted() {
-            node.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its replica from this node")
-            engine.remove(group)
-            gateway.coordinators.remove(group)
-            gateway.transactions.remove(group)
-            replication.remove(group, livesOn: true, at: node.environment.clock.now)
-        }
+        return context.replication.resign()
     }
 }

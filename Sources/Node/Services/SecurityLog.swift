@@ -4,12 +4,19 @@ import Environment
 import Gateway
 
 /// Logs when the cluster begins or ends to enforce ACLs, and how this node's security settings differ from the others'. On the home core.
-struct SecurityLog {
-    private var enforcesAcls = false
+final class SecurityLog: CoreService {
+    private let node: Node
+    private var enforcesAcls: Bool
     private var logged: [NodeReport.Problem] = []
-    private var hasLoggedFirstUser = false
 
-    mutating func look(at image: MetadataImage, on node: Node) {
+    /// Starts from the checkpoint's state, so that a restart without the authorizer logs the change.
+    init(_ node: Node) {
+        self.node = node
+        enforcesAcls = node.metadataCheckpoint?.image.security.enforcesAcls ?? false
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        guard delta.nodesChanged || delta.brokersConfigured else { return }
         if enforcesAcls != image.security.enforcesAcls {
             enforcesAcls.toggle()
             if enforcesAcls {
@@ -27,11 +34,18 @@ struct SecurityLog {
         }
         logged = problems
     }
+}
 
-    /// Logs once what became of `first-user`.
-    mutating func lookAtFirstUser(of node: Node) {
-        guard !hasLoggedFirstUser, let user = node.configuration.firstUser, node.hasCaughtUp, !node.awaitsFirstUser else { return }
-        hasLoggedFirstUser = true
+/// Logs once whether the user in the `first-user` settings was created. Runs on the home core.
+final class FirstUserLog: CoreService {
+    private let node: Node
+    private var hasLogged = false
+
+    init(_ node: Node) { self.node = node }
+
+    func turn(at now: Instant) -> Instant? {
+        guard !hasLogged, let user = node.configuration.firstUser, node.hasCaughtUp, !node.awaitsFirstUser else { return nil }
+        hasLogged = true
         let image = node.gateway.metadata.current
         if !user.exists(in: image) {
             node.environment.log(
@@ -41,8 +55,6 @@ struct SecurityLog {
         } else if user.wasCreatedHere(in: image) {
             node.environment.log(.info, "created the first user \(user.name)")
         }
+        return nil
     }
-
-    /// Starts from the checkpoint's state, so that a restart without the authorizer logs the change.
-    init(_ image: MetadataImage?) { enforcesAcls = image?.security.enforcesAcls ?? false }
 }

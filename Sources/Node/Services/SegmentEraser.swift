@@ -5,7 +5,7 @@ import Storage
 
 /// Removes deleted records from the partition files of one core: from obsolete segments, from the start of a segment that the log start
 /// offset has moved into, and from local copies of archived segments. Confined to its core.
-final class SegmentEraser {
+final class SegmentEraser: CoreService {
     private let node: Node
     private let replication: ReplicationCore
     private let engine: EmbeddedEngine
@@ -26,14 +26,13 @@ final class SegmentEraser {
     private var isFirstLook = true
     private var isOverdue = false
 
-    init(_ node: Node, _ replication: ReplicationCore, _ engine: EmbeddedEngine, at now: Instant) {
-        (self.node, self.replication, self.engine) = (node, replication, engine)
+    init(_ context: CoreContext, at now: Instant) {
+        (node, replication, engine) = (context.node, context.replication, context.engine)
         times = ErasureTimes(limit: node.configuration.limits.disk.erasureMax)
         (next, lookedAt) = (now + times.interval, now)
     }
 
-    /// - Returns: when to call it again.
-    func look(at now: Instant) -> Instant {
+    func turn(at now: Instant) -> Instant? {
         guard now >= next else { return next }
         // The age of what a previous process deleted is unknown, so it does not wait.
         let since = isFirstLook ? lookedAt + (.zero - times.delay) : lookedAt

@@ -3,34 +3,35 @@ import Replication
 import Storage
 
 /// How one core finds damage on its disk, repairs it, and reports it.
-final class SelfRepair {
+final class SelfRepair: CoreService {
     let link: RepairLink
     let segments: SegmentRepairs
     let lostManifests: LostManifests
+    private let context: CoreContext
     private let scrubber: Scrubber
     private var reported: [NodeProblem?] = [nil, nil]
 
-    init(_ node: Node, core: Int, replication: ReplicationCore) {
-        link = RepairLink(node, core: core)
-        segments = SegmentRepairs(environment: node.environment, core: core, peers: link)
-        lostManifests = LostManifests(link: link)
-        scrubber = Scrubber(node.configuration.limits.scrub, at: node.environment.clock.now)
-        segments.repaired = { [unowned replication] in replication.checkpoint([$0], always: true) }
+    init(_ context: CoreContext, at now: Instant) {
+        self.context = context
+        link = RepairLink(context.node, core: context.index)
+        segments = SegmentRepairs(environment: context.environment, core: context.index, peers: link)
+        lostManifests = LostManifests(context, link: link)
+        scrubber = Scrubber(context, at: now)
+        segments.repaired = { [unowned replication = context.replication] in replication.checkpoint([$0], always: true) }
     }
 
-    /// - Returns: when more is due.
-    func turn(of core: NodeCore, at now: Instant) -> Instant? {
-        let repairs = Instant.earliest(segments.turn(at: now), lostManifests.turn(of: core, at: now))
-        let others = Instant.earliest(link.turn(at: now), scrubber.turn(of: core, at: now))
-        report(segments.problem, in: 0, core)
-        report(lostManifests.problem, in: 1, core)
+    func turn(at now: Instant) -> Instant? {
+        let repairs = Instant.earliest(segments.turn(at: now), lostManifests.turn(at: now))
+        let others = Instant.earliest(link.turn(at: now), scrubber.turn(at: now))
+        report(segments.problem, in: 0)
+        report(lostManifests.problem, in: 1)
         return Instant.earliest(repairs, others)
     }
 
-    private func report(_ problem: NodeProblem?, in slot: Int, _ core: NodeCore) {
+    private func report(_ problem: NodeProblem?, in slot: Int) {
         guard problem != reported[slot] else { return }
         reported[slot] = problem
-        core.node.problems.set("damage-\(core.index)-\(slot)", problem)
+        context.node.problems.set("damage-\(context.index)-\(slot)", problem)
     }
 
     var counts: SelfRepairCounts {

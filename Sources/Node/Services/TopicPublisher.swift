@@ -3,38 +3,162 @@ import KafkaProtocol
 import NIOCore
 import Storage
 
-// Topics that are published to another system, too (`seaweedmq.topic`). The leader of a partition sends its committed records in order, and has the partition know
-// how far they are stored there: whoever leads next goes on from that place. So none is left out, and some may come twice.
+/// Forwards the committed records of the partitions that this core leads to another system (`seaweedmq.topic`).
+///
+/// The leader sends the records in order, and logs in the partition how far the target has stored them. The next leader resumes from that
+/// offset, so no record is skipped, and some may be sent twice.
+final class TopicPublisher: CoreService {
+    private static let interval: Duration = .seconds(1)
+    /// A new leader waits this long for the previous leader's stream to end. A SeaweedMQ broker (4.18, 4.44) crashes if one publisher's
+    /// stream ends while another's begins, because it closes what the second one writes to.
+    private static let takeoverDelay: Duration = .seconds(5)
+    /// Bytes of a partition's log that are read at a time.
+    private static let pieceBytesMax = 512 << 10
 
-struct PublishingSchedule {
-    /// Whether any partition here is to be published.
-    var isNeeded = false
-    var partitions: [Partition] = []
-    var streams: [RaftGroupID: PublishedStream] = [:]
-    /// Since when this node leads.
-    var begun: [RaftGroupID: Instant] = [:]
-    /// After a failure.
-    var pauses: [RaftGroupID: PublishingPause] = [:]
-    var nextRound = Instant.origin
-    var nextNumber = 0
+    private let context: CoreContext
+    private let features: PartitionFeatures
+    private var partitions: [Partition] = []
+    private var streams: [RaftGroupID: PublishedStream] = [:]
+    /// When this node began to lead each partition.
+    private var ledSince: [RaftGroupID: Instant] = [:]
+    /// The backoff of each partition whose last stream failed.
+    private var pauses: [RaftGroupID: PublishingPause] = [:]
+    private var nextRound = Instant.origin
+    private var nextNumber = 0
 
-    static let interval: Duration = .seconds(1)
-    /// A broker of SeaweedMQ (4.18, 4.44) that ends the stream of one publisher while another begins closes what the second writes to, and dies of it. So the leader
-    /// before is given time to be gone.
-    static let courtesy: Duration = .seconds(5)
+    init(_ context: CoreContext, features: PartitionFeatures) {
+        self.context = context
+        self.features = features
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        guard features.usesPublishing || !partitions.isEmpty else { return nil }
+        if now >= nextRound { beginRound(at: now) }
+        for partition in partitions { publish(partition, at: now) }
+        return nextRound
+    }
+
+    private func beginRound(at now: Instant) {
+        nextRound = now + Self.interval
+        partitions = context.engine.published
+        for partition in partitions {
+            guard let stream = streams[partition.group] else { continue }
+            partition.notePublished(to: stream.log.stored)
+            // The target topic has another name, or the topic has more partitions.
+            if partition.target != stream.target { closeStream(partition.group) }
+        }
+        let groups = Set(partitions.map(\.group))
+        for group in streams.keys.sorted() where !groups.contains(group) { closeStream(group) }
+        pauses = pauses.filter { groups.contains($0.key) }
+        ledSince = ledSince.filter { groups.contains($0.key) }
+    }
+
+    private func closeStream(_ group: RaftGroupID) { streams.removeValue(forKey: group)?.stream.close() }
+
+    private func publish(_ partition: Partition, at now: Instant) {
+        let group = partition.group
+        guard partition.isPublishing else {
+            ledSince[group] = nil
+            return closeStream(group)
+        }
+        if streams[group] == nil { openStream(partition, at: now) }
+        // All partitions that wait for a slow target together hold at most a sixteenth of the memory for records.
+        let share = max(
+            1, context.node.configuration.limits.memory.bytesMax / 16 / context.environment.cores.coreCount / max(1, streams.count))
+        guard let (number, log) = streams[group].map({ ($0.number, $0.log) }), !log.isReading, log.hasRoom(within: share),
+            log.next < partition.lastStableOffset
+        else { return }
+        streams[group]?.log.isReading = true
+        // Skip the records that retention has deleted in the meantime.
+        let next = max(log.next, partition.logStart)
+        var request = ReadRequest(offset: next, bytesMax: min(share, Self.pieceBytesMax), atLeastOneBatch: true)
+        request.committedOnly = true
+        context.engine.read(request, from: group) { [weak self] read in self?.decodeAndSend(read, from: next, of: group, number) }
+    }
+
+    private func openStream(_ partition: Partition, at now: Instant) {
+        let group = partition.group
+        let begun = ledSince[group] ?? now
+        ledSince[group] = begun
+        guard now >= begun + Self.takeoverDelay, now >= pauses[group]?.until ?? now, let published = partition.target
+        else { return }
+        guard let publisher = context.node.configuration.publisher else {
+            return pause(group, "this node has no SeaweedMQ broker configured: set seaweedmq.broker as on the other nodes")
+        }
+        let number = nextNumber
+        nextNumber += 1
+        let inbox = context.node.inboxes[context.index]
+        let stream = publisher.open(published) { event in inbox.post { $0.publisher.handle(event, of: group, number) } }
+        streams[group] = PublishedStream(
+            number: number, target: published, stream: stream, log: PublishedLog(from: partition.publishedTo))
+    }
+
+    private func decodeAndSend(_ read: Result<ReadOutcome, StorageError>, from offset: Int64, of group: RaftGroupID, _ number: Int) {
+        guard streams[group]?.number == number else { return }
+        let outcome: ReadOutcome
+        switch read {
+        case .success(let read): outcome = read
+        case .failure(let error): return failStream(group, "its records cannot be read: \(error)")
+        }
+        let limit = context.node.configuration.limits.recordLog.searchBytesMax
+        context.gateway.offCore { _ in
+            Result { try CommittedRecords(outcome, from: offset, limit: limit) }.mapError { PublishingFailure(cause: "\($0)") }
+        } done: { [weak self] records in
+            guard let self, streams[group]?.number == number else { return }
+            switch records {
+            case .failure(let failure): failStream(group, "its records cannot be read: \(failure.cause)")
+            case .success(let found):
+                streams[group]?.log.isReading = false
+                streams[group]?.log.advance(
+                    to: found.nextOffset, sent: found.records.last.map { $0.offset + 1 }, bytes: found.byteCount)
+                if !found.records.isEmpty { streams[group]?.stream.send(found.records) }
+                if let partition = context.engine.partition(group) { publish(partition, at: context.environment.clock.now) }
+            }
+        }
+    }
+
+    private func handle(_ event: PublishingEvent, of group: RaftGroupID, _ number: Int) {
+        guard streams[group]?.number == number else { return }
+        switch event {
+        case .taken(let offset):
+            streams[group]?.log.take(before: offset)
+            if context.node.configuration.mutant == .publishedTooEarly { streams[group]?.log.store(before: offset) }
+        case .stored(let offset):
+            streams[group]?.log.store(before: offset)
+            pauses[group] = nil
+        case .broken(let reason): failStream(group, reason)
+        }
+    }
+
+    /// Closes a stream after a failure. The records that the target has not stored are sent again later.
+    private func failStream(_ group: RaftGroupID, _ reason: String) {
+        if let log = streams[group]?.log { context.engine.partition(group)?.notePublished(to: log.stored) }
+        closeStream(group)
+        pause(group, reason)
+    }
+
+    private func pause(_ group: RaftGroupID, _ reason: String) {
+        let isFirstFailure = pauses[group] == nil
+        pauses[group, default: PublishingPause()].begin(at: context.environment.clock.now)
+        guard let partition = context.engine.partition(group), isFirstFailure else { return }
+        let place = partition.settings.place
+        context.environment.log(
+            .warning,
+            "publishing \(place.topic)-\(place.partition) failed and will be retried from offset \(partition.publishedTo); some records may be delivered twice: \(reason)"
+        )
+    }
 }
 
-/// One partition's way to the other system.
-struct PublishedStream {
-    /// Events of an earlier stream may still be on their way.
+/// The stream of one partition to the other system.
+private struct PublishedStream {
+    /// Distinguishes its events from late events of an earlier stream.
     let number: Int
-    /// Where it goes.
     let target: PublishedPartition
     let stream: any PublishingStream
     var log: PublishedLog
 }
 
-struct PublishingPause {
+private struct PublishingPause {
     private(set) var until = Instant.origin
     private var next = Self.shortest
 
@@ -44,129 +168,6 @@ struct PublishingPause {
     mutating func begin(at now: Instant) {
         until = now + next
         next = min(next * 2, Self.longest)
-    }
-}
-
-extension NodeCore {
-    /// Bytes of a partition's log that are read at a time.
-    private static let pieceBytesMax = 512 << 10
-
-    /// - Returns: when it is to be looked at next; nil: nothing is published here.
-    func publishLogs(at now: Instant) -> Instant? {
-        guard publishing.isNeeded || !publishing.partitions.isEmpty else { return nil }
-        if now >= publishing.nextRound { beginPublishingRound(at: now) }
-        for partition in publishing.partitions { publish(partition, at: now) }
-        return publishing.nextRound
-    }
-
-    private func beginPublishingRound(at now: Instant) {
-        publishing.nextRound = now + PublishingSchedule.interval
-        publishing.partitions = engine.published
-        for partition in publishing.partitions {
-            guard let stream = publishing.streams[partition.group] else { continue }
-            partition.notePublished(to: stream.log.stored)
-            // The topic was given another name there, or more partitions.
-            if partition.target != stream.target { endPublishing(partition.group) }
-        }
-        let groups = Set(publishing.partitions.map(\.group))
-        for group in publishing.streams.keys.sorted() where !groups.contains(group) { endPublishing(group) }
-        publishing.pauses = publishing.pauses.filter { groups.contains($0.key) }
-        publishing.begun = publishing.begun.filter { groups.contains($0.key) }
-    }
-
-    private func endPublishing(_ group: RaftGroupID) { publishing.streams.removeValue(forKey: group)?.stream.close() }
-
-    private func publish(_ partition: Partition, at now: Instant) {
-        let group = partition.group
-        guard partition.isPublishing else {
-            publishing.begun[group] = nil
-            return endPublishing(group)
-        }
-        if publishing.streams[group] == nil { openStream(partition, at: now) }
-        // However many partitions wait for a slow queue, together they keep no more than a sixteenth of the memory for records.
-        let share = max(
-            1, node.configuration.limits.memory.bytesMax / 16 / node.environment.cores.coreCount / max(1, publishing.streams.count))
-        guard let (number, log) = publishing.streams[group].map({ ($0.number, $0.log) }), !log.isReading, log.hasRoom(within: share),
-            log.next < partition.lastStableOffset
-        else { return }
-        publishing.streams[group]?.log.isReading = true
-        // What retention has taken meanwhile is gone for everybody.
-        let next = max(log.next, partition.logStart)
-        var request = ReadRequest(offset: next, bytesMax: min(share, Self.pieceBytesMax), atLeastOneBatch: true)
-        request.committedOnly = true
-        engine.read(request, from: group) { [weak self] read in self?.take(read, from: next, of: group, number) }
-    }
-
-    private func openStream(_ partition: Partition, at now: Instant) {
-        let group = partition.group
-        let begun = publishing.begun[group] ?? now
-        publishing.begun[group] = begun
-        guard now >= begun + PublishingSchedule.courtesy, now >= publishing.pauses[group]?.until ?? now, let published = partition.target
-        else { return }
-        guard let publisher = node.configuration.publisher else {
-            return pausePublishing(group, "this node has no SeaweedMQ broker configured: set seaweedmq.broker as on the other nodes")
-        }
-        let number = publishing.nextNumber
-        publishing.nextNumber += 1
-        let inbox = node.inboxes[index]
-        let stream = publisher.open(published) { event in inbox.post { $0.take(event, of: group, number) } }
-        publishing.streams[group] = PublishedStream(
-            number: number, target: published, stream: stream, log: PublishedLog(from: partition.publishedTo))
-    }
-
-    private func take(_ read: Result<ReadOutcome, StorageError>, from offset: Int64, of group: RaftGroupID, _ number: Int) {
-        guard publishing.streams[group]?.number == number else { return }
-        let outcome: ReadOutcome
-        switch read {
-        case .success(let read): outcome = read
-        case .failure(let error): return breakOff(group, "its records cannot be read: \(error)")
-        }
-        let limit = node.configuration.limits.recordLog.searchBytesMax
-        gateway.offCore { _ in
-            Result { try CommittedRecords(outcome, from: offset, limit: limit) }.mapError { PublishingFailure(cause: "\($0)") }
-        } done: { [weak self] records in
-            guard let self, publishing.streams[group]?.number == number else { return }
-            switch records {
-            case .failure(let failure): breakOff(group, "its records cannot be read: \(failure.cause)")
-            case .success(let found):
-                publishing.streams[group]?.log.isReading = false
-                publishing.streams[group]?.log.advance(
-                    to: found.nextOffset, sent: found.records.last.map { $0.offset + 1 }, bytes: found.byteCount)
-                if !found.records.isEmpty { publishing.streams[group]?.stream.send(found.records) }
-                if let partition = engine.partition(group) { publish(partition, at: node.environment.clock.now) }
-            }
-        }
-    }
-
-    private func take(_ event: PublishingEvent, of group: RaftGroupID, _ number: Int) {
-        guard publishing.streams[group]?.number == number else { return }
-        switch event {
-        case .taken(let offset):
-            publishing.streams[group]?.log.take(before: offset)
-            if node.configuration.mutant == .publishedTooEarly { publishing.streams[group]?.log.store(before: offset) }
-        case .stored(let offset):
-            publishing.streams[group]?.log.store(before: offset)
-            publishing.pauses[group] = nil
-        case .broken(let why): breakOff(group, why)
-        }
-    }
-
-    /// What is not stored is sent again, later.
-    private func breakOff(_ group: RaftGroupID, _ why: String) {
-        if let log = publishing.streams[group]?.log { engine.partition(group)?.notePublished(to: log.stored) }
-        endPublishing(group)
-        pausePublishing(group, why)
-    }
-
-    private func pausePublishing(_ group: RaftGroupID, _ why: String) {
-        let isNews = publishing.pauses[group] == nil
-        publishing.pauses[group, default: PublishingPause()].begin(at: node.environment.clock.now)
-        guard let partition = engine.partition(group), isNews else { return }
-        let place = partition.settings.place
-        node.environment.log(
-            .warning,
-            "publishing \(place.topic)-\(place.partition) failed and will be retried from offset \(partition.publishedTo); some records may be delivered twice: \(why)"
-        )
     }
 }
 

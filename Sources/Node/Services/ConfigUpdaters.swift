@@ -1,0 +1,71 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Storage
+
+/// Applies changed topic and broker configs to the open partitions of a core.
+final class TopicConfigUpdater: CoreService {
+    private let context: CoreContext
+    private let features: PartitionFeatures
+
+    init(_ context: CoreContext, features: PartitionFeatures) {
+        self.context = context
+        self.features = features
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        guard delta.brokersConfigured || !delta.topicsConfigured.isEmpty else { return }
+        for topic in image.topics.values where delta.brokersConfigured || delta.topicsConfigured.contains(topic.id) {
+            var settings = PartitionSettings(of: topic, in: image, on: context.node.configuration)
+            if settings.archive != nil { features.usesArchive = true }
+            if settings.published != nil { features.usesPublishing = true }
+            for (index, partition) in topic.partitions.enumerated() {
+                settings.place.partition = Int32(index)
+                context.engine.partition(partition.group)?.configure(settings)
+            }
+        }
+    }
+}
+
+/// Applies the broker configs that limit client connections. Runs on the home core.
+final class ConnectionLimitUpdater: CoreService {
+    private let node: Node
+
+    init(_ node: Node) { self.node = node }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        if delta.brokersConfigured { applyLimits(of: image) }
+    }
+
+    func applyLimits(of image: MetadataImage) {
+        var limits = node.configuration.limits
+        limits.adopt { image.setBrokerValue($0, node: node.configuration.id, staticConfigs: node.configuration.settings) }
+        node.gateway.connections.adopt(limits.connections)
+    }
+}
+
+extension PartitionSettings {
+    /// The settings that all partitions of a topic share. The caller sets the partition's index in ``place``.
+    init(of topic: TopicRecord, in image: MetadataImage, on node: NodeConfiguration) {
+        let settings = image.settings(of: topic, node: node.id, staticConfigs: node.settings)
+        let deletes = settings.cleanup.deletes
+        self.init(
+            retentionMilliseconds: deletes ? settings.retentionMilliseconds : nil,
+            retentionBytes: deletes ? settings.retentionBytes : nil,
+            segmentBytes: settings.segmentBytes, segmentMilliseconds: settings.segmentMilliseconds,
+            indexIntervalBytes: settings.indexIntervalBytes,
+            compaction: settings.cleanup.compacts
+                ? CompactionSettings(
+                    dirtyRatioMin: settings.dirtyRatioMin, lagMin: settings.compactionLagMin, lagMax: settings.compactionLagMax,
+                    tombstones: settings.tombstoneMilliseconds) : nil,
+            archive: settings.isArchived
+                ? ArchiveSettings(
+                    takesRecords: settings.archiveTakesRecords, localMilliseconds: settings.localRetentionMilliseconds,
+                    localBytes: settings.localRetentionBytes, isRestored: settings.archiveOrigin != nil,
+                    topic: ArchivedTopic(partitions: Int32(topic.partitions.count), configs: topic.configs)) : nil,
+            published: settings.published.map {
+                PublishedPartition(namespace: $0.namespace, topic: $0.name, partition: 0, partitionCount: Int32(topic.partitions.count))
+            },
+            place: ArchivePlace(topic: topic.name, topicID: settings.archiveOrigin?.topicID ?? "\(topic.id)", partition: 0))
+    }
+}

@@ -1,0 +1,101 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaProtocol
+import Raft
+import Replication
+
+/// Runs this node's replica of the cluster's metadata, and passes its changes to all cores. Runs on the home core.
+final class MetadataHost: CoreService {
+    private let context: CoreContext
+    private let opener: ReplicaOpener
+
+    init(_ context: CoreContext, opener: ReplicaOpener) {
+        self.context = context
+        self.opener = opener
+    }
+
+    /// Checkpoints the metadata soon after users, tokens or ACLs have changed.
+    func turn(at now: Instant) -> Instant? {
+        guard let controller = context.gateway.controller else { return nil }
+        if controller.takeDueCheckpoint(at: now) { context.replication.checkpoint([RaftGroupID.metadata]) }
+        return controller.checkpointDue
+    }
+
+    func open() throws(StartError) {
+        let checkpoint = context.node.metadataCheckpoint
+        let voters = context.node.founders
+        let mark = checkpoint?.mark ?? .initial(Configuration(voters: voters))
+        let machine = MetadataMachine(
+            image: checkpoint?.image ?? MetadataImage(), cell: context.node.gateway.metadata, environment: context.environment,
+            mutant: context.node.configuration.mutant,
+            changed: { [unowned self] delta, image in distribute(delta, image) },
+            roleChange: { [unowned self] role in controllerChanged(role) },
+            ask: { [peers = context.node.peers] node, number, request in
+                peers.send(PeerFrame(notes: [.request(number: number, request)]), to: node)
+            })
+        machine.replica = try opener.add(.metadata, machine, mark, in: MetadataMachine.directory)
+        if voters.min()?.node == context.node.configuration.id { machine.replica.campaign() }
+        context.gateway.controller = machine
+        // With other voters, the log may have no new entry for a node that restarts. A single node registers when it becomes the leader.
+        if mark.configuration.voters.count > 1, isRegistered(in: machine.image) { context.node.noteRegistered() }
+    }
+
+    private func isRegistered(in image: MetadataImage) -> Bool {
+        image.nodes[context.node.configuration.id]?.directory == context.node.identity.voter.directory
+    }
+
+    /// Passes a change to every core. This core also gets it in its next turn, so that all cores behave alike.
+    private func distribute(_ delta: MetadataDelta, _ image: MetadataImage) {
+        if let objection = image.objection(to: context.node.configuration.id, knowing: context.node.configuration.features) {
+            return context.environment.crash(objection)
+        }
+        if isRegistered(in: image) { context.node.noteRegistered() }
+        var change = delta
+        // An old deletion may name a topic that was created again and has committed offsets. Coordinators find deleted topics themselves.
+        if !context.node.hasCaughtUp { change.topicsDeleted = [] }
+        for inbox in context.node.inboxes {
+            inbox.post { [change] core in core.apply(change, image) }
+        }
+    }
+
+    /// When this node becomes the controller, it forms the cluster if that is new, and registers itself if it is new or has changed.
+    private func controllerChanged(_ role: GroupRole) {
+        let node = context.node
+        guard case .leader = role, let controller = context.gateway.controller else { return }
+        let configuration = node.configuration
+        let record = node.record
+        var random = context.environment.random(for: "cluster id")
+        let newCluster = KafkaUUID.random(using: &random)
+        let founders = node.founders
+        controller.perform { image in
+            var commands: [MetadataCommand] = []
+            if image.clusterID == .zero { commands.append(.formCluster(id: newCluster)) }
+            if image.nodes[record.id] != record, !image.wasRemoved(record.id) { commands.append(.registerNode(record)) }
+            // The voters of a new cluster are its first nodes. Each registers its client addresses itself.
+            // A node that has had a data directory and is not registered was decommissioned.
+            for voter in founders where voter.node != record.id && image.directories[voter.node] == nil {
+                commands.append(.registerNode(NodeRecord(id: voter.node, directory: voter.directory, rack: nil, endpoints: [])))
+            }
+            // A new cluster, or one that was formed before there were coordinators.
+            if image.shards == nil {
+                let count = UInt16(clamping: max(1, configuration.limits.groups.shards))
+                commands.append(
+                    .placeShards(ShardPlacement(count: min(count, ShardPlacement.countMax), replicas: founders.map(\.node).sorted())))
+            }
+            // A single node need not wait for others before it raises the feature level.
+            var next = image
+            for command in commands { next.replay(command) }
+            if let level = next.nextFeatureLevel {
+                commands.append(.raiseFeatureLevel(level))
+                next.replay(.raiseFeatureLevel(level))
+            }
+            if let placement = next.nextTransactionShards { commands.append(.placeTransactionShards(placement)) }
+            return MetadataDecision(commands + Registration(of: node).commands(for: next), ())
+        } done: { result in
+            guard case .success = result else { return }
+            node.noteRegistered()
+            node.noteCaughtUp()
+        }
+    }
+}

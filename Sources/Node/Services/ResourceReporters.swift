@@ -1,0 +1,42 @@
+import Environment
+import Gateway
+import Replication
+import Storage
+
+/// Reports how much memory a core uses for records, once a second. It uses turns that happen anyway.
+final class MemoryReporter: CoreService {
+    private let context: CoreContext
+    private var next = Instant.origin
+
+    init(_ context: CoreContext) { self.context = context }
+
+    func turn(at now: Instant) -> Instant? {
+        guard now >= next else { return nil }
+        next = now + .seconds(1)
+        var bytes: [RecordMemory.Kind: Int] = [
+            .entries: context.replication.entryMemory.bytes, .answers: context.gateway.door.answerBytes,
+            .tails: context.engine.tailByteCount,
+        ]
+        if context.isHome {
+            bytes[.requests] = context.node.budget.bytesUsed
+            bytes[.peers] = context.node.peers.bytesQueued
+        }
+        context.node.gateway.memory.note(bytes, ofCore: context.index)
+        return nil
+    }
+}
+
+/// Reports to the node whether a core waits for disk space. A node with a full disk accepts clients before all partitions have leaders.
+final class FullDiskReporter: CoreService {
+    private let context: CoreContext
+    private var waitsForSpace = false
+
+    init(_ context: CoreContext) { self.context = context }
+
+    func turn(at now: Instant) -> Instant? {
+        guard context.replication.waitsForSpace != waitsForSpace else { return nil }
+        waitsForSpace.toggle()
+        context.node.note(waitsForSpace: waitsForSpace, on: context.index)
+        return nil
+    }
+}
