@@ -14,8 +14,39 @@ let settings: [SwiftSetting] =
 // The second flag keeps the compiler from type-checking each of these modules twice: once for its interface and once for its code.
 let settingsUnoptimised = settings + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"])]
 
+let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let bytes: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
+let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let hashTrees: Target.Dependency = .product(name: "HashTreeCollections", package: "swift-collections")
+let httpClient: Target.Dependency = .product(name: "AsyncHTTPClient", package: "async-http-client")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
+let metrics: Target.Dependency = .product(name: "Metrics", package: "swift-metrics")
+let nioEmbedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
+let nioHPACK: Target.Dependency = .product(name: "NIOHPACK", package: "swift-nio-http2")
+let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
+let nioHTTP2: Target.Dependency = .product(name: "NIOHTTP2", package: "swift-nio-http2")
+let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
+let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
+let nioTLS: Target.Dependency = .product(name: "NIOTLS", package: "swift-nio")
+let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
+let yaml: Target.Dependency = .product(name: "Yams", package: "Yams")
+
+func module(
+    _ name: String, _ dependencies: [Target.Dependency] = [], path: String? = nil, exclude: [String] = [],
+    flags: [SwiftSetting] = settings
+) -> Target {
+    .target(name: name, dependencies: dependencies, path: path, exclude: exclude, swiftSettings: flags)
+}
+
+func executable(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil, flags: [SwiftSetting] = settings)
+    -> Target
+{
+    .executableTarget(name: name, dependencies: dependencies, path: path, swiftSettings: flags)
+}
+
+func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
+    .testTarget(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: settingsUnoptimised)
+}
 
 // Lowest first: a target may depend only on targets above it (ARCHITECTURE.md).
 let package = Package(
@@ -45,313 +76,164 @@ let package = Package(
         .systemLibrary(name: "CPCRE2", pkgConfig: "libpcre2-8", providers: [.apt(["libpcre2-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
 
-        // Seam and protocol
-        .target(name: "Environment", dependencies: [bytes], swiftSettings: settings),
-        .target(name: "KafkaProtocol", dependencies: [bytes], swiftSettings: settings),
-        .target(name: "KafkaMessages", dependencies: ["KafkaProtocol", bytes], swiftSettings: settings),
-        .target(
-            name: "KafkaRecords",
-            dependencies: ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd", bytes],
-            swiftSettings: settings),
+        // Environment and protocol
+        module("Environment", [bytes]),
+        module("KafkaProtocol", [bytes]),
+        module("KafkaMessages", ["KafkaProtocol", bytes]),
+        module("KafkaRecords", ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd", bytes]),
 
-        .target(name: "Authentication", dependencies: ["Environment", "COpenSSL"], swiftSettings: settings),
-        .target(
-            name: "Authorization",
-            dependencies: ["KafkaProtocol", .product(name: "HashTreeCollections", package: "swift-collections")], swiftSettings: settings),
-        .target(
-            name: "Quotas",
-            dependencies: ["Environment", "KafkaProtocol", .product(name: "HashTreeCollections", package: "swift-collections")],
-            swiftSettings: settings),
-        .target(name: "ClusterHealth", dependencies: ["Environment"], swiftSettings: settings),
+        module("Authentication", ["Environment", "COpenSSL"]),
+        module("Authorization", ["KafkaProtocol", hashTrees]),
+        module("Quotas", ["Environment", "KafkaProtocol", hashTrees]),
+        module("ClusterHealth", ["Environment"]),
 
         // Replication
-        .target(name: "Raft", dependencies: ["Environment", bytes], swiftSettings: settings),
-        .target(name: "Journal", dependencies: ["Environment", "Raft", "CChecksums", bytes], swiftSettings: settings),
-        .target(
-            name: "RecordLog", dependencies: ["Environment", "KafkaRecords", "CChecksums", bytes],
-            swiftSettings: settings),
-        .target(
-            name: "Replication",
-            dependencies: [
-                "Environment", "Raft", "Journal", bytes, .product(name: "DequeModule", package: "swift-collections"),
-            ], swiftSettings: settings),
-        .target(
-            name: "PeerProtocol", dependencies: ["Environment", "KafkaProtocol", "Raft", "Replication", bytes], swiftSettings: settings),
-        .target(
-            name: "Coordination",
-            dependencies: [
-                "Environment", "KafkaProtocol", "Raft", "Replication", "CChecksums", bytes,
-                .product(name: "DequeModule", package: "swift-collections"),
-            ], swiftSettings: settings),
-        .target(
-            name: "ClusterMetadata",
-            dependencies: [
+        module("Raft", ["Environment", bytes]),
+        module("Journal", ["Environment", "Raft", "CChecksums", bytes]),
+        module("RecordLog", ["Environment", "KafkaRecords", "CChecksums", bytes]),
+        module("Replication", ["Environment", "Raft", "Journal", bytes, deque]),
+        module("PeerProtocol", ["Environment", "KafkaProtocol", "Raft", "Replication", bytes]),
+        module("Coordination", ["Environment", "KafkaProtocol", "Raft", "Replication", "CChecksums", bytes, deque]),
+        module(
+            "ClusterMetadata",
+            [
                 "Environment", "KafkaProtocol", "Authentication", "Authorization", "Quotas", "Raft", "Replication", "Coordination",
-                "CChecksums", bytes,
-                .product(name: "HashTreeCollections", package: "swift-collections"),
-                .product(name: "DequeModule", package: "swift-collections"),
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "GroupCoordinator",
-            dependencies: [
-                "Environment", "KafkaProtocol", "KafkaMessages", "Coordination", bytes,
-                .product(name: "DequeModule", package: "swift-collections"),
-            ], swiftSettings: settings),
-        .target(
-            name: "TransactionCoordinator", dependencies: ["Environment", "KafkaProtocol", "Coordination", bytes], swiftSettings: settings),
-        .target(
-            name: "Storage",
-            dependencies: [
-                "Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes,
-                .product(name: "DequeModule", package: "swift-collections"),
-            ],
-            swiftSettings: settings),
+                "CChecksums", bytes, hashTrees, deque,
+            ]),
+        module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Coordination", bytes, deque]),
+        module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Coordination", bytes]),
+        module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque]),
 
-        // Doors
-        .target(
-            name: "Gateway",
-            dependencies: [
-                "ClusterHealth",
-                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas", "Raft",
-                "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", logging, bytes,
-                "CPCRE2", .product(name: "DequeModule", package: "swift-collections"),
-            ],
-            swiftSettings: settings),
-        .target(name: "NetworkErrors", dependencies: [bytes, .product(name: "NIOPosix", package: "swift-nio")], swiftSettings: settings),
-        .target(
-            name: "Platform",
-            dependencies: [
-                "Environment", "KafkaProtocol", "Replication", "PeerProtocol", "NetworkErrors", "CChecksums", "CLinuxFiles", logging,
-                bytes, .product(name: "NIOPosix", package: "swift-nio"), .product(name: "DequeModule", package: "swift-collections"),
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "ClientListeners",
-            dependencies: [
-                "Environment", "KafkaProtocol", "Storage", "Gateway", "NetworkErrors", "Platform", bytes,
-                .product(name: "NIOPosix", package: "swift-nio"), .product(name: "DequeModule", package: "swift-collections"),
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "TransportSecurity",
-            dependencies: [
-                "Environment", bytes, .product(name: "NIOSSL", package: "swift-nio-ssl"), .product(name: "NIOTLS", package: "swift-nio"),
-                .product(name: "DequeModule", package: "swift-collections"),
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "ObjectStorage",
-            dependencies: [
-                "Environment", "NetworkErrors", "COpenSSL", bytes, .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "SeaweedMQ",
-            dependencies: [
-                "Environment", "NetworkErrors", bytes, .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-                .product(name: "NIOHPACK", package: "swift-nio-http2"), .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-            ],
-            exclude: ["Messages/messages.proto"], swiftSettings: settings),
-        .target(
-            name: "Node",
-            dependencies: [
-                "ClusterHealth",
-                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal", "RecordLog",
-                "Replication",
-                "Coordination",
-                "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "PeerProtocol", bytes,
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "AdminAPI",
-            dependencies: [
-                "ClusterHealth",
-                "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
-                "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors", "Platform", logging,
-                bytes,
-                .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "Metrics", package: "swift-metrics"), "CConsoleFiles",
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "Simulator",
-            dependencies: [
-                "ClusterHealth",
-                "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
-                "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol", "KafkaMessages",
-                "KafkaRecords",
-                bytes,
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "KafkaClient",
-            dependencies: [
+        // The node, its clients and the program
+        module(
+            "Gateway",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
+                "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
+                "CPCRE2", logging, bytes, deque,
+            ]),
+        module("NetworkErrors", [bytes, nioPosix]),
+        module(
+            "Platform",
+            [
+                "Environment", "KafkaProtocol", "Replication", "PeerProtocol", "NetworkErrors", "CChecksums", "CLinuxFiles", logging, bytes,
+                nioPosix, deque,
+            ]),
+        module(
+            "ClientListeners", ["Environment", "KafkaProtocol", "Storage", "Gateway", "NetworkErrors", "Platform", bytes, nioPosix, deque]),
+        module("TransportSecurity", ["Environment", bytes, nioSSL, nioTLS, deque]),
+        module("ObjectStorage", ["Environment", "NetworkErrors", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
+        module(
+            "SeaweedMQ",
+            ["Environment", "NetworkErrors", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf], exclude: ["Messages/messages.proto"]),
+        module(
+            "Node",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
+                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
+                "Gateway", "PeerProtocol", bytes,
+            ]),
+        module(
+            "AdminAPI",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
+                "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
+                "Platform", "CConsoleFiles", logging, bytes, nioPosix, nioHTTP1, metrics,
+            ]),
+        module(
+            "Simulator",
+            [
+                "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
+                "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
+                "KafkaMessages", "KafkaRecords", bytes,
+            ]),
+        module(
+            "KafkaClient",
+            [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
-                "TransportSecurity", bytes, .product(name: "NIOPosix", package: "swift-nio"),
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "Bench",
-            dependencies: [
-                "KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes,
-                .product(name: "NIOPosix", package: "swift-nio"),
-            ],
-            swiftSettings: settings),
-        .target(
-            name: "Browsing", dependencies: ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes],
-            swiftSettings: settings),
-        .executableTarget(
-            name: "martlet",
-            dependencies: [
-                "ClusterHealth",
-                "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway", "Node", "Platform",
-                "ClientListeners", "Simulator", "KafkaClient",
-                "KafkaProtocol", "ObjectStorage", "SeaweedMQ", "Browsing",
-                "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
-                "TransportSecurity", logging, bytes,
-                .product(name: "Yams", package: "Yams"),
-                .product(name: "Metrics", package: "swift-metrics"),
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ],
-            swiftSettings: settingsUnoptimised),
+                "TransportSecurity", bytes, nioPosix,
+            ]),
+        module("Bench", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
+        module("Browsing", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes]),
+        executable(
+            "martlet",
+            [
+                "ClusterHealth", "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway",
+                "Node", "Platform", "ClientListeners", "Simulator", "KafkaClient", "KafkaProtocol", "ObjectStorage", "SeaweedMQ",
+                "Browsing", "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
+                "TransportSecurity", logging, bytes, yaml, metrics, argumentParser,
+            ], flags: settingsUnoptimised),
 
         // Tools
-        .target(name: "SchemaModel", swiftSettings: settings),
-        .executableTarget(
-            name: "schema-compiler", dependencies: ["SchemaModel"], path: "Sources/SchemaCompiler", swiftSettings: settings),
+        module("SchemaModel"),
+        executable("schema-compiler", ["SchemaModel"], path: "Sources/SchemaCompiler"),
 
-        .executableTarget(
-            name: "wire-benchmark", dependencies: ["KafkaProtocol", "KafkaMessages", bytes], path: "Sources/WireBenchmark",
-            swiftSettings: settings),
+        executable("wire-benchmark", ["KafkaProtocol", "KafkaMessages", bytes], path: "Sources/WireBenchmark"),
 
         // A package of its own. It is a target here too, so that the tests have it without a second build of the library.
-        .executableTarget(
-            name: "lines-example", dependencies: ["KafkaClient"], path: "Examples/Lines/Sources", swiftSettings: settingsUnoptimised),
+        executable("lines-example", ["KafkaClient"], path: "Examples/Lines/Sources", flags: settingsUnoptimised),
 
         // Tests
-        .target(
-            name: "NodeFixtures",
-            dependencies: [
-                "Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "Simulator", bytes,
-            ], path: "Tests/NodeFixtures", swiftSettings: settings),
-        .executableTarget(
-            name: "request-costs", dependencies: ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", bytes],
-            path: "Tests/RequestCosts", swiftSettings: settings),
-        .testTarget(
-            name: "AuthorizationTests", dependencies: ["Authorization", "Environment", "KafkaProtocol"], swiftSettings: settingsUnoptimised),
-        .testTarget(name: "ClusterHealthTests", dependencies: ["ClusterHealth", "Environment"], swiftSettings: settingsUnoptimised),
-        .testTarget(name: "QuotasTests", dependencies: ["Quotas", "Environment", "KafkaProtocol"], swiftSettings: settingsUnoptimised),
-        .testTarget(name: "AuthenticationTests", dependencies: ["Authentication", "Environment"], swiftSettings: settingsUnoptimised),
-        .testTarget(name: "EnvironmentTests", dependencies: ["Environment"], swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "KafkaProtocolTests",
-            dependencies: ["Environment", "KafkaProtocol", "KafkaMessages", "SchemaModel", "schema-compiler", bytes], exclude: ["Vectors"],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "KafkaRecordsTests", dependencies: ["KafkaRecords", "CChecksums", bytes], swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "StorageTests", dependencies: ["Storage", "Environment", "KafkaRecords", "RecordLog", bytes],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "RaftTests", dependencies: ["Raft", "Environment", bytes], exclude: ["Transcripts"], swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "JournalTests", dependencies: ["Journal", "Raft", "Simulator", bytes], swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "ReplicationTests", dependencies: ["Replication", "Journal", "Raft", "Environment", "Simulator", bytes],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "PeerProtocolTests", dependencies: ["PeerProtocol", "Environment", "KafkaProtocol", "Raft", "Replication", bytes],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "RecordLogTests", dependencies: ["RecordLog", "KafkaRecords", "Platform", "Simulator", bytes],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "CoordinationTests", dependencies: ["Coordination", "Environment", "Journal", "Raft", "Replication", "Simulator", bytes],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "ClusterMetadataTests",
-            dependencies: ["ClusterMetadata", "Authentication", "Authorization", "Quotas", "Environment", "KafkaProtocol", bytes],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "GroupCoordinatorTests",
-            dependencies: ["GroupCoordinator", "Coordination", "Environment", "KafkaMessages", "KafkaProtocol", bytes],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "TransactionCoordinatorTests",
-            dependencies: ["TransactionCoordinator", "Coordination", "Environment", "KafkaProtocol", bytes],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "GatewayTests",
-            dependencies: [
-                "ClusterHealth",
-                "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator", "KafkaMessages",
-                "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator",
-                "Raft", "Coordination", "Journal",
-                "RecordLog", "Replication", "Storage", "Simulator", bytes,
-            ],
-            exclude: ["Released/format-1.json"], swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "AdminAPITests",
-            dependencies: [
-                // The metadata, too: its size is part of a node's, which these tests make. A build after a change would else keep the former size.
-                "AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", logging, bytes,
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "Metrics", package: "swift-metrics"),
-            ],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "KafkaClientTests",
-            dependencies: [
-                "KafkaClient", "KafkaMessages", "KafkaProtocol", "KafkaRecords", bytes, .product(name: "NIOPosix", package: "swift-nio"),
-            ],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(name: "BenchTests", dependencies: ["Bench", "KafkaClient", "KafkaRecords", bytes], swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "MartletTests",
-            dependencies: [
-                "ClusterHealth",
-                "martlet", "AdminAPI", "ClusterMetadata", "Environment", "Gateway", "Journal", "KafkaClient", "KafkaMessages",
-                "KafkaRecords",
-                "Node", "Platform", "TransportSecurity", logging, bytes,
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "SimulatorTests",
-            dependencies: [
+        module(
+            "NodeFixtures",
+            ["Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "Simulator", bytes],
+            path: "Tests/NodeFixtures"),
+        executable("request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", bytes], path: "Tests/RequestCosts"),
+        tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
+        tests("ClusterHealthTests", ["ClusterHealth", "Environment"]),
+        tests("QuotasTests", ["Quotas", "Environment", "KafkaProtocol"]),
+        tests("AuthenticationTests", ["Authentication", "Environment"]),
+        tests("EnvironmentTests", ["Environment"]),
+        tests(
+            "KafkaProtocolTests",
+            ["Environment", "KafkaProtocol", "KafkaMessages", "SchemaModel", "schema-compiler", bytes], exclude: ["Vectors"]),
+        tests("KafkaRecordsTests", ["KafkaRecords", "CChecksums", bytes]),
+        tests("StorageTests", ["Storage", "Environment", "KafkaRecords", "RecordLog", bytes]),
+        tests("RaftTests", ["Raft", "Environment", bytes], exclude: ["Transcripts"]),
+        tests("JournalTests", ["Journal", "Raft", "Simulator", bytes]),
+        tests("ReplicationTests", ["Replication", "Journal", "Raft", "Environment", "Simulator", bytes]),
+        tests("PeerProtocolTests", ["PeerProtocol", "Environment", "KafkaProtocol", "Raft", "Replication", bytes]),
+        tests("RecordLogTests", ["RecordLog", "KafkaRecords", "Platform", "Simulator", bytes]),
+        tests("CoordinationTests", ["Coordination", "Environment", "Journal", "Raft", "Replication", "Simulator", bytes]),
+        tests(
+            "ClusterMetadataTests",
+            ["ClusterMetadata", "Authentication", "Authorization", "Quotas", "Environment", "KafkaProtocol", bytes]),
+        tests("GroupCoordinatorTests", ["GroupCoordinator", "Coordination", "Environment", "KafkaMessages", "KafkaProtocol", bytes]),
+        tests("TransactionCoordinatorTests", ["TransactionCoordinator", "Coordination", "Environment", "KafkaProtocol", bytes]),
+        tests(
+            "GatewayTests",
+            [
+                "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
+                "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
+                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", bytes,
+            ], exclude: ["Released/format-1.json"]),
+        // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
+        tests(
+            "AdminAPITests",
+            ["AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", logging, bytes, nioPosix, nioHTTP1, metrics]),
+        tests("KafkaClientTests", ["KafkaClient", "KafkaMessages", "KafkaProtocol", "KafkaRecords", bytes, nioPosix]),
+        tests("BenchTests", ["Bench", "KafkaClient", "KafkaRecords", bytes]),
+        tests(
+            "MartletTests",
+            [
+                "ClusterHealth", "martlet", "AdminAPI", "ClusterMetadata", "Environment", "Gateway", "Journal", "KafkaClient",
+                "KafkaMessages", "KafkaRecords", "Node", "Platform", "TransportSecurity", logging, bytes, argumentParser,
+            ]),
+        tests(
+            "SimulatorTests",
+            [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", bytes,
-            ],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(name: "ObjectStorageTests", dependencies: ["ObjectStorage", "Environment", bytes], swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "SeaweedMQTests",
-            dependencies: [
-                "SeaweedMQ", "Environment", bytes, .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-                .product(name: "NIOHPACK", package: "swift-nio-http2"), .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-            ],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "PlatformTests",
-            dependencies: [
+            ]),
+        tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes]),
+        tests("SeaweedMQTests", ["SeaweedMQ", "Environment", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf]),
+        tests(
+            "PlatformTests",
+            [
                 "Platform", "ClientListeners", "Environment", "Gateway", "KafkaProtocol", "PeerProtocol", "Raft", "Replication", logging,
-                bytes,
-                .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOEmbedded", package: "swift-nio"),
-            ],
-            swiftSettings: settingsUnoptimised),
-        .testTarget(
-            name: "TransportSecurityTests",
-            dependencies: [
-                "TransportSecurity", "Environment", bytes, .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-            ],
-            swiftSettings: settingsUnoptimised),
+                bytes, nioPosix, nioEmbedded,
+            ]),
+        tests("TransportSecurityTests", ["TransportSecurity", "Environment", bytes, nioSSL, nioPosix]),
     ],
     swiftLanguageModes: [.v6]
 )
