@@ -79,9 +79,9 @@ final class LostManifests {
     private func request(_ group: RaftGroupID) {
         // Deleting the topic takes the group's Raft state, and removes its files.
         guard let entry = lost[group], context.node.hasRecovered(group) else { return end(group) }
-        let others = record(of: group)?.replicas.filter { $0 != context.node.configuration.id } ?? []
+        let others = record(of: group)?.replicas.filter { $0 != context.nodeID } ?? []
         let leader = context.gateway.shared.leaders.leader(of: group)?.node
-        let candidates = (leader.map { $0 == context.node.configuration.id ? [] : [$0] } ?? []) + others
+        let candidates = (leader.map { $0 == context.nodeID ? [] : [$0] } ?? []) + others
         guard !candidates.isEmpty else { return retry(group) }
         lost[group]?.due = nil
         link.send(.manifest(including: entry.released), of: group, to: candidates[entry.attempts % candidates.count]) {

@@ -18,7 +18,7 @@ final class MovedReplicaRemover {
 
     func removeUnneeded(_ image: MetadataImage) {
         guard leftovers.hasSearched else { return }
-        let id = context.node.configuration.id
+        let id = context.nodeID
         let isHasty = context.node.configuration.mutant == .replicaDeletedDuringReassignment
         let kept = isHasty ? Set(image.groups(on: id)) : image.groupsKept(by: id)
         var removed: [RaftGroupID] = []

@@ -25,7 +25,7 @@ final class ReplicaOpener {
 
     /// Whether this node has a replica of a Raft group. That includes a replica that was reassigned, until its group has removed it.
     func isHere(_ group: RaftGroupID, _ replicas: [NodeID]) -> Bool {
-        replicas.contains(context.node.configuration.id)
+        replicas.contains(context.nodeID)
             || context.node.hasRecovered(group) && context.node.configuration.mutant != .reassignedReplicaNotOpened
     }
 

@@ -13,7 +13,7 @@ struct LaggingReplicaAnnouncer {
 
     /// Reports to all nodes which replicas are lagging in the Raft groups that this core leads.
     mutating func announce(_ lacking: SyncTable.Lacking, _ context: CoreContext, at now: Instant) {
-        context.node.gateway.sync.note(lacking, from: context.node.configuration.id, core: context.index)
+        context.node.gateway.sync.note(lacking, from: context.nodeID, core: context.index)
         for other in listeners(for: lacking, among: context.node.nodes.living, at: now) {
             context.node.peers.send(PeerFrame(notes: [.request(number: 0, SyncCoding.encode(lacking, core: context.index))]), to: other)
         }

@@ -21,7 +21,7 @@ extension Node {
         let leader = gateway.leaders.leader(of: shard)?.node
         inboxes[gateway.owner(of: shard)].post { core in
             guard let coordinator = core.gateway.coordinators[shard], coordinator.isLeading else {
-                return done(.elsewhere(leader == core.context.node.configuration.id ? nil : leader))
+                return done(.elsewhere(leader == core.context.nodeID ? nil : leader))
             }
             done(coordinator.logic.inspect(group, at: core.context.node.environment.clock.now).map { .here($0) } ?? .unknown)
         }

@@ -51,6 +51,7 @@ struct CoreContext {
     let engine: EmbeddedEngine
 
     var environment: any NodeEnvironment { node.environment }
+    var nodeID: NodeID { node.configuration.id }
 
     /// Whether this core drives the metadata, and runs the services that a node has only once.
     var isHome: Bool { index == node.home }

@@ -29,7 +29,7 @@ final class LogCompactor: CoreService {
     private func compactNext(at now: Instant) {
         func value(_ name: String) -> String? {
             context.gateway.metadata.brokerValue(
-                name, node: context.node.configuration.id, staticConfigs: context.node.configuration.settings)
+                name, node: context.nodeID, staticConfigs: context.node.configuration.settings)
         }
         let pause = Duration.milliseconds(value("log.cleaner.backoff.ms").flatMap { Int64($0) } ?? 15_000)
         state = .waiting(until: now + pause)

@@ -49,7 +49,7 @@ final class LogRetention: CoreService {
 
     private var producerExpiration: Duration {
         let milliseconds = context.gateway.metadata.brokerValue(
-            "producer.id.expiration.ms", node: context.node.configuration.id, staticConfigs: context.node.configuration.settings
+            "producer.id.expiration.ms", node: context.nodeID, staticConfigs: context.node.configuration.settings
         ).flatMap { Int64($0) }
         return .milliseconds(milliseconds ?? 86_400_000)
     }

@@ -35,19 +35,19 @@ final class MetadataHost: CoreService {
                 peers.send(PeerFrame(notes: [.request(number: number, request)]), to: node)
             })
         machine.replica = try opener.add(.metadata, machine, mark, in: MetadataMachine.directory)
-        if voters.min()?.node == context.node.configuration.id { machine.replica.campaign() }
+        if voters.min()?.node == context.nodeID { machine.replica.campaign() }
         context.gateway.controller = machine
         // With other voters, the log may have no new entry for a node that restarts. A single node registers when it becomes the leader.
         if mark.configuration.voters.count > 1, isRegistered(in: machine.image) { context.node.noteRegistered() }
     }
 
     private func isRegistered(in image: MetadataImage) -> Bool {
-        image.nodes[context.node.configuration.id]?.directory == context.node.identity.voter.directory
+        image.nodes[context.nodeID]?.directory == context.node.identity.voter.directory
     }
 
     /// Passes a change to every core. This core also gets it in its next turn, so that all cores behave alike.
     private func distribute(_ delta: MetadataDelta, _ image: MetadataImage) {
-        if let objection = image.objection(to: context.node.configuration.id, knowing: context.node.configuration.features) {
+        if let objection = image.objection(to: context.nodeID, knowing: context.node.configuration.features) {
             return context.environment.crash(objection)
         }
         if isRegistered(in: image) { context.node.noteRegistered() }

@@ -59,7 +59,7 @@ final class PartitionHost: CoreService {
     func openPostponed(of image: MetadataImage) {
         for name in image.topicNamesInOrder {
             for partition in image.topics[name]?.partitions ?? []
-            where opener.isPostponed(partition.group) && partition.replicas.contains(context.node.configuration.id) {
+            where opener.isPostponed(partition.group) && partition.replicas.contains(context.nodeID) {
                 openOrCrash(partition, of: name, image)
             }
         }
@@ -74,7 +74,7 @@ final class PartitionHost: CoreService {
 
     /// Whether a partition is assigned to this node but is not open. Another node must lead it, so that the only copy is never removed.
     func isMissing(_ partition: PartitionRecord) -> Bool {
-        let (own, group) = (context.node.configuration.id, partition.group)
+        let (own, group) = (context.nodeID, partition.group)
         guard context.node.hasCaughtUp, !opener.isPostponed(group), partition.replicas.contains(own),
             context.replication.replica(group) == nil,
             !context.replication.leaving.contains(group), !selfRepair.lostManifests.contains(group),
@@ -152,7 +152,7 @@ final class PartitionHost: CoreService {
                 context.environment.disk, directory: directory, configuration: logConfiguration(settings),
                 replayableFrom: journaled.released.index.rawValue + 1, toleratesDamage: true)
         } catch {
-            guard error.isManifestLoss, record.replicas != [context.node.configuration.id], !journaled.isForgotten else {
+            guard error.isManifestLoss, record.replicas != [context.nodeID], !journaled.isForgotten else {
                 throw .group(group, error.description)
             }
             return selfRepair.lostManifests.add(group, at: settings.place, journaled, cause: error)
@@ -177,7 +177,7 @@ final class PartitionHost: CoreService {
             index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
         context.engine.insert(partition)
         features.include(partition)
-        let comes = image.moves[group].map { !$0.contains(context.node.configuration.id) } ?? false
+        let comes = image.moves[group].map { !$0.contains(context.nodeID) } ?? false
         let origin = topic.configs["archive.origin"].flatMap { ArchiveOrigin($0) }
         let replica = try opener.add(
             group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
@@ -186,7 +186,7 @@ final class PartitionHost: CoreService {
         selfRepair.segments.watch(partition)
         let usable = record.replicas.filter { image.servesAllClients($0) }
         let first = SlowDiskAvoidance(context.replication).firstCandidate(among: usable.isEmpty ? record.replicas : usable)
-        if first == context.node.configuration.id, !opened.log.isDamaged { replica.campaign() }
+        if first == context.nodeID, !opened.log.isDamaged { replica.campaign() }
     }
 
     private func logConfiguration(_ settings: PartitionSettings) -> LogConfiguration {

@@ -39,7 +39,7 @@ final class PeerHeartbeats: CoreService {
         let first = (context.node.configuration.firstVoters ?? []).map(\.node)
         // An emptied node knows the others only from their connections.
         let met: [NodeID] = context.node.acquaintances.map(\.node)
-        return Set(known).union(first).union(met).subtracting([context.node.configuration.id]).sorted()
+        return Set(known).union(first).union(met).subtracting([context.nodeID]).sorted()
     }
 }
 

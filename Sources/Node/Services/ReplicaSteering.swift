@@ -62,14 +62,14 @@ final class ReplicaSteering: CoreService {
             }
         }
         // A drained node does not wait for a preferred leader whose disk is slow.
-        let isActive = image.state(of: context.node.configuration.id) == .active
-        let servesAllClients = image.servesAllClients(context.node.configuration.id)
+        let isActive = image.state(of: context.nodeID) == .active
+        let servesAllClients = image.servesAllClients(context.nodeID)
         func leader(_ preferred: NodeID?, _ replicas: [NodeID]) -> NodeID? {
             // A node that some clients cannot use does not wait for a preferred leader that is down.
             guard servesAllClients else {
                 let living = context.node.nodes.living
                 let candidates = ((preferred.map { [$0] } ?? []) + replicas).filter(living.contains)
-                return image.betterLeader(than: context.node.configuration.id, among: candidates) ?? preferred
+                return image.betterLeader(than: context.nodeID, among: candidates) ?? preferred
             }
             guard let preferred, !isActive else { return preferred }
             return SlowDiskAvoidance(context.replication).firstCandidate(among: [preferred] + image.leaderCandidates(among: replicas))
@@ -120,7 +120,7 @@ final class ReplicaSteering: CoreService {
     /// On the controller, proposes the reassignments that the cluster plans by itself.
     private func carryOutPlan(_ image: MetadataImage) {
         guard let controller = context.gateway.controller, controller.isLeading else { return }
-        let living = Set(context.node.nodes.living + [context.node.configuration.id])
+        let living = Set(context.node.nodes.living + [context.nodeID])
         guard !image.plan(living: living).isEmpty else { return }
         controller.perform({ image in MetadataDecision(image.plan(living: living), ()) }, done: { _ in })
     }
