@@ -27,7 +27,7 @@ final class MovedReplicaRemover {
             let (isDispensable, isIgnored) = (context.replication.isDispensable(group), context.replication.isIgnoredByLeader(group))
             guard isDispensable || isIgnored, let replica = context.replication.memberReport(of: group) else { continue }
             if context.node.configuration.mutant == .movedReplicaKept, !isDispensable { continue }
-            // Only for a partition does the metadata prove that the reassignment has ended. A shard that is moving may still need this vote.
+            // The metadata proves the end of a reassignment only for a partition. A shard that is moving may still need this vote.
             let wasRemovedWhileDown = group.isPartition && image.moves[group] == nil && context.node.hasCaughtUp && isIgnored
             let knowsOfRemoval = context.replication.replica(group)?.configuration.isMember(replica.member) == false
             if wasRemovedWhileDown || (isDispensable && (knowsOfRemoval || isHasty)) {
@@ -48,8 +48,8 @@ final class MovedReplicaRemover {
 
 /// Confirms that Raft groups have removed this node's replicas, before the node deletes them. Confined to one core.
 ///
-/// A replica that was removed while it was down never receives that entry. But a voter that has not yet heard from a newly elected leader looks
-/// the same from here, and its group may need its vote. Only the other members can tell the two apart.
+/// A replica that was removed while it was down never receives that entry. But a voter that has not yet heard from a newly elected leader
+/// looks the same from here, and its group may need its vote. Only the other members can tell the two apart.
 private struct DepartureCheck {
     private var poll: MemberPoll?
     /// The state of each local replica when the poll began.
