@@ -22,6 +22,13 @@ import Testing
     private func clusterWithLeavingVoter(mutant: Mutant? = nil) throws -> ClusterFixture {
         let cluster = try ClusterFixture(nodes: 4) { $0.mutant = mutant }
         try cluster.advance(by: .seconds(5))
+        try beginDecommission(cluster)
+        try cluster.run(until: "the controller moves the shard") { image(on: 3, cluster)?.shards?.replicas.contains(NodeID(3)) == false }
+        try #require(replica(on: 3, cluster)?.configuration.voters.count == 4)
+        return cluster
+    }
+
+    private func beginDecommission(_ cluster: ClusterFixture) throws {
         let request = IncrementalAlterConfigsRequest.with {
             $0.resources = [
                 .with { resource in
@@ -32,9 +39,15 @@ import Testing
         }
         let response: IncrementalAlterConfigsResponse = try cluster.send(request, version: 1)
         try #require(response.responses.map(\.errorCode) == [.none])
-        try cluster.run(until: "the controller moves the shard") { image(on: 3, cluster)?.shards?.replicas.contains(NodeID(3)) == false }
-        try #require(replica(on: 3, cluster)?.configuration.voters.count == 4)
-        return cluster
+    }
+
+    /// - Parameter replicas: nil cancels the reassignment.
+    private func reassign(to replicas: [Int32]?, _ cluster: ClusterFixture) throws {
+        let request = AlterPartitionReassignmentsRequest.with {
+            $0.topics = [.with { ($0.name, $0.partitions) = ("orders", [.with { $0.replicas = replicas }]) }]
+        }
+        let response: AlterPartitionReassignmentsResponse = try cluster.send(request, version: 0)
+        try #require(response.responses.flatMap(\.partitions).map(\.errorCode) == [.none])
     }
 
     private func unregister(_ cluster: ClusterFixture) throws -> UnregisterBrokerResponse {
@@ -71,6 +84,33 @@ import Testing
         let early = try unregister(cluster)
         #expect(early.errorCode == .invalidRequest && early.errorMessage?.contains("is still a voter") == true)
         try cluster.advance(by: .seconds(5))
+        #expect(try unregister(cluster).errorCode == .none)
+    }
+
+    @Test func theTargetOfACancelledReassignmentStaysRegisteredWhileItHasTheOnlyCopy() throws {
+        let cluster = try ClusterFixture(nodes: 4)
+        let creation = CreateTopicsRequest.with {
+            $0.topics = [
+                .with { ($0.name, $0.numPartitions, $0.replicationFactor, $0.assignments) = ("orders", -1, -1, [.with { $0.brokerIds = [1] }]) }
+            ]
+        }
+        let created: CreateTopicsResponse = try cluster.send(creation, version: 5)
+        try #require(created.topics.map(\.errorCode) == [.none])
+        try reassign(to: [3], cluster)
+        try cluster.run(until: "the Raft group has moved to node 3") {
+            let configuration = cluster.members[3]?.cores.lazy.compactMap { $0.replication.replica(.firstPartition) }.first?.configuration
+            return configuration?.isJoint == false && configuration?.voters.map(\.node) == [NodeID(3)]
+        }
+        cluster.isolated = [3]
+        try cluster.advance(by: .seconds(3))
+        try reassign(to: nil, cluster)
+        try beginDecommission(cluster)
+        try cluster.advance(by: .seconds(10))
+        try #require(image(on: 1, cluster)?.holdings(of: NodeID(3)) == 0)
+        #expect(try unregister(cluster).errorMessage?.contains("is still a voter of 1 Raft groups") == true)
+
+        cluster.isolated = []
+        try cluster.run(until: "the partition is back on node 1") { image(on: 1, cluster)?.moves.isEmpty == true }
         #expect(try unregister(cluster).errorCode == .none)
     }
 

@@ -1,9 +1,12 @@
+import ClusterHealth
 import ClusterMetadata
 import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Node
+import Raft
+import Replication
 import Testing
 
 @Suite struct LostMajorityTests {
@@ -32,6 +35,26 @@ import Testing
         }
         let response: DescribeQuorumResponse = try cluster.send(request, version: 2)
         #expect(response.nodes.map(\.nodeId) == [2] && response.nodes.first?.listeners.map(\.host) == ["node-2"])
+    }
+
+    @Test func aRecoveredShardIsUnderReplicatedAsSoonAsItHasALeader() throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        for id in [2, 3] as [Int32] { try cluster.stop(id) }
+        for id in [2, 3] as [Int32] { try cluster.startEmpty(id) }
+        try cluster.advance(by: .seconds(3))
+        let survivor = try #require(cluster.members[1])
+        func recover(_ group: RaftGroupID) throws {
+            for core in survivor.cores { core.replication.refound(group, after: Term(100)) }
+            try cluster.run(until: "the Raft group has a leader") { survivor.cores.contains { $0.replication.isLed(group) } }
+        }
+        func underReplicatedShards() -> [Int] { cluster.members.values.map(\.node.gateway.healthFacts.shardsUnderReplicated) }
+        try recover(.metadata)
+        try cluster.advance(by: .milliseconds(10_300))
+        try #require(underReplicatedShards() == [0, 0, 0])
+
+        try recover(RaftGroupID(1))
+        #expect(underReplicatedShards() == [1, 1, 1])
+        try cluster.run(until: "the shard has its replicas again") { underReplicatedShards() == [0, 0, 0] }
     }
 
     @Test func aNodeThatIsOnlyDownIsNotLost() throws {
