@@ -1,0 +1,56 @@
+import ClusterMetadata
+import Environment
+import Storage
+
+/// Applies retention to the partitions of a core, expires their idle producers, and has their obsolete files removed.
+final class LogRetention: CoreService {
+    /// The time between two rounds over all partitions. An obsolete file waits no longer than this.
+    static let roundInterval: Duration = .seconds(10)
+    /// As in Kafka, the first check comes soon after the start. Otherwise a node that restarts often would never apply retention.
+    private static let firstRetention: Duration = .seconds(30)
+
+    private let context: CoreContext
+    private let features: PartitionFeatures
+    private let retentionInterval: Duration
+    private var nextRound: Instant
+    private var nextRetention: Instant
+
+    init(_ context: CoreContext, features: PartitionFeatures, at now: Instant) {
+        self.context = context
+        self.features = features
+        retentionInterval = context.node.configuration.limits.recordLog.retentionInterval
+        nextRound = now + Self.roundInterval
+        nextRetention = now + min(Self.firstRetention, retentionInterval)
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        let (isRound, isRetention) = (now >= nextRound, now >= nextRetention)
+        if isRound { nextRound = now + Self.roundInterval }
+        if isRetention { nextRetention = now + retentionInterval }
+        if isRound || isRetention { visitPartitions(isRound: isRound, isRetention: isRetention) }
+        return min(nextRound, nextRetention)
+    }
+
+    private func visitPartitions(isRound: Bool, isRetention: Bool) {
+        let wall = context.environment.clock.wallTime
+        // On a full disk, retention runs in every round, because writes are rejected until it frees space.
+        let isPressed = isRound && !context.replication.hasSpaceForRecords
+        let expiration = producerExpiration
+        var withFiles: [RaftGroupID] = []
+        features.usesPublishing = false
+        for partition in context.engine.all {
+            if isRetention || isPressed { partition.retain(at: wall, isPressed: isPressed) }
+            if isRound { partition.expireProducers(silentFor: expiration) }
+            features.include(partition)
+            if partition.hasFilesToRemove { withFiles.append(partition.group) }
+        }
+        if !withFiles.isEmpty { context.replication.checkpoint(withFiles, always: true) }
+    }
+
+    private var producerExpiration: Duration {
+        let milliseconds = context.gateway.metadata.brokerValue(
+            "producer.id.expiration.ms", node: context.nodeID, staticConfigs: context.node.configuration.settings
+        ).flatMap { Int64($0) }
+        return .milliseconds(milliseconds ?? 86_400_000)
+    }
+}
