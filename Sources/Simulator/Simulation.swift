@@ -218,7 +218,7 @@ extension SimulatedWorld {
         // The leader removes deleted records from the archive at once, maybe before a follower has heard that they are deleted.
         let deleted = archive == nil || mutant == .deletedArchiveChecked ? 0 : replicas.map(\.logStart).max() ?? 0
         for (node, partition) in replicas.enumerated() {
-            if partition.logStart < partition.localStart { saw(.recordsInArchiveAlone) }
+            if partition.logStart < partition.inspector.localStart { saw(.recordsInArchiveAlone) }
             try verify(partition, from: max(partition.logStart, deleted), on: node)
         }
     }
@@ -230,7 +230,7 @@ extension SimulatedWorld {
             var offset = start
             while offset < partition.highWatermark {
                 var gathered = WireBytes()
-                let piece = try gathered.gather(try partition.replicatedRecords(from: offset, bytesMax: 1 << 20))
+                let piece = try gathered.gather(try partition.inspector.replicatedRecords(from: offset, bytesMax: 1 << 20))
                 let next = try PartitionModel.end(of: piece)
                 guard next > offset else { throw .corrupt("nothing to read at \(offset)") }
                 bytes.writeImmutableBuffer(piece)

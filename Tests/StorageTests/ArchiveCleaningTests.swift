@@ -77,7 +77,7 @@ struct ArchiveCleaningTests {
         }
 
         func tidy(share: Double) {
-            let failure = Partition.remove(place, from: store, toTheEnd: true) {
+            let failure = PartitionArchiver.removeObjects(of: place, from: store, toTheEnd: true) {
                 archive.isVoid($0, logStart: 0, seenBy: epoch) && random.chance(share)
             }
             #expect(failure == nil)

@@ -30,15 +30,16 @@ import Testing
     @Test func anImageKeepsThem() {
         var image = PartitionImage()
         image.arrivals.note(1_700_000_000_000, at: 7)
-        image.producers[3] = ProducerState(epoch: 1, lastTimestamp: 5)
+        let batch = ProducerState.Batch(firstSequence: 0, lastSequence: 0, firstOffset: 0, lastOffset: 0, timestamp: 5)
+        image.producers.note(batch, producer: 3, epoch: 1)
         #expect(PartitionImage(decoding: image.encoded(at: 1)) == image)
-        image.expire(before: .max)
+        image.producers.replay(.expireProducers(before: .max))
         #expect(image.arrivals.time(below: 7) == 1_700_000_000_000)
     }
 
     /// Nodes of the first release know no such entry: to them it is an expiry of producers.
     @Test func anOlderNodeReadsAnExpiryThatConcernsNobody() throws {
-        var bytes = PartitionEntry.noteArrival(time: 1_700_000_000_000).encoded
+        var bytes = RetentionCommand.noteArrival(time: 1_700_000_000_000).frame.encoded
         let numbers = bytes.readMultipleIntegers(as: (UInt8, UInt8, Int64).self)
         let (kind, version, before) = try #require(numbers)
         #expect(kind == 2 && version == 1)

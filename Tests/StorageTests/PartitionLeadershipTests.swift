@@ -6,8 +6,8 @@ import Testing
 
 /// While leaders change, some of a producer's batches are refused and the next are not: it brings the refused ones again.
 @Suite struct PartitionLeadershipTests {
-    private static func leadership(tookOver: Instant?) -> LeaderStanding {
-        PartitionLeadership(term: Term(2), tookOver: tookOver, nextOffset: 5, logStart: 0, at: .origin).standing
+    private static func leadership(tookOver: Instant?) -> PartitionLeadership {
+        PartitionLeadership(term: Term(2), tookOver: tookOver, nextOffset: 5, at: .origin)
     }
 
     @Test func aGapMayBeClosedForAWhileAfterAChangeOfLeaders() {

@@ -54,8 +54,8 @@ import Testing
             #expect(told == expected.map { [$0.producer, $0.first] }.sorted { $0[1] < $1[1] }, "seed \(seed), \(range)")
         }
         #expect(PartitionImage(decoding: image.encoded(at: 1)) == image, "what is new is kept also where the level is not known yet")
-        image.expire(before: .max)
-        #expect(Set(image.producers.keys) == Set(all.filter { $0.end == nil }.map(\.producer)), "who has a transaction open stays")
+        image.producers.replay(.expireProducers(before: .max))
+        #expect(Set(image.producers.byID.keys) == Set(all.filter { $0.end == nil }.map(\.producer)), "who has a transaction open stays")
     }
 
     private func marker(_ commits: Bool, _ producer: Int64, _ offset: Int64) throws -> RecordBatchHeader {
@@ -74,7 +74,7 @@ import Testing
     }
 
     @Test func aMarkerIsAnEntryOfItsOwnKind() {
-        let entry = PartitionEntry.endTransaction(serial: .max, ByteBuffer(bytes: [0, 1, 2]))
+        let entry = PartitionEntry.marker(MarkerCommand(serial: .max, batch: ByteBuffer(bytes: [0, 1, 2])))
         #expect(PartitionEntry(decoding: entry.encoded) == entry)
         #expect(entry.batch == ByteBuffer(bytes: [0, 1, 2]))
     }

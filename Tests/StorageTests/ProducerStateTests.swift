@@ -48,16 +48,4 @@ import Testing
         buffer.writeInteger(UInt8(0))
         #expect(PartitionImage(decoding: buffer) == nil)
     }
-
-    @Test func entriesDecodeToWhatWasEncodedAndUnknownKindsToNothing() {
-        for entry in [
-            PartitionEntry.advanceLogStart(77), .expireProducers(before: -1), .noteArrival(time: 1_700_000_000_000),
-            .batch(ByteBuffer(bytes: [0, 1, 2])),
-        ] {
-            #expect(PartitionEntry(decoding: entry.encoded) == entry)
-        }
-        #expect(PartitionEntry(decoding: ByteBuffer(bytes: [9, 1, 0, 0, 0, 0, 0, 0, 0, 0])) == nil)
-        #expect(PartitionEntry(decoding: ByteBuffer()) == nil)
-        #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 2, 0, 0, 0, 0, 0, 0, 0, 0])) == nil)
-    }
 }

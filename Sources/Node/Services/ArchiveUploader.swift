@@ -61,11 +61,12 @@ final class ArchiveUploader: CoreService {
     }
 
     private func startUploads(of partitions: [Partition], to store: any ObjectStore, at now: Instant) {
-        var due = partitions.compactMap { partition in partition.archivingUrgency(at: now).map { (partition, $0) } }
+        var due = partitions.compactMap { partition in partition.archiver?.urgency(at: now).map { (partition, $0) } }
         due.sort { ($1.1, $0.0.group) < ($0.1, $1.0.group) }
         for (partition, _) in due.prefix(max(0, context.node.configuration.limits.archive.uploadsMax - uploadCount)) {
+            guard let archiver = partition.archiver else { continue }
             uploadCount += 1
-            partition.archive(in: store) { [weak self] in self?.finishUpload() }
+            archiver.runNextJob(in: store) { [weak self] in self?.finishUpload() }
         }
     }
 
@@ -81,7 +82,7 @@ final class ArchiveUploader: CoreService {
         guard case .allowed(let start) = removal, now >= start, let place = deleted.first else { return }
         removal = .running
         context.gateway.offCore(on: context.environment.archivingLane) { _ in
-            Partition.remove(place, from: store) { _ in true }
+            PartitionArchiver.removeObjects(of: place, from: store) { _ in true }
         } done: { [weak self] failure in
             guard let self else { return }
             if let failure {

@@ -47,20 +47,19 @@ final class LogCompactor: CoreService {
             keyBytesMax: value("log.cleaner.dedupe.buffer.size").flatMap { Int($0) } ?? 128 << 20,
             freeBytesMin: 2 * context.node.configuration.limits.journal.freeBytesReserve)
         // Only one archived log at a time, because each pass keeps a table of keys in memory.
-        if !compacted.contains(where: \.isCleaningArchive) {
-            mostUrgent { $0.archiveCleaningUrgency(at: wall) }?.beginCleaningArchive(at: wall, budget)
+        if !compacted.contains(where: { $0.archiver?.compactor.isRunning == true }) {
+            mostUrgent { $0.archiver?.compactor.urgency(at: wall) }?.archiver?.compactor.begin(at: wall, budget)
         }
-        guard let partition = mostUrgent(by: { $0.cleaningUrgency(at: wall) }) else { return }
+        guard let partition = mostUrgent(by: { $0.compactor.urgency(at: wall) }) else { return }
         state = .compacting
-        partition.clean(at: wall, budget) { [weak self, weak partition] in
+        let (compactor, group) = (partition.compactor, partition.group)
+        compactor.compact(at: wall, budget) { [weak self] in
             guard let self else { return }
             // Continue soon, unless this pass failed. The pause leaves the disk to the journal, whose syncs are slower during a pass.
             let end = context.environment.clock.now
-            state = .waiting(until: partition?.cleanings.trouble == nil ? end + min((end - now) * 2, pause) : now + pause)
-            if let partition {
-                context.node.gateway.compaction.note(partition.cleanings.trouble, of: partition.group)
-                context.replication.checkpoint([partition.group], always: true)
-            }
+            state = .waiting(until: compactor.tally.trouble == nil ? end + min((end - now) * 2, pause) : now + pause)
+            context.node.gateway.compaction.note(compactor.tally.trouble, of: group)
+            context.replication.checkpoint([group], always: true)
             context.wake()
         }
     }
@@ -69,7 +68,7 @@ final class LogCompactor: CoreService {
     private func reportProgress(_ partitions: [Partition]) {
         var progress: [NodeID: [(group: RaftGroupID, end: Int64)]] = [:]
         for partition in partitions {
-            guard let end = partition.cleanedNews, let leader = partition.leader else { continue }
+            guard let end = partition.compactionAgreement.offsetToReport, let leader = partition.leader else { continue }
             progress[leader, default: []].append((partition.group, end))
         }
         for (leader, groups) in progress.sorted(by: { $0.key < $1.key }) {
@@ -113,7 +112,7 @@ extension Node {
         do throws(EntryCodingError) {
             let (voter, groups) = try CleaningCoding.decode(bytes)
             for (group, end) in groups {
-                inboxes[gateway.owner(of: group)].post { $0.engine.partition(group)?.noteCleaned(upTo: end, by: voter) }
+                inboxes[gateway.owner(of: group)].post { $0.engine.partition(group)?.compactionAgreement.noteCleaned(upTo: end, by: voter) }
             }
         } catch {
             environment.log(.warning, "cannot decode the compaction progress report from node \(peer): \(error)")

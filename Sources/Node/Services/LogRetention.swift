@@ -39,8 +39,8 @@ final class LogRetention: CoreService {
         var withFiles: [RaftGroupID] = []
         features.usesPublishing = false
         for partition in context.engine.all {
-            if isRetention || isPressed { partition.retain(at: wall, isPressed: isPressed) }
-            if isRound { partition.expireProducers(silentFor: expiration) }
+            if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed) }
+            if isRound { partition.producers.expire(silentFor: expiration) }
             features.include(partition)
             if partition.hasFilesToRemove { withFiles.append(partition.group) }
         }

@@ -40,7 +40,7 @@ final class SegmentEraser: CoreService {
         var (stillErased, stillWaiting, stillFailing) = ([RaftGroupID: DeletedPrefix](), [RaftGroupID: Instant](), [RaftGroupID: Instant]())
         for partition in partitions {
             let group = partition.group
-            if let prefix = partition.deletedPrefix {
+            if let prefix = partition.retention.deletedPrefix {
                 if erased[group] == prefix { stillErased[group] = prefix } else { stillWaiting[group] = waiting[group] ?? since }
             }
             if partition.hasFilesToRemove, partition.replica.hasFailedCheckpoint { stillFailing[group] = failing[group] ?? since }
@@ -63,7 +63,7 @@ final class SegmentEraser: CoreService {
             tried.insert(group)
             let freeBytesMin = 2 * node.configuration.limits.journal.freeBytesReserve
             isRewriting =
-                engine.partition(group)?.eraseDeletedPrefix(freeBytesMin: freeBytesMin) { [weak self] in self?.finish(group, $0) } ?? false
+                engine.partition(group)?.retention.eraseDeletedPrefix(freeBytesMin: freeBytesMin) { [weak self] in self?.finish(group, $0) } ?? false
             if isRewriting { return }
         }
     }

@@ -43,7 +43,7 @@ final class TopicPublisher: CoreService {
         partitions = context.engine.published
         for partition in partitions {
             guard let stream = streams[partition.group] else { continue }
-            partition.notePublished(to: stream.log.stored)
+            partition.publishing.notePublished(to: stream.log.stored)
             // The target topic has another name, or the topic has more partitions.
             if partition.target != stream.target { closeStream(partition.group) }
         }
@@ -57,7 +57,7 @@ final class TopicPublisher: CoreService {
 
     private func publish(_ partition: Partition, at now: Instant) {
         let group = partition.group
-        guard partition.isPublishing else {
+        guard partition.publishing.isActive else {
             ledSince[group] = nil
             return closeStream(group)
         }
@@ -90,7 +90,7 @@ final class TopicPublisher: CoreService {
         let inbox = context.node.inboxes[context.index]
         let stream = publisher.open(published) { event in inbox.post { $0.publisher.handle(event, of: group, number) } }
         streams[group] = PublishedStream(
-            number: number, target: published, stream: stream, log: PublishedLog(from: partition.publishedTo))
+            number: number, target: published, stream: stream, log: PublishedLog(from: partition.publishing.publishedTo))
     }
 
     private func decodeAndSend(_ read: Result<ReadOutcome, StorageError>, from offset: Int64, of group: RaftGroupID, _ number: Int) {
@@ -132,7 +132,7 @@ final class TopicPublisher: CoreService {
 
     /// Closes a stream after a failure. The records that the target has not stored are sent again later.
     private func failStream(_ group: RaftGroupID, _ reason: String) {
-        if let log = streams[group]?.log { context.engine.partition(group)?.notePublished(to: log.stored) }
+        if let log = streams[group]?.log { context.engine.partition(group)?.publishing.notePublished(to: log.stored) }
         closeStream(group)
         pause(group, reason)
     }
@@ -144,7 +144,7 @@ final class TopicPublisher: CoreService {
         let place = partition.settings.place
         context.environment.log(
             .warning,
-            "publishing \(place.topic)-\(place.partition) failed and will be retried from offset \(partition.publishedTo); some records may be delivered twice: \(reason)"
+            "publishing \(place.topic)-\(place.partition) failed and will be retried from offset \(partition.publishing.publishedTo); some records may be delivered twice: \(reason)"
         )
     }
 }

@@ -83,7 +83,7 @@ final class CommittedLog {
         guard shadow.replay([entry], at: .origin) == 1 else {
             throw SimulationFailure(.safety, "group \(group): entry \(entry.index) does not replay")
         }
-        digests.append(FNV.hash(shadow.replicatedState))
+        digests.append(FNV.hash(shadow.inspector.replicatedState))
     }
 
     private func replayMetadata(_ entry: LogEntry) throws(SimulationFailure) {

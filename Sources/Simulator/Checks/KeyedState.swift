@@ -51,7 +51,7 @@ final class KeyedState {
         guard let alive = node.alive, let core = alive.cores.firstIndex(where: { $0.engine.partition(group) != nil }),
             let partition = alive.cores[core].engine.partition(group)
         else { return nil }
-        let cleanings = partition.cleanings
+        let cleanings = partition.compactor.tally
         var (position, records) = (partition.logStart, [Record]())
         while true {
             var request = ReadRequest(offset: position, bytesMax: 1 << 20, atLeastOneBatch: true)
@@ -61,7 +61,7 @@ final class KeyedState {
             alive.environment.cores.wake(core: core)
             let end = world.queue.now + 5_000_000_000
             while result == nil, world.queue.now < end { try world.run(until: world.queue.now + 1_000_000) }
-            guard case .success(let outcome) = result, partition.cleanings == cleanings else { return nil }
+            guard case .success(let outcome) = result, partition.compactor.tally == cleanings else { return nil }
             let before = position
             records += try CommittedReader.committed(in: outcome, of: group, from: &position)
             if position == before { return records }

@@ -11,7 +11,7 @@ extension SimulatedWorld {
             try run(until: queue.now + 1_000_000_000)
         }
         for node in nodes {
-            for partition in (node.alive?.cores ?? []).flatMap(\.engine.published) where partition.isPublishing {
+            for partition in (node.alive?.cores ?? []).flatMap(\.engine.published) where partition.publishing.isActive {
                 guard var place = partition.settings.published else { continue }
                 place.partition = partition.settings.place.partition
                 var next = partition.logStart
@@ -29,7 +29,7 @@ extension SimulatedWorld {
 
     private var unpublishedGroup: RaftGroupID? {
         for group in topics[0].partitions.map(\.group) {
-            let leader = nodes.lazy.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.engine.partition(group) }.first(where: \.isPublishing)
+            let leader = nodes.lazy.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.engine.partition(group) }.first(where: \.publishing.isActive)
             guard let leader, leader.publishedTo == leader.highWatermark else { return group }
         }
         return nil

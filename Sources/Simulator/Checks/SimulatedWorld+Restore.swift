@@ -13,7 +13,7 @@ extension SimulatedWorld {
         let archived = groups + compacted.partitions.map(\.group)
         try awaitReplicas(of: archived, "is not archived to its end") { $0.archiveReport?.waitingBytes == 0 }
         for case let producer as KeyedProducer in clients { try producer.verify(self) }
-        if replicas(of: compacted.partitions[0].group).contains(where: { $0.archiveCleanedUpTo > 0 }) { saw(.archiveCompacted) }
+        if replicas(of: compacted.partitions[0].group).contains(where: { $0.inspector.archiveCleanedUpTo > 0 }) { saw(.archiveCompacted) }
         trace.note("\(queue.now) a new cluster begins with the archive")
         let next = SimulatedWorld(seed: seed, mutant: nodes[0].configuration.mutant, trace: trace, after: self) {
             $0 = profile
@@ -21,7 +21,7 @@ extension SimulatedWorld {
         }
         defer { next.end() }
         try next.endureFaults()
-        try next.awaitReplicas(of: archived, "is not restored") { !$0.isToBeRestored }
+        try next.awaitReplicas(of: archived, "is not restored") { !$0.inspector.isToBeRestored }
         for group in groups {
             // Of a partition whose records are all deleted the archive has nothing, not even where it ended.
             guard let former = replicas(of: group).max(by: { $0.logStart < $1.logStart }), former.logStart < former.highWatermark else {

@@ -86,7 +86,7 @@ struct BitRot {
         for core in world.nodes[victim].alive?.cores ?? [] {
             if core.selfRepairCounts.repairedSegments > 0 { world.saw(.segmentRepaired) }
             for partition in core.engine.all {
-                do throws(RecordLogError) { try partition.verifySegments() } catch {
+                do throws(RecordLogError) { try partition.inspector.verifySegments() } catch {
                     throw SimulationFailure(.safety, "node \(victim) reports no damage, but \(error)")
                 }
             }

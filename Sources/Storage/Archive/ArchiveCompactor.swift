@@ -2,37 +2,36 @@ public import Environment
 import RecordLog
 import Replication
 
-// The leader compacts the archive as if that were one more replica: by the same rules, and apart from the disks. Any record that a copy has lost has a newer
-// one behind it, and tombstones wait for all copies, so a reader may begin in one copy and go on in another.
-
-/// What the leader of a partition is doing to compact its archive.
-struct ArchiveCompaction {
-    var cleaning: ArchiveCleaning?
-    var backoff = StoreBackoff()
-    /// Transactions with records below it have their markers in the archive. A restore aborts others, so their records may not replace any.
-    var stableOffset: Int64 = 0
+/// Compacts a partition's archive on its leader, as if the archive were one more replica.
+///
+/// Every record that a copy has lost has a newer record after it, and tombstones stay until all copies are compacted. A consumer can therefore begin
+/// in one copy and continue in another.
+public final class ArchiveCompactor {
+    private let partition: PartitionState
+    private var cleaning: ArchiveCleaning?
+    private(set) var backoff = StoreBackoff()
+    /// Transactions with records below this offset have their markers in the archive. A restore aborts the others, so their records may not replace any.
+    private var stableOffset: Int64 = 0
     /// The next ``stableOffset``, and how far the archive must reach for it.
-    var pending: (stableOffset: Int64, end: Int64) = (0, 0)
-}
+    private var pending: (stableOffset: Int64, end: Int64) = (0, 0)
 
-extension Partition {
-    var mayCompactArchive: Bool { replica.featureLevel >= PartitionImage.compactedArchiveLevel }
+    init(_ partition: PartitionState) { self.partition = partition }
 
-    public var isCleaningArchive: Bool { archiving.compaction.cleaning != nil }
+    public var isRunning: Bool { cleaning != nil }
 
-    /// How urgent it is to compact the archive; nil if it is not due.
-    public func archiveCleaningUrgency(at now: WallTime) -> Double? {
-        guard let compaction = settings.compaction, settings.archive != nil, environment.archive != nil, leadership != nil,
-            mayCompactArchive,
-            environment.clock.now >= archiving.compaction.backoff.pausedUntil
+    /// How urgent it is to compact the archive; nil if that is not due.
+    public func urgency(at now: WallTime) -> Double? {
+        guard let compaction = partition.settings.compaction, partition.settings.archive != nil, partition.environment.archive != nil,
+            partition.isLeading, partition.replica.featureLevel >= PartitionImage.compactedArchiveLevel,
+            partition.environment.clock.now >= backoff.pausedUntil
         else { return nil }
-        if archiveEnd >= archiving.compaction.pending.end {
-            archiving.compaction.stableOffset = archiving.compaction.pending.stableOffset
-            archiving.compaction.pending = (lastStableOffset, highWatermark)
+        if partition.archiveEnd >= pending.end {
+            stableOffset = pending.stableOffset
+            pending = (partition.lastStableOffset, partition.highWatermark)
         }
         var dirt = PartitionLog.Dirt()
-        for segment in cleanable(compaction, at: now) {
-            if segment.endOffset <= image.archive.cleanedUpTo {
+        for segment in cleanableSegments(compaction, at: now) {
+            if segment.endOffset <= partition.image.archive.cleanedUpTo {
                 dirt.cleanBytes += segment.size
             } else {
                 dirt.dirtyBytes += segment.size
@@ -42,73 +41,79 @@ extension Partition {
         return compaction.urgency(dirt, at: now)
     }
 
-    private func cleanable(_ compaction: CompactionSettings, at now: WallTime) -> ArraySlice<ArchivedSegment> {
-        let youngest = compaction.youngest(at: now)
-        return image.archive.segments.prefix { segment in
-            let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : image.arrivals.time(below: segment.endOffset) ?? -1
-            return segment.endOffset <= image.archive.cleanedUpTo
-                || newest < youngest && segment.endOffset <= archiving.compaction.stableOffset
+    private func cleanableSegments(_ compaction: CompactionSettings, at now: WallTime) -> ArraySlice<ArchivedSegment> {
+        let (youngest, archive, arrivals) = (compaction.youngest(at: now), partition.image.archive, partition.image.arrivals)
+        return archive.segments.prefix { segment in
+            let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : arrivals.time(below: segment.endOffset) ?? -1
+            return segment.endOffset <= archive.cleanedUpTo || newest < youngest && segment.endOffset <= stableOffset
         }
     }
 
-    /// Its steps are taken by ``archive(in:done:)``, whenever no new records are to be sent.
-    public func beginCleaningArchive(at now: WallTime, _ means: CompactionBudget) {
-        guard let compaction = settings.compaction, let epoch = leadership?.epoch else { return }
-        var rules = cleaningRules(compaction, aborted: image.transactions.aborted, at: now, means)
-        rules.segmentBytes = Int64(limits.archive.objectBytesMax)
-        archiving.compaction.cleaning = ArchiveCleaning(
-            cleanable(compaction, at: now), of: settings.place, cleanedUpTo: image.archive.cleanedUpTo, rules, epoch: epoch, mutant: mutant)
+    /// Begins a compaction. ``PartitionArchiver`` runs its steps whenever no upload is due.
+    public func begin(at now: WallTime, _ budget: CompactionBudget) {
+        guard let compaction = partition.settings.compaction, let epoch = partition.leadership?.epoch else { return }
+        var rules = CleaningRules(for: partition, compaction, aborted: partition.image.transactions.aborted, at: now, budget)
+        rules.segmentBytes = Int64(partition.limits.archive.objectBytesMax)
+        cleaning = ArchiveCleaning(
+            cleanableSegments(compaction, at: now), of: partition.settings.place, cleanedUpTo: partition.image.archive.cleanedUpTo, rules,
+            epoch: epoch, mutant: partition.mutant)
     }
 
-    func step(_ cleaning: ArchiveCleaning, in store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
-        let (topic, logStart, generation) = (settings.archive?.topic ?? ArchivedTopic(), logStart, archiving.nextGeneration())
-        replica.offCore(on: environment.archivingLane) {
+    /// Abandons a running compaction, and forgets all progress.
+    func cancel() {
+        if isRunning { end() }
+        (backoff, stableOffset, pending) = (StoreBackoff(), 0, (0, 0))
+    }
+
+    /// Runs the next step of the compaction on a worker thread, and logs its result.
+    func runStep(in store: any ObjectStore, epoch: Int32, generation: UInt32, done: @escaping () -> Void) {
+        guard let cleaning else { return done() }
+        let (topic, logStart) = (partition.settings.archive?.topic ?? ArchivedTopic(), partition.logStart)
+        partition.replica.offCore(on: partition.environment.archivingLane) {
             Result { try cleaning.step(in: store, topic, logStart: logStart, generation: generation) }.mapError(
                 StorageError.init(ofArchive:))
         } done: { [self] step in
-            guard leadership?.epoch == epoch, !isRemoved else { return done() }
-            let finish = { [self] in
-                archiving.isBusy = false
-                done()
-            }
-            guard archiving.compaction.cleaning === cleaning else { return finish() }
+            guard partition.leadership?.epoch == epoch, self.cleaning === cleaning else { return done() }
             switch step {
-            case .success(let step): take(step, finish)
+            case .success(let step): proposeResult(of: step, done)
             case .failure(let error):
-                noteCleaningArchive(error)
-                finish()
+                noteFailure(error)
+                done()
             }
         }
     }
 
-    private func take(_ step: ArchiveCleaning.Step, _ done: @escaping () -> Void) {
-        archiving.compaction.backoff.succeeded()
+    private func proposeResult(of step: ArchiveCleaning.Step, _ done: @escaping () -> Void) {
+        backoff.succeeded()
         switch step {
         case .goesOn: done()
         case .replaces(let segment):
-            proposeQuietly(.replaceArchived(segment)) { [self] in
-                // It was not logged: the old objects are still in force, so this cleaning must not be said to have ended.
-                if !image.archive.has(segment), segment.endOffset > logStart { endCleaningArchive() }
+            partition.proposeQuietly(ArchiveCommand.replaceArchived(segment)) { [self] in
+                // If the entry was not logged, the old objects still count, and this compaction must not be logged as complete.
+                if !partition.image.archive.has(segment), segment.endOffset > partition.logStart { end() }
                 done()
             }
         case .ended(let offset):
-            endCleaningArchive()
-            proposeQuietly(.noteArchiveCleaned(upTo: offset)) { [self] in
-                proposeCleaned()
+            end()
+            partition.proposeQuietly(ArchiveCommand.noteArchiveCleaned(upTo: offset)) { [self] in
+                CompactionAgreement(partition: partition).proposeCleanedOffset()
                 done()
             }
         }
     }
 
-    private func noteCleaningArchive(_ error: StorageError) {
-        let why = "cannot compact the archived segments: \(error.cause)"
-        if archiving.compaction.backoff.trouble != why { environment.log(.warning, "Raft group \(group): \(why)") }
-        archiving.compaction.backoff.failed(why, at: environment.clock.now)
-        if case .archiveUnavailable = error, !archiving.compaction.backoff.isAtLongest { return }
-        // Other partitions wait for their turn, and the next attempt reads everything again.
-        archiving.compaction.backoff.pausedUntil = environment.clock.now + limits.archive.delayMax
-        endCleaningArchive()
+    private func noteFailure(_ error: StorageError) {
+        let (why, environment) = ("cannot compact the archived segments: \(error.cause)", partition.environment)
+        if backoff.trouble != why { environment.log(.warning, "Raft group \(partition.group): \(why)") }
+        backoff.failed(why, at: environment.clock.now)
+        if case .archiveUnavailable = error, !backoff.isAtLongest { return }
+        // Give up for a while: other partitions wait for their turn, and the next attempt reads everything again.
+        backoff.pausedUntil = environment.clock.now + partition.limits.archive.delayMax
+        end()
     }
 
-    func endCleaningArchive() { (archiving.compaction.cleaning, archiving.mustTidy) = (nil, leadership != nil) }
+    private func end() {
+        cleaning = nil
+        partition.leadership?.mustTidyArchive = true
+    }
 }

@@ -41,7 +41,7 @@ public final class ColdSegments {
     }
 
     /// - Parameter done: called on this core.
-    func find(_ segment: ArchivedSegment, of partition: Partition, done: @escaping (Result<ColdSegment, StorageError>) -> Void) {
+    func find(_ segment: ArchivedSegment, of partition: PartitionState, done: @escaping (Result<ColdSegment, StorageError>) -> Void) {
         let key = Key(group: partition.group, segment: segment)
         if let copy = copies[key] {
             uses += 1
@@ -51,18 +51,18 @@ public final class ColdSegments {
         if sendFor(segment, of: partition) {
             awaited[key]?.append(done)
         } else {
-            done(.failure(failures[key]?.error ?? .archiveUnavailable(Partition.withoutArchive)))
+            done(.failure(failures[key]?.error ?? .archiveUnavailable(PartitionArchiver.withoutArchive)))
         }
     }
 
-    func isAwaited(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
+    func isAwaited(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
         awaited[Key(group: partition.group, segment: segment)] != nil
     }
 
     /// Has one fetched that is not here. Those who wait for its records are woken when that has ended.
     /// - Returns: whether it is on its way; if not, ``find(_:of:done:)`` answers at once.
     @discardableResult
-    func sendFor(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
+    func sendFor(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
         let (key, clock) = (Key(group: partition.group, segment: segment), partition.environment.clock)
         if awaited[key] != nil { return true }
         guard copies[key] == nil, clock.now >= failures[key]?.until ?? .origin, let store = partition.environment.archive else {
@@ -96,7 +96,7 @@ public final class ColdSegments {
     }
 
     /// Fetches one that will probably be read next.
-    func prepare(_ segment: ArchivedSegment, of partition: Partition) {
+    func prepare(_ segment: ArchivedSegment, of partition: PartitionState) {
         guard byteCount + segment.size <= bytesMax || copies.count > 1 else { return }
         sendFor(segment, of: partition)
     }

@@ -88,8 +88,9 @@ public struct PartitionArchive: Hashable, Sendable {
 extension PartitionArchive {
     private static let segmentBytes = 36
 
-    /// - Parameter compacted: in the form that came with ``PartitionImage/compactedArchiveLevel``.
-    func encode(into buffer: inout ByteBuffer, compacted: Bool) {
+    func encode(into buffer: inout ByteBuffer, at level: Int16) {
+        guard level >= PartitionImage.archiveLevel else { return }
+        let compacted = level >= PartitionImage.compactedArchiveLevel
         if compacted { buffer.writeInteger(cleanedUpTo) }
         buffer.writeInteger(UInt8(isRestored ? 1 : 0))
         buffer.writeInteger(startOffset)
@@ -97,7 +98,9 @@ extension PartitionArchive {
         for segment in segments { segment.encode(into: &buffer, compacted: compacted) }
     }
 
-    init?(reading buffer: inout ByteBuffer, compacted: Bool) {
+    init?(reading buffer: inout ByteBuffer, at level: Int16) {
+        guard level >= PartitionImage.archiveLevel else { return }
+        let compacted = level >= PartitionImage.compactedArchiveLevel
         guard let cleaned = compacted ? buffer.readInteger(as: Int64.self) : 0, let flag = buffer.readInteger(as: UInt8.self),
             let start = buffer.readInteger(as: Int64.self),
             let count = buffer.readInteger(as: UInt32.self),
@@ -122,13 +125,6 @@ extension ArchivedSegment {
     func encode(into buffer: inout ByteBuffer, compacted: Bool) {
         buffer.writeMultipleIntegers(baseOffset, endOffset, size, maxTimestamp, epoch)
         if compacted { buffer.writeInteger(generation) }
-    }
-
-    /// For an entry of the log, which has the generation by itself.
-    var encoded: ByteBuffer {
-        var buffer = ByteBuffer()
-        encode(into: &buffer, compacted: false)
-        return buffer
     }
 
     init?(reading buffer: inout ByteBuffer, compacted: Bool) {

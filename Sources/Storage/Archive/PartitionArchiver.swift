@@ -5,8 +5,6 @@ import Raft
 public import RecordLog
 import Replication
 
-// The partition's leader sends what is committed to the archive, piece by piece, and logs what it has sent. Only below that may replicas drop their own copies.
-
 /// What a topic asks of the archive.
 public struct ArchiveSettings: Hashable, Sendable {
     /// Whether new records go there; what is there is read in any case (`remote.log.copy.disable`).
@@ -41,25 +39,6 @@ public struct ArchiveReport: Hashable, Sendable {
     public var trouble: String?
 }
 
-/// What the leader of a partition is doing for its archive.
-struct Archiving {
-    /// Something is on its way.
-    var isBusy = false
-    /// Since when records wait; nil: none do.
-    var waitsSince: Instant?
-    var backoff = StoreBackoff()
-    /// The archive may hold what nobody needs.
-    var mustTidy = false
-    var compaction = ArchiveCompaction()
-    private var generation: UInt32 = 0
-
-    /// See ``ArchivedSegment/generation``.
-    mutating func nextGeneration() -> UInt32 {
-        generation += 1
-        return generation
-    }
-}
-
 /// When a store that has failed is asked again.
 struct StoreBackoff {
     var pausedUntil = Instant.origin
@@ -81,61 +60,102 @@ struct StoreBackoff {
     mutating func succeeded() { (trouble, pause) = (nil, Self.pauseMin) }
 }
 
-extension Partition {
-    /// Where the next records for the archive begin.
-    var archiveEnd: Int64 { image.archive.endOffset ?? logStart }
-
-    /// Whether it has something in the archive, or will have.
-    public var hasArchive: Bool { settings.archive != nil || !image.archive.segments.isEmpty || archiving.mustTidy }
-
-    public var archiveReport: ArchiveReport? {
-        guard hasArchive else { return nil }
-        return ArchiveReport(
-            bytes: image.archive.byteCount, objects: image.archive.segments.count,
-            waitingBytes: settings.archive?.takesRecords ?? false ? log.byteCount(from: archiveEnd) : 0,
-            trouble: environment.archive == nil ? Self.withoutArchive : archiving.backoff.trouble ?? archiving.compaction.backoff.trouble)
-    }
+/// Runs a leader's jobs on the object store, one at a time: restoring, uploading committed records, compacting, and removing unneeded objects.
+///
+/// Its state is valid for one leadership. ``Partition`` replaces the archiver when the role changes, so a late callback changes only the old one.
+public final class PartitionArchiver {
+    private let partition: PartitionState
+    private let aborts: AbortIndexer
+    public let compactor: ArchiveCompactor
+    /// A job is running.
+    private var isBusy = false
+    /// Since when records have been waiting for an upload; nil if none are.
+    private var waitsSince: Instant?
+    private var backoff = StoreBackoff()
+    private var generation: UInt32 = 0
 
     static let withoutArchive = "this node has no archive (tiered storage) configured: use the same archive settings as on the other nodes"
 
-    /// How urgent it is to send something; nil if there is nothing to do now.
-    public func archivingUrgency(at now: Instant) -> Int64? {
-        guard leadership != nil, !isRemoved, !archiving.isBusy, now >= archiving.backoff.pausedUntil,
-            replica.featureLevel >= PartitionImage.archiveLevel
-        else { return nil }
-        if isToBeRestored { return .max }
-        if archiving.mustTidy { return 0 }
-        return bytesDue(at: now) ?? (isCleaningArchive && now >= archiving.compaction.backoff.pausedUntil ? 0 : nil)
+    init(_ partition: PartitionState, aborts: AbortIndexer) {
+        (self.partition, self.aborts) = (partition, aborts)
+        compactor = ArchiveCompactor(partition)
     }
 
-    /// How many bytes wait, if it is time to send some.
+    private var takesRecords: Bool { partition.settings.archive?.takesRecords ?? false }
+
+    var report: ArchiveReport {
+        ArchiveReport(
+            bytes: partition.image.archive.byteCount, objects: partition.image.archive.segments.count,
+            waitingBytes: takesRecords ? partition.log.byteCount(from: partition.archiveEnd) : 0,
+            trouble: partition.environment.archive == nil ? Self.withoutArchive : backoff.trouble ?? compactor.backoff.trouble)
+    }
+
+    // MARK: - Scheduling
+
+    /// How urgent the next job is; nil if none is due.
+    public func urgency(at now: Instant) -> Int64? {
+        guard let leadership = partition.leadership, !isBusy, now >= backoff.pausedUntil,
+            partition.replica.featureLevel >= PartitionImage.archiveLevel
+        else { return nil }
+        if partition.isToBeRestored { return .max }
+        if leadership.mustTidyArchive { return 0 }
+        return bytesDue(at: now) ?? (compactor.isRunning && now >= compactor.backoff.pausedUntil ? 0 : nil)
+    }
+
+    /// The number of bytes that wait for an upload; nil if no upload is due.
     private func bytesDue(at now: Instant) -> Int64? {
-        guard settings.archive?.takesRecords ?? false, log.endOffset > archiveEnd else {
-            // Nothing waits, so whatever failed is of no concern any more.
-            archiving.backoff.succeeded()
-            archiving.waitsSince = nil
+        guard takesRecords, partition.log.endOffset > partition.archiveEnd else {
+            // No records wait, so an earlier failure no longer matters.
+            backoff.succeeded()
+            waitsSince = nil
             return nil
         }
-        let since = archiving.waitsSince ?? now
-        archiving.waitsSince = since
-        let bytes = log.byteCount(from: archiveEnd)
-        return bytes >= Int64(limits.archive.objectBytesMax) || now - since >= limits.archive.delayMax ? bytes : nil
+        let since = waitsSince ?? now
+        waitsSince = since
+        let (bytes, limits) = (partition.log.byteCount(from: partition.archiveEnd), partition.limits.archive)
+        return bytes >= Int64(limits.objectBytesMax) || now - since >= limits.delayMax ? bytes : nil
     }
 
-    /// Sends the next piece, goes on compacting, or removes what is of no use there.
-    /// - Parameter done: called on this core when that has ended, however it did.
-    public func archive(in store: any ObjectStore, done: @escaping () -> Void) {
-        guard let epoch = leadership?.epoch else { return done() }
-        archiving.isBusy = true
-        if isToBeRestored { return restore(from: store, epoch, done) }
-        if archiving.mustTidy { return tidy(store, epoch, done) }
-        if let cleaning = archiving.compaction.cleaning, bytesDue(at: environment.clock.now) == nil {
-            return step(cleaning, in: store, epoch, done)
+    /// Runs the most urgent job.
+    /// - Parameter done: called on this core when the job has succeeded or failed.
+    public func runNextJob(in store: any ObjectStore, done: @escaping () -> Void) {
+        guard let leadership = partition.leadership else { return done() }
+        isBusy = true
+        let finish = { [self] in
+            isBusy = false
+            done()
         }
-        let (place, topic, mutant) = (settings.place, settings.archive?.topic ?? ArchivedTopic(), mutant)
-        let copy = log.copy(from: archiveEnd, bytesMax: limits.archive.objectBytesMax)
-        let (generation, isCompacted) = (mayCompactArchive ? archiving.nextGeneration() : nil, settings.compaction != nil)
-        replica.offCore(on: environment.archivingLane) { () -> (Result<ArchivedSegment, StorageError>, LogCopy) in
+        if partition.isToBeRestored {
+            restore(from: store, leadership.epoch, finish)
+        } else if leadership.mustTidyArchive {
+            tidy(store, leadership.epoch, finish)
+        } else if compactor.isRunning, bytesDue(at: partition.environment.clock.now) == nil {
+            compactor.runStep(in: store, epoch: leadership.epoch, generation: nextGeneration(), done: finish)
+        } else {
+            upload(to: store, leadership.epoch, finish)
+        }
+    }
+
+    /// See ``ArchivedSegment/generation``.
+    private func nextGeneration() -> UInt32 {
+        generation += 1
+        return generation
+    }
+
+    private func noteFailure(_ error: StorageError) {
+        let why = error.cause
+        if backoff.trouble != why { partition.environment.log(.warning, "Raft group \(partition.group) cannot be archived: \(why)") }
+        backoff.failed(why, at: partition.environment.clock.now)
+    }
+
+    // MARK: - Uploading
+
+    private func upload(to store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
+        let (settings, mutant) = (partition.settings, partition.mutant)
+        let (place, topic, isCompacted) = (settings.place, settings.archive?.topic ?? ArchivedTopic(), settings.compaction != nil)
+        let copy = partition.log.copy(from: partition.archiveEnd, bytesMax: partition.limits.archive.objectBytesMax)
+        let generation = partition.replica.featureLevel >= PartitionImage.compactedArchiveLevel ? nextGeneration() : nil
+        partition.replica.offCore(on: partition.environment.archivingLane) { () -> (Result<ArchivedSegment, StorageError>, LogCopy) in
             var copy = copy
             do throws(StorageError) {
                 let object = try Self.object(of: &copy, place, topic, epoch, generation, isCompacted: isCompacted)
@@ -145,86 +165,37 @@ extension Partition {
                 return (.failure(error), copy)
             }
         } done: { [self] sent, copy in
-            if case .failure = sent, !isRemoved { log.adopt(copy) }
-            // Whoever leads now has sent the same, or will.
-            guard leadership?.epoch == epoch, !isRemoved else { return done() }
-            archiving.isBusy = false
+            if case .failure = sent, !partition.isRemoved { partition.log.adopt(copy) }
+            // A newer leader uploads the same records.
+            guard let leadership = partition.leadership, leadership.epoch == epoch else { return done() }
             switch sent {
             case .success(let segment):
                 // An attempt that seemed to fail may have left an object.
-                if archiving.backoff.trouble != nil { archiving.mustTidy = true }
-                archiving.backoff.succeeded()
-                archiving.waitsSince = nil
-                noteArchived(segment, from: copy, epoch, done)
+                if backoff.trouble != nil { leadership.mustTidyArchive = true }
+                backoff.succeeded()
+                waitsSince = nil
+                proposeUploaded(segment, from: copy, epoch, done)
             case .failure(let error):
-                noteArchiving(error)
+                noteFailure(error)
                 done()
             }
         }
     }
 
-    /// Logs an uploaded object.
-    private func noteArchived(_ segment: ArchivedSegment, from copy: LogCopy, _ epoch: Int32, _ done: @escaping () -> Void) {
-        archiving.isBusy = true
-        let finish = { [self] in
-            archiving.isBusy = false
-            done()
-        }
-        abortIndexes.collect(crossingEndOf: segment) { [self] aborted in
-            guard leadership?.epoch == epoch, !isRemoved else { return done() }
+    private func proposeUploaded(_ segment: ArchivedSegment, from copy: LogCopy, _ epoch: Int32, _ done: @escaping () -> Void) {
+        aborts.collect(crossingEndOf: segment) { [self] aborted in
+            guard let leadership = partition.leadership, leadership.epoch == epoch else { return done() }
             switch aborted {
-            case .success where image.transactions.indexedBelow > segment.baseOffset && log.hasRewritten(copy):
+            case .success where partition.image.transactions.indexedBelow > segment.baseOffset && partition.log.hasRewritten(copy):
                 // After a compaction, the indexes no longer list aborted records that the object still has. It is uploaded again.
-                archiving.mustTidy = true
-                finish()
-            case .success(let aborted): proposeQuietly(.noteArchived(segment, aborted: aborted), done: finish)
+                leadership.mustTidyArchive = true
+                done()
+            case .success(let aborted): partition.proposeQuietly(ArchiveCommand.noteArchived(segment, aborted: aborted), done: done)
             case .failure(let error):
-                noteArchiving(StorageError(error))
-                finish()
-            }
-        }
-    }
-
-    /// Has the partition begin with what the archive has of it.
-    private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
-        let (place, now, mutant, level) = (settings.place, environment.clock.wallTime.milliseconds, mutant, replica.featureLevel)
-        let abortedMax = level >= PartitionImage.abortIndexLevel ? limits.recordLog.abortedPerSegment : .max
-        replica.offCore(on: environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
-            do throws(StorageError) {
-                let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, abortedMax: abortedMax, mutant: mutant)
-                let needed = restored.snapshot.image.featureLevel
-                guard needed <= level else {
-                    throw .archiveUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)")
-                }
-                return .success(restored.encoded)
-            } catch {
-                return .failure(error)
-            }
-        } done: { [self] restored in
-            guard leadership?.epoch == epoch, !isRemoved else { return done() }
-            switch restored {
-            case .success(let partition):
-                archiving.backoff.succeeded()
-                proposeQuietly(.restore(partition)) { [self] in
-                    // Nothing was taken before, so nothing is on its way.
-                    leadership?.nextOffset = log.endOffset
-                    leadership?.logStart = logStart
-                    leadership?.seenByRetention = log.endOffset
-                    archiving.isBusy = false
-                    done()
-                }
-            case .failure(let error):
-                archiving.isBusy = false
-                noteArchiving(error)
+                noteFailure(StorageError(error))
                 done()
             }
         }
-    }
-
-    private func noteArchiving(_ error: StorageError) {
-        let why = error.cause
-        if archiving.backoff.trouble != why { environment.log(.warning, "Raft group \(group) cannot be archived: \(why)") }
-        archiving.backoff.failed(why, at: environment.clock.now)
     }
 
     /// Blocks.
@@ -233,7 +204,7 @@ extension Partition {
     ) throws(StorageError) -> ArchiveObject {
         do {
             let batches = try copy.read()
-            // A topic that is compacted no more still has its holes.
+            // A topic that is no longer compacted still has its offset gaps.
             let hasHoles = try isCompacted || RecordBatchHeader(parsing: batches).baseOffset > copy.offset
             return try ArchiveObject(
                 consume batches, of: place, topic, epoch: epoch, compacted: hasHoles ? generation.map { (copy.offset, $0) } : nil)
@@ -249,40 +220,75 @@ extension Partition {
         do throws(ObjectStoreError) {
             try store.create(object.label.place.name(of: object.segment), object.content)
         } catch {
-            // This leader has sent it before, and the answer was lost.
+            // The object exists if this leader uploaded it before and the response was lost.
             guard error == .exists || mutant == .unsentCountsAsArchived else { throw .archiveUnavailable("\(error)") }
         }
     }
 
-    // MARK: - What is of no use any more
+    // MARK: - Restoring
 
-    /// Removes objects: what was deleted or replaced, and what leaders sent that were deposed before they could log it.
+    /// Scans what an earlier cluster archived, and proposes that the partition begins with it.
+    private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
+        let (place, now) = (partition.settings.place, partition.environment.clock.wallTime.milliseconds)
+        let (mutant, level) = (partition.mutant, partition.replica.featureLevel)
+        let abortedMax = level >= PartitionImage.abortIndexLevel ? partition.limits.recordLog.abortedPerSegment : .max
+        partition.replica.offCore(on: partition.environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
+            do throws(StorageError) {
+                let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, abortedMax: abortedMax, mutant: mutant)
+                let needed = restored.snapshot.image.featureLevel
+                guard needed <= level else {
+                    throw .archiveUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)")
+                }
+                return .success(restored.encoded)
+            } catch {
+                return .failure(error)
+            }
+        } done: { [self] restored in
+            guard partition.leadership?.epoch == epoch else { return done() }
+            switch restored {
+            case .success(let encoded):
+                backoff.succeeded()
+                partition.proposeQuietly(ArchiveCommand.restore(encoded)) { [self] in
+                    // The partition has accepted no records yet, so none are in flight.
+                    partition.leadership?.nextOffset = partition.log.endOffset
+                    partition.leadership?.seenByRetention = partition.log.endOffset
+                    done()
+                }
+            case .failure(let error):
+                noteFailure(error)
+                done()
+            }
+        }
+    }
+
+    // MARK: - Removing objects
+
+    /// Removes the objects that are deleted or replaced, and those that a deposed leader uploaded but could not log.
     private func tidy(_ store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
-        let (place, archive, logStart) = (settings.place, image.archive, logStart)
-        let hasLeft = settings.archive == nil && archive.segments.isEmpty
-        archiving.mustTidy = false
-        replica.offCore(on: environment.archivingLane) { () -> ObjectStoreError? in
-            // Compaction leaves them anywhere, retention only at the beginning.
-            Self.remove(place, from: store, toTheEnd: archive.segments.contains { $0.generation > 0 }) { object in
+        let (place, archive, logStart) = (partition.settings.place, partition.image.archive, partition.logStart)
+        let hasLeft = partition.settings.archive == nil && archive.segments.isEmpty
+        partition.leadership?.mustTidyArchive = false
+        partition.replica.offCore(on: partition.environment.archivingLane) { () -> ObjectStoreError? in
+            // Compaction leaves unneeded objects anywhere, retention only at the beginning.
+            Self.removeObjects(of: place, from: store, toTheEnd: archive.segments.contains { $0.generation > 0 }) { object in
                 hasLeft && object.epoch <= epoch || archive.isVoid(object, logStart: logStart, seenBy: epoch)
             }
         } done: { [self] failure in
-            guard leadership?.epoch == epoch, !isRemoved else { return done() }
-            archiving.isBusy = false
+            guard let leadership = partition.leadership, leadership.epoch == epoch else { return done() }
             if let failure {
-                archiving.mustTidy = true
-                noteArchiving(.archiveUnavailable("\(failure)"))
+                leadership.mustTidyArchive = true
+                noteFailure(.archiveUnavailable("\(failure)"))
             } else {
-                archiving.backoff.succeeded()
+                backoff.succeeded()
             }
             done()
         }
     }
 
-    /// Removes objects of a partition as long as a whole page of them can go, or `toTheEnd`. Blocks.
-    /// - Returns: why not all were removed.
-    public static func remove(
-        _ place: ArchivePlace, from store: any ObjectStore, toTheEnd: Bool = false, where isVoid: (ArchivedName) -> Bool
+    /// Removes the selected objects of a partition. Unless `toTheEnd` is set, it stops after the first page of the listing that keeps an object. Blocks.
+    /// - Returns: the error that stopped it.
+    public static func removeObjects(
+        of place: ArchivePlace, from store: any ObjectStore, toTheEnd: Bool = false, where isVoid: (ArchivedName) -> Bool
     ) -> ObjectStoreError? {
         do throws(ObjectStoreError) {
             var last: String?

@@ -25,7 +25,7 @@ struct RestoredPartition {
             let label = try Self.label(path, in: store)
             guard label.segment.name == name else { throw .corrupt("\(path) holds a different segment than its name indicates") }
             image.archive.append(label.segment, logStart: image.archive.endOffset ?? name.baseOffset)
-            image.featureLevel = max(image.featureLevel, label.segment.featureLevel)
+            image.requireFeatureLevel(label.segment.featureLevel)
             // What compaction has taken before the first batch may be of any earlier epoch.
             epochs.begin(name.generation == 0 ? label.firstEpoch : 0, at: name.baseOffset)
             if label.hasTransactions { try Self.noteTransactions(of: ColdSegments.object(label.segment, of: place, in: store), in: &image) }
@@ -36,7 +36,7 @@ struct RestoredPartition {
         let end = image.archive.endOffset ?? 0
         markers = Self.endOpen(in: &image, at: end, epoch, now)
         // Producers' numbers are given out anew.
-        image.producers = [:]
+        image.producers = ProducerTable()
         image.archive.isRestored = true
         snapshot = PartitionSnapshot(startOffset: end, endOffset: end, epochs: epochs, image: image)
     }
@@ -70,11 +70,7 @@ struct RestoredPartition {
                         image.endTransaction(of: header, serial: 0, commits: false)
                     }
                 } else {
-                    image.note(
-                        ProducerState.Batch(
-                            firstSequence: header.baseSequence, lastSequence: header.lastSequence, firstOffset: header.baseOffset,
-                            lastOffset: header.lastOffset, timestamp: header.maxTimestamp), producer: header.producerID,
-                        epoch: header.producerEpoch, isTransactional: true)
+                    image.note(ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: true)
                 }
             }
         } catch {
@@ -85,7 +81,7 @@ struct RestoredPartition {
     private static func endOpen(in image: inout PartitionImage, at end: Int64, _ epoch: Int32, _ now: Int64) -> ByteBuffer {
         var markers = ByteBuffer()
         var offset = end
-        for (id, state) in image.producers.sorted(by: { $0.key < $1.key }) where state.transactionStart != nil {
+        for (id, state) in image.producers.sortedByID where state.transactionStart != nil {
             do throws(RecordsError) {
                 let marker = try RecordBatch.endOfTransaction(
                     .abort(coordinatorEpoch: 0), producerID: id, producerEpoch: state.epoch, timestamp: now, baseOffset: offset,

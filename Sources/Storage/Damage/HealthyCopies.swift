@@ -6,7 +6,7 @@ import Replication
 
 /// Finds an intact copy of a partition's records: on the other replicas, and then in tiered storage.
 struct HealthyCopies {
-    let partition: Partition
+    let partition: PartitionState
     let peers: any RepairPeers
 
     struct Outcome {
@@ -54,7 +54,7 @@ struct HealthyCopies {
         partition.cold.find(segment, of: partition) { [partition] copy in
             guard case .success(let copy) = copy, !partition.isRemoved else { return done(.unavailable) }
             let covered = offsets.clamped(to: offsets.lowerBound..<segment.endOffset)
-            partition.readVerified(covered, by: partition.search(in: copy), bytesMax: bytesMax, done: done)
+            RepairSource.readVerified(covered, of: partition, by: partition.search(in: copy), bytesMax: bytesMax, done: done)
         }
     }
 }

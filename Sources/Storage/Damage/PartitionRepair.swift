@@ -8,7 +8,7 @@ import Replication
 /// A *probe* looks for a healthy copy of one damaged place. It is repeated as long as there is damage: it moves the leadership to that copy, and keeps
 /// it there. After a successful probe, a *rewrite* makes the segment's next generation.
 final class PartitionRepair {
-    let partition: Partition
+    let partition: PartitionState
     private let copies: HealthyCopies
     /// Called when something has ended, so that the owner can start what is due.
     private let changed: () -> Void
@@ -33,7 +33,7 @@ final class PartitionRepair {
     /// Requests share a connection with Raft's votes and heartbeats, so a response stays small.
     private static let pieceBytesMax = 256 << 10
 
-    init(_ partition: Partition, peers: any RepairPeers, changed: @escaping () -> Void) {
+    init(_ partition: PartitionState, peers: any RepairPeers, changed: @escaping () -> Void) {
         (self.partition, self.changed) = (partition, changed)
         copies = HealthyCopies(partition: partition, peers: peers)
     }

@@ -11,11 +11,11 @@ public final class PartitionScrub {
         case finished
     }
 
-    private let partition: Partition
+    private let partition: PartitionState
     /// Nil until the manifest is checked.
     private var place: ScrubPlace?
 
-    public init(_ partition: Partition) { self.partition = partition }
+    public init(_ partition: Partition) { self.partition = partition.state }
 
     /// Verifies the next piece. It runs on the thread that writes checkpoints, and so never sees a file half written.
     /// - Parameter done: called on this core, perhaps at once.

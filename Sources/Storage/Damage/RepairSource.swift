@@ -6,12 +6,13 @@ import Replication
 
 /// A partition's replica as the source from which another replica repairs its files.
 public struct RepairSource {
-    private let partition: Partition
+    private let partition: PartitionState
+    private let compactor: PartitionCompactor
 
     /// How long after its last request another replica counts as damaged. It repeats its requests more often than this.
     private static let damagedFor: Duration = .seconds(12)
 
-    public init(_ partition: Partition) { self.partition = partition }
+    public init(_ partition: Partition) { (self.partition, compactor) = (partition.state, partition.compactor) }
 
     /// - Parameter done: called on this core.
     public func respond(to request: RepairRequest, of node: NodeID, done: @escaping (RepairResponse) -> Void) {
@@ -28,13 +29,11 @@ public struct RepairSource {
                 return finish(.unavailable)
             }
             let isCompactedEnough = partition.cleanedUpTo >= cleanedUpTo
-            if !isCompactedEnough {
-                partition.cleanings.wantedUpTo = max(partition.cleanings.wantedUpTo, cleanedUpTo)
-                partition.log.closeLastSegment(ifStartingBelow: cleanedUpTo)
-            }
+            if !isCompactedEnough { compactor.requestCompaction(upTo: cleanedUpTo) }
             // The read may take long, and a reassignment must not remove this copy meanwhile.
             if !partition.log.isDamaged { partition.replica.noteDamaged(on: node, for: Self.damagedFor) }
-            partition.readVerified(offsets, by: partition.log.search(from: offsets.lowerBound), bytesMax: bytesMax) { response in
+            let search = partition.log.search(from: offsets.lowerBound)
+            Self.readVerified(offsets, of: partition, by: search, bytesMax: bytesMax) { response in
                 finish(isCompactedEnough || response == .noHealthyCopy ? response : .unavailable)
             }
         }
@@ -48,29 +47,26 @@ public struct RepairSource {
         guard let mark = partition.replica.appliedMark, mark.index > .zero, mark.index >= position.index else { return .unavailable }
         if partition.isLeading {
             let members = partition.replica.members.map(\.id).filter { $0.node == node }
-            guard partition.prepareToAdd(members) else { return .unavailable }
+            guard CompactionAgreement(partition: partition).prepareToAdd(members) else { return .unavailable }
         } else if partition.leader != nil {
             return .unavailable
         }
-        let state = partition.ownerState(mark.configuration, partition.image)
+        let state = PartitionSnapshotter(partition: partition).ownerState(mark.configuration, partition.image)
         return .manifest(partition.log.encodedManifest(applied: AppliedPosition(mark.position), ownerState: state))
     }
-}
-
-extension Partition {
-    /// Below this offset, this replica has only the newest record of each key.
-    var cleanedUpTo: Int64 { max(log.cleanedUpTo, image.cleanedUpTo) }
 
     /// Reads the first batches of a range of offsets for a repair.
     /// - Parameter done: called on this core.
-    func readVerified(_ offsets: Range<Int64>, by search: LogSearch, bytesMax: Int, done: @escaping (RepairResponse) -> Void) {
-        run(search) { search throws(RecordLogError) -> RepairResponse in
+    static func readVerified(
+        _ offsets: Range<Int64>, of partition: PartitionState, by search: LogSearch, bytesMax: Int, done: @escaping (RepairResponse) -> Void
+    ) {
+        partition.runSearch(search) { search throws(RecordLogError) -> RepairResponse in
             let read = try search.read(from: offsets.lowerBound, upTo: offsets.upperBound, maxBytes: bytesMax, minOneBatch: true)
             return .records(try read.bytes(), end: read.byteCount == 0 ? offsets.upperBound : read.nextOffset)
-        } done: { [self] result in
+        } done: { result in
             switch result {
             case .success(let response): done(response)
-            case .failure: done(log.damage.contains { $0.offsets.contains(offsets.lowerBound) } ? .noHealthyCopy : .unavailable)
+            case .failure: done(partition.log.damage.contains { $0.offsets.contains(offsets.lowerBound) } ? .noHealthyCopy : .unavailable)
             }
         }
     }

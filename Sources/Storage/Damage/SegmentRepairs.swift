@@ -28,13 +28,14 @@ public final class SegmentRepairs {
 
     /// Repairs the damage that a replica has now, and any that is found later.
     public func watch(_ partition: Partition) {
+        let partition = partition.state
         partition.log.damageFound = { [weak self, weak partition] damage in
             if let partition { self?.found(damage, in: partition) }
         }
         for damage in partition.log.damage { found(damage, in: partition) }
     }
 
-    private func found(_ damage: SegmentDamage, in partition: Partition) {
+    private func found(_ damage: SegmentDamage, in partition: PartitionState) {
         guard !partition.isRemoved else { return }
         foundCount += 1
         environment.log(.error, "\(partition.name): \(damage.offsetsText) cannot be read on this node: \(damage.cause)")
@@ -95,11 +96,6 @@ public final class SegmentRepairs {
             }
         return NodeProblem(.damagedData, text, remedy: remedy)
     }
-}
-
-extension Partition {
-    /// For log lines.
-    public var name: String { "partition \(settings.place.topic)-\(settings.place.partition)" }
 }
 
 extension SegmentDamage {

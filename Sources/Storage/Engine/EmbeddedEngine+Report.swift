@@ -20,16 +20,17 @@ public struct PartitionReport: Sendable {
 
 extension EmbeddedEngine {
     /// All partitions, in no order.
-    public var report: [PartitionReport] { partitions.values.map(\.report) }
+    public var report: [PartitionReport] { partitions.values.map(PartitionReport.init) }
 
     /// One, if it has a replica here.
-    public func report(_ group: RaftGroupID) -> PartitionReport? { partitions[group]?.report }
+    public func report(_ group: RaftGroupID) -> PartitionReport? { partitions[group].map(PartitionReport.init) }
 }
 
-extension Partition {
-    fileprivate var report: PartitionReport {
-        PartitionReport(
-            group: group, logStart: logStart, logEnd: highWatermark, bytes: log.byteCount, segments: log.segmentCount, isLeading: isLeading,
-            compaction: compactionReport, archive: archiveReport, unpublished: unpublishedCount)
+extension PartitionReport {
+    fileprivate init(_ partition: Partition) {
+        self.init(
+            group: partition.group, logStart: partition.logStart, logEnd: partition.highWatermark, bytes: partition.state.log.byteCount,
+            segments: partition.state.log.segmentCount, isLeading: partition.isLeading, compaction: partition.compactionReport,
+            archive: partition.archiveReport, unpublished: partition.publishing.unpublishedCount)
     }
 }

@@ -26,32 +26,31 @@ extension EmbeddedEngine {
     public func times(of places: some Sequence<PartitionOffset>, searchesMax: Int) -> [RecordTimeLookup] {
         var searches = 0
         return places.map { place in
-            guard let partition = partitions[place.group] else { return .known(nil) }
-            if let time = partition.timeInArchive(at: place.offset) { return .known(time) }
+            guard let partition = partitions[place.group]?.state else { return .known(nil) }
+            if let time = Self.timeInArchive(at: place.offset, of: partition) { return .known(time) }
             do throws(RecordLogError) {
                 let time = try partition.log.time(ofRecordAt: place.offset, readingFiles: false)
                 guard let time, !time.isExact, searches < searchesMax else { return .known(time) }
                 searches += 1
-                return partition.search(forTimeAt: place.offset, near: time)
+                return Self.search(forTimeAt: place.offset, of: partition, near: time)
             } catch {
                 violated("looking up a timestamp in memory must not fail: \(error)")
             }
         }
     }
-}
 
-extension Partition {
-    /// When about a record was written that stands in the archive alone; nil: it does not.
-    fileprivate func timeInArchive(at offset: Int64) -> RecordTime? {
-        guard offset < log.startOffset, let segment = image.archive.segment(holding: max(offset, logStart)) else { return nil }
+    /// The approximate time of a record that only the archive has; nil for any other record.
+    private static func timeInArchive(at offset: Int64, of partition: PartitionState) -> RecordTime? {
+        guard offset < partition.log.startOffset, let segment = partition.image.archive.segment(holding: max(offset, partition.logStart))
+        else { return nil }
         return RecordTime(milliseconds: segment.maxTimestamp, isExact: false)
     }
 
-    /// - Parameter near: what is told if the file does not read: consumers hear of that by their own reads.
-    fileprivate func search(forTimeAt offset: Int64, near: RecordTime) -> RecordTimeLookup {
-        if let finished = finishedSearch.take() { log.adopt(finished) }
-        let offset = max(offset, logStart)
-        let (search, finished, environment, group) = (log.search(from: offset), finishedSearch, environment, group)
+    /// - Parameter near: the result if the file cannot be read. Consumers learn of that failure from their own reads.
+    private static func search(forTimeAt offset: Int64, of partition: PartitionState, near: RecordTime) -> RecordTimeLookup {
+        let offset = max(offset, partition.logStart)
+        let (search, finished) = partition.detachedSearch(from: offset)
+        let (environment, group) = (partition.environment, partition.group)
         return .search {
             var search = search
             defer { finished.set(search) }

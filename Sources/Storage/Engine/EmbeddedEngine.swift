@@ -17,7 +17,7 @@ public final class EmbeddedEngine: StorageEngine {
     public func partition(_ group: RaftGroupID) -> Partition? { partitions[group] }
 
     public func insert(_ partition: Partition) {
-        partition.cold = cold
+        partition.state.cold = cold
         partitions[partition.group] = partition
     }
 
@@ -39,74 +39,67 @@ public final class EmbeddedEngine: StorageEngine {
     public var published: [Partition] { partitions.values.filter { $0.settings.published != nil }.sorted { $0.group < $1.group } }
 
     /// Bytes of the newest records in memory, of all partitions.
-    public var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.log.tailByteCount } }
+    public var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.state.log.tailByteCount } }
+
+    /// Drops the local copies of archived segments that hold deleted records. A consumer that needs the rest downloads it again.
+    public func dropDeletedCopies() {
+        cold.dropCopies { group, segment in
+            guard let partition = partitions[group] else { return true }
+            return !partition.state.image.archive.has(segment) || segment.baseOffset < partition.logStart
+        }
+    }
 
     // MARK: - StorageEngine
 
     public func append(_ batch: AppendBatch, to group: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
-        partition.append(batch, done: done)
+        partition.appender.append(batch, done: done)
     }
 
     public func endTransaction(_ end: TransactionEnd, in group: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
-        partition.endTransaction(end, done: done)
+        partition.markers.endTransaction(end, done: done)
     }
 
     public func hasOpenTransaction(of producer: Int64, in group: RaftGroupID, done: @escaping (Bool?) -> Void) {
         guard let partition = partitions[group] else { return done(nil) }
-        partition.hasOpenTransaction(of: producer, done: done)
+        partition.markers.hasOpenTransaction(of: producer, done: done)
     }
 
     public func read(_ request: ReadRequest, from group: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
-        partition.read(request, done: done)
+        partition.reader.read(request, done: done)
     }
 
     public func offset(_ query: OffsetQuery, in group: RaftGroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
-        partition.offset(query, done: done)
+        partition.offsets.find(query, done: done)
     }
 
     public func deleteRecords(before offset: Int64, in group: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
-        partition.deleteRecords(before: offset, done: done)
+        partition.retention.deleteRecords(before: offset, done: done)
     }
 
     public func producers(in group: RaftGroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
-        done(partition.producerSummaries())
+        done(partition.producers.summaries())
     }
 
     public func wait(
         forDataAt offset: Int64, in group: RaftGroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64? {
-        guard let partition = partitions[group], partition.servesReaders || mayFollow,
-            partition.end(committedOnly) <= offset || partition.awaitsArchive(at: offset)
-        else { return nil }
-        return partition.waiters.add(offset: offset, committedOnly: committedOnly, notify: notify)
+        partitions[group]?.reader.wait(forDataAt: offset, mayFollow: mayFollow, committedOnly: committedOnly, notify: notify)
     }
 
     public func cancelWait(_ registration: UInt64, in group: RaftGroupID) {
-        partitions[group]?.waiters.remove(registration)
+        partitions[group]?.state.waiters.remove(registration)
     }
 
     public func usage(of group: RaftGroupID) -> PartitionUsage? {
         guard let partition = partitions[group] else { return nil }
         return PartitionUsage(
-            bytes: partition.log.byteCount, logStart: partition.logStart, highWatermark: partition.highWatermark,
-            segments: partition.log.segmentCount, compaction: partition.compactionReport, archive: partition.archiveReport)
-    }
-}
-
-extension Partition {
-    func producerSummaries() -> Result<[ProducerSummary], StorageError> {
-        guard leadership != nil else { return .failure(.notLeader(leader: isRemoved ? nil : replica.leader?.node)) }
-        return .success(
-            image.producers.sorted { $0.key < $1.key }.map { id, state in
-                ProducerSummary(
-                    producerID: id, epoch: state.epoch, lastSequence: state.batches.last?.lastSequence ?? -1,
-                    lastTimestamp: state.lastTimestamp, transactionStart: state.transactionStart)
-            })
+            bytes: partition.state.log.byteCount, logStart: partition.logStart, highWatermark: partition.highWatermark,
+            segments: partition.state.log.segmentCount, compaction: partition.compactionReport, archive: partition.archiveReport)
     }
 }

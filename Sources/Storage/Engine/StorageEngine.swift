@@ -135,6 +135,17 @@ public struct ReadOutcome: Sendable {
     }
 }
 
+/// An offset in a partition.
+public struct PartitionOffset: Hashable, Sendable {
+    public var group: RaftGroupID
+    public var offset: Int64
+
+    public init(group: RaftGroupID, offset: Int64) {
+        self.group = group
+        self.offset = offset
+    }
+}
+
 public struct EpochEnd: Hashable, Sendable {
     public var epoch: Int32
     public var endOffset: Int64

@@ -1,269 +1,138 @@
 public import Environment
-import KafkaRecords
-import NIOCore
+public import NIOCore
 public import Raft
 import RecordLog
 public import Replication
 
 extension Partition: StateMachine {
-    public var isDamaged: Bool { log.isDamaged }
+    public var isDamaged: Bool { state.log.isDamaged }
+
+    // MARK: - Replay
 
     public func replay(_ entries: [LogEntry], at now: Instant) -> Int {
-        recentAppends.note(log.endOffset, at: now)
-        var batches = Batches()
-        var noted = 0
+        state.recentAppends.note(state.log.endOffset, at: now)
+        var batches = CommittedBatches()
+        var applied = 0
         for (position, entry) in entries.enumerated() {
             guard entry.kind == .normal else {
-                // A leader's first entry: every replica notes its epoch at the same offset.
+                // A leader's first entry: every replica begins the epoch at the same offset.
                 guard entry.kind == .empty else { continue }
-                guard flush(&batches, upTo: position, &noted) else { return noted }
-                log.beginEpoch(entry.term.leaderEpoch)
-                // Done, whatever becomes of the batches behind it.
-                if mutant != .epochEntryNotCounted { noted = position + 1 }
+                guard flush(&batches, upTo: position, &applied) else { return applied }
+                state.log.beginEpoch(entry.term.leaderEpoch)
+                // The entry counts as applied even if the batches after it find the disk full.
+                if state.mutant != .epochEntryNotCounted { applied = position + 1 }
                 continue
             }
             guard let content = PartitionEntry(decoding: entry.payload) else {
-                environment.crash(
+                state.environment.crash(
                     "partition's Raft group \(group): entry \(entry.index) is of a kind that this version of Martlet does not know; upgrade this node"
                 )
-                return noted
+                return applied
             }
             switch content {
-            case .batch(let bytes): batches.append(bytes, entry)
-            case .endTransaction(let serial, let marker): batches.append(marker, entry, outcome: serial)
-            case .advanceLogStart, .expireProducers, .noteArrival, .noteCleaned, .noteArchived, .advanceLocalStart, .notePublished,
-                .replaceArchived, .noteArchiveCleaned, .leaveArchive, .evictProducers, .rollSegment, .indexAborted:
-                guard flush(&batches, upTo: position, &noted) else { return noted }
-                replay(content, entry)
-                noted = position + 1
-            case .restore(let partition):
-                guard flush(&batches, upTo: position, &noted), restore(partition, entry) else { return noted }
-                noted = position + 1
+            case .batch(let bytes): batches.append(bytes, of: entry)
+            case .marker(let marker): batches.append(marker.batch, of: entry, markerSerial: marker.serial)
+            default:
+                guard flush(&batches, upTo: position, &applied), replayCommand(content, of: entry) else { return applied }
+                state.completeCommand(at: entry.index)
+                applied = position + 1
             }
         }
-        guard flush(&batches, upTo: entries.count, &noted) else { return noted }
-        waiters.wake(below: highWatermark, stable: lastStableOffset)
-        if leadership?.rolls.isDue(for: log) == true, replica.featureLevel >= SharedRolls.featureLevel, !replica.members.isEmpty {
-            proposeQuietly(.rollSegment)
+        guard flush(&batches, upTo: entries.count, &applied) else { return applied }
+        state.waiters.wake(below: state.highWatermark, stable: state.lastStableOffset)
+        if state.isLeading {
+            retention.proposeRollIfDue()
+            if AbortIndexer.isDue(in: state) { abortIndexer.proposeIndexing() }
         }
-        if leadership != nil { abortIndexes.proposeIfDue() }
-        return noted
+        return applied
     }
 
-    /// Batches on their way into the log.
-    private struct Batches {
-        var inLog: [LogBatch] = []
-        /// Of each, read once; and of markers the serial number of the outcome.
-        var headers: [(header: RecordBatchHeader, outcome: UInt64?)] = []
-
-        mutating func append(_ bytes: ByteBuffer, _ entry: LogEntry, outcome: UInt64? = nil) {
-            do throws(RecordsError) {
-                let header = try RecordBatchHeader(parsing: bytes)
-                headers.append((header, outcome))
-                inLog.append(
-                    LogBatch(
-                        bytes: bytes, baseOffset: header.baseOffset, lastOffset: header.lastOffset, maxTimestamp: header.maxTimestamp,
-                        leaderEpoch: header.partitionLeaderEpoch, applied: AppliedPosition(entry.position)))
-            } catch {
-                violated("an entry that starts with a zero byte must be a complete batch, validated when it was proposed: \(error)")
-            }
+    /// Applies the batches collected so far.
+    /// - Returns: false if the disk is full. Only the first `applied` entries are applied then.
+    private func flush(_ batches: inout CommittedBatches, upTo position: Int, _ applied: inout Int) -> Bool {
+        if !batches.isEmpty {
+            guard appender.apply(batches) else { return false }
+            batches = CommittedBatches()
         }
-    }
-
-    /// - Returns: false: the disk is full, and nothing has changed that would not be the same the next time.
-    private func restore(_ bytes: ByteBuffer, _ entry: LogEntry) -> Bool {
-        guard let restored = RestoredPartition(decoding: bytes) else {
-            environment.crash(
-                "partition's Raft group \(group): entry \(entry.index) is a restore in a format that this version of Martlet does not know; upgrade this node"
-            )
-            return false
-        }
-        // Two leaders may have meant to.
-        if !image.archive.isRestored, log.endOffset <= restored.snapshot.endOffset {
-            log.restart(at: restored.snapshot.endOffset)
-            log.adoptEpochs(restored.snapshot.epochs, from: restored.snapshot.image.logStart(onNodes: restored.snapshot.startOffset))
-            var markers = restored.markers
-            var batches = Batches()
-            do throws(RecordsError) {
-                while markers.readableBytes > 0 {
-                    let marker = try RecordBatch(parsing: markers)
-                    batches.append(marker.bytes, entry)
-                    markers.moveReaderIndex(forwardBy: marker.header.sizeInBytes)
-                }
-            } catch {
-                violated("an entry must hold the valid transaction markers that its leader created: \(error)")
-            }
-            do throws(RecordLogError) {
-                try log.append(batches.inLog)
-            } catch {
-                if !error.isDiskFull { environment.crash("partition's Raft group \(group): \(error)") }
-                return false
-            }
-            image = restored.snapshot.image
-        }
-        answerCommand(entry)
+        applied = position
         return true
     }
 
-    /// Appends the batches collected so far. False: the disk is full, and `noted` entries are applied.
-    private func flush(_ batches: inout Batches, upTo position: Int, _ noted: inout Int) -> Bool {
-        if !batches.inLog.isEmpty {
-            do throws(RecordLogError) {
-                try log.append(batches.inLog)
-            } catch {
-                guard error.isDiskFull else {
-                    environment.crash("partition's Raft group \(group): \(error)")
-                    return false
-                }
-                return false
-            }
-            for ((header, outcome), batch) in zip(batches.headers, batches.inLog) {
-                if let outcome { finishMarker(batch.bytes, header, serial: outcome) } else { noteProducer(header) }
-                if header.isIdempotent { settleProducer(header.producerID) }
-                answer(LogIndex(batch.applied.index), header.baseOffset)
-            }
-            batches = Batches()
+    /// Passes an entry to the part that owns it.
+    /// - Returns: false if the disk is full. The entry is offered again later.
+    private func replayCommand(_ content: PartitionEntry, of entry: LogEntry) -> Bool {
+        switch content {
+        case .batch, .marker: violated("batches must be appended together, not entry by entry")
+        case .producers(let command): state.image.producers.replay(command)
+        case .abortIndex: AbortIndexer.replayIndexing(in: state)
+        case .retention(let command): retention.replay(command)
+        case .compaction(let command): if command.replay(on: &state.image) { snapshotOnlyThrough = entry.index }
+        case .archive(let command): return command.replay(entry, in: state, compactor: activeArchiver?.compactor)
+        case .publishing(let command): command.replay(on: &state.image)
         }
-        noted = position
         return true
     }
 
-    private func noteProducer(_ header: RecordBatchHeader) {
-        guard header.isIdempotent, mutant != .dedupTableForgotten else { return }
-        image.note(
-            ProducerState.Batch(
-                firstSequence: header.baseSequence, lastSequence: header.lastSequence, firstOffset: header.baseOffset,
-                lastOffset: header.lastOffset, timestamp: header.maxTimestamp), producer: header.producerID, epoch: header.producerEpoch,
-            isTransactional: header.isTransactional)
-    }
-
-    /// When nothing of the producer is in flight any more, its pending state need not be kept beside the committed one. That may know less: the
-    /// producer was forgotten in between.
-    private func settleProducer(_ id: Int64) {
-        let known = image.producers[id]
-        guard let pending = leadership?.producers[id], pending.batches.last == known?.batches.last,
-            pending.outcomes == known?.outcomes ?? 0, pending.transactionStart == known?.transactionStart
-        else { return }
-        leadership?.producers[id] = nil
-    }
-
-    private func answer(_ index: LogIndex, _ baseOffset: Int64) {
-        guard let first = leadership?.inFlight.first, first.index == index else { return }
-        leadership?.inFlight.removeFirst()
-        let outcome = AppendOutcome(baseOffset: baseOffset, logStart: logStart)
-        for done in first.done { done(.success(outcome)) }
-    }
-
-    private func replay(_ command: PartitionEntry, _ entry: LogEntry) {
-        switch command {
-        case .batch, .endTransaction, .restore: violated("batches must be appended together, not entry by entry")
-        case .advanceLogStart(let offset): advanceLogStart(to: min(offset, highWatermark))
-        case .expireProducers(let before):
-            image.expire(before: before)
-        case .evictProducers(let offset): image.evictProducers(below: offset)
-        case .rollSegment: log.closeLastSegment(ifStartingBelow: .max)
-        case .indexAborted: abortIndexes.replay()
-        case .noteCleaned(let offset):
-            if image.cleanedUpTo < min(offset, image.transactions.indexedBelow) { snapshotOnlyThrough = entry.index }
-            image.cleanedUpTo = max(image.cleanedUpTo, offset)
-            if image.transactions.aborted.first.map({ $0.lastOffset < image.cleanedUpTo }) ?? false { snapshotOnlyThrough = entry.index }
-            image.transactions.forgetAborted(below: image.cleanedUpTo)
-            image.featureLevel = max(image.featureLevel, PartitionImage.compactionLevel)
-        case .noteArchived(let segment, let aborted):
-            // Compaction may have removed the marker too. A consumer would then skip the producer's later records.
-            image.transactions.keep(aborted.filter { $0.markerOffset >= image.cleanedUpTo })
-            image.archive.append(segment, logStart: logStart)
-            image.featureLevel = max(image.featureLevel, segment.featureLevel)
-        case .replaceArchived(let segment):
-            image.archive.replace(by: segment)
-            image.featureLevel = max(image.featureLevel, PartitionImage.compactedArchiveLevel)
-        case .noteArchiveCleaned(let offset):
-            image.archive.noteCleaned(upTo: offset)
-            image.featureLevel = max(image.featureLevel, PartitionImage.compactedArchiveLevel)
-        case .leaveArchive:
-            image.archive.removeAll()
-            advanceLogStart(to: log.startOffset)
-            (archiving.mustTidy, archiving.compaction) = (leadership != nil, ArchiveCompaction())
-        case .advanceLocalStart(let offset):
-            let end = mutant == .unarchivedDropped ? offset : image.archive.endOffset ?? log.startOffset
-            log.advanceLogStart(to: min(offset, end), epochStart: logStart)
-        case .notePublished(let offset):
-            image.publishedTo = max(image.publishedTo, offset)
-            image.featureLevel = max(image.featureLevel, PartitionImage.archiveLevel)
-        case .noteArrival(let time):
-            image.arrivals.note(time, at: log.endOffset)
-            log.closeUntimed(at: time, arrival: image.arrivals.time(below:))
-        }
-        answerCommand(entry)
-    }
-
-    private func advanceLogStart(to offset: Int64) {
-        if image.archive.removeBelow(offset) { archiving.mustTidy = leadership != nil }
-        log.advanceLogStart(to: offset)
-        log.forgetEpochs(below: logStart)
-        image.arrivals.removeBelow(logStart)
-        image.transactions.forgetAborted(below: logStart)
-        waiters.wakeAll()
-    }
-
-    private func answerCommand(_ entry: LogEntry) {
-        guard let first = leadership?.commands.first, first.index == entry.index else { return }
-        leadership?.commands.removeFirst()
-        first.done(.success(logStart))
-    }
+    // MARK: - Role and members
 
     public func roleChanged(_ role: GroupRole, at now: Instant) {
-        dropLeadership(.outcomeUnknown)
-        caretakerTerm = nil
-        archiving = Archiving()
-        leaderlessSince = role == .follower(leader: nil) ? now : nil
+        guard !state.isRemoved else { return }
+        state.changeRole(to: .follower(leaderlessSince: nil))
+        activeArchiver = nil
         switch role {
-        case .leader(let term):
-            // Each leader begins with an entry of its own, before which it takes no records.
-            let hadLeader = mutant == .emptyPartitionAcceptsAnySequence ? log.endOffset > 0 : replica.applied > LogIndex(1)
-            let mayFollowAnother = hadLeader && replica.configuration.voters.count > 1
-            leadership = PartitionLeadership(
-                term: term, tookOver: mayFollowAnother ? now : nil, nextOffset: log.endOffset, logStart: logStart, at: now)
-            archiving.mustTidy = hasArchive
-        case .caretaker(let term): caretakerTerm = term
-        case .follower: break
+        case .leader(let term): state.changeRole(to: .leader(beginLeadership(in: term, at: now)))
+        case .caretaker(let term): state.changeRole(to: .readOnly(lastTerm: term))
+        case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
         }
-        waiters.wakeAll()
+        state.waiters.wakeAll()
     }
 
-    func dropLeadership(_ error: StorageError) {
-        guard let lost = leadership else { return }
-        leadership = nil
-        for batch in lost.inFlight { for done in batch.done { done(.failure(error)) } }
-        for command in lost.commands { command.done(.failure(error)) }
+    private func beginLeadership(in term: Term, at now: Instant) -> PartitionLeadership {
+        // Each leader logs an empty entry before it accepts records, so the first leader has applied exactly one.
+        let hadLeader = state.mutant == .emptyPartitionAcceptsAnySequence ? state.log.endOffset > 0 : replica.applied > LogIndex(1)
+        let hasPredecessor = hadLeader && replica.configuration.voters.count > 1
+        let leadership = PartitionLeadership(term: term, tookOver: hasPredecessor ? now : nil, nextOffset: state.log.endOffset, at: now)
+        leadership.mustTidyArchive = hasArchive
+        return leadership
     }
+
+    public func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }
 
     public func remove(at now: Instant) {
-        isRemoved = true
-        log.stopCleaning()
-        dropLeadership(.outcomeUnknown)
-        waiters.wakeAll()
+        state.log.stopCleaning()
+        state.changeRole(to: .removed)
+        state.waiters.wakeAll()
     }
 
     public func removeFiles(then: @escaping @Sendable () -> Void) {
-        if mutant == .deletedFilesKept { return then() }
-        let (directory, environment) = (directory, environment)
-        guard log.isCleaning else { return Self.removeFiles(directory, environment, then: then) }
-        // It has been told to end, and makes no more files then.
+        if state.mutant == .deletedFilesKept { return then() }
+        let (directory, environment) = (state.directory, state.environment)
+        guard state.log.isCleaning else { return Self.removeFiles(directory, environment, then: then) }
+        // Wait for the compaction to stop, because it may still create files.
         environment.cleaningLane.run { Self.removeFiles(directory, environment, then: then) }
     }
 
-    /// Removes, in the background, what a partition that is no more has left in its directory.
-    /// - Parameter then: called on the lane when they are gone, or cannot be removed.
-    public static func removeFiles(_ directory: String, _ environment: any NodeEnvironment, then: @escaping @Sendable () -> Void = {}) {
-        environment.backgroundLane.run {
-            do throws(RecordLogError) {
-                try PartitionLog.remove(environment.disk, directory: stageDirectory(of: directory))
-                try PartitionLog.remove(environment.disk, directory: directory)
-            } catch {
-                environment.log(.error, "cannot remove the directory \(directory) of a deleted partition: \(error)")
-            }
-            then()
-        }
+    // MARK: - Checkpoints and snapshots
+
+    public func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? { snapshotter.beginCheckpoint(mark) }
+
+    public func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
+        guard let result = outcome.detail as? CheckpointResult else { violated("a partition's checkpoint must carry the log's result") }
+        state.log.finishCheckpoint(result)
+        compactionAgreement.proposeCleanedOffset()
+        // An idle partition keeps no file open.
+        if outcome.isDurable, state.log.uncheckpointedBytes == 0 { state.log.releaseIdle() }
     }
+
+    public func snapshot(at mark: SnapshotMark) -> ByteBuffer { snapshotter.encodeHead() }
+
+    public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords {
+        snapshotter.records(in: range, bytesMax: bytesMax)
+    }
+
+    public func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)? {
+        snapshotter.beginIntake(mark, head, after: previous as? PartitionIntake)
+    }
+
+    public func resumeSnapshot() -> (any SnapshotIntake)? { snapshotter.resumeIntake() }
 }

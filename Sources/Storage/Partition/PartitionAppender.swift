@@ -2,110 +2,130 @@ import Environment
 import KafkaRecords
 import NIOCore
 import Raft
+import RecordLog
 import Replication
 
-// How a batch gets its offset. The leader decides on its pending state, proposes, and answers at replay.
+/// Takes a batch from a produce request to the log.
+///
+/// The leader validates the batch against its pending state, assigns the offsets, and proposes the batch itself as the entry. Every replica appends
+/// the batch when it is committed, and the leader responds then.
+struct PartitionAppender {
+    typealias Completion = (Result<AppendOutcome, StorageError>) -> Void
 
-extension Partition {
+    let partition: PartitionState
+    let producers: PartitionProducers
+
+    // MARK: - Proposing
+
     /// See ``StorageEngine/append(_:to:done:)``.
-    func append(_ batch: AppendBatch, done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
+    func append(_ batch: AppendBatch, done: @escaping Completion) {
         do throws(StorageError) {
-            try decideAppend(batch, done)
-        } catch {
-            if batch.producerID >= 0, pendingProducer(batch.producerID) == nil, mutant != .refusedBeginningForgotten {
-                refusedBeginnings.note(
-                    producer: batch.producerID, epoch: batch.producerEpoch, sequence: batch.baseSequence, at: environment.clock.now)
+            let leadership = try partition.requireLeadership(currentLeaderEpoch: batch.currentLeaderEpoch)
+            switch try producers.validate(batch, leadership) {
+            case .append: try propose(batch, leadership, done)
+            case .duplicate(let original): respondToRetry(of: original, leadership, done)
             }
+        } catch {
+            producers.noteRejected(batch)
             done(.failure(error))
         }
     }
 
-    private func decideAppend(
-        _ batch: AppendBatch, _ done: @escaping (Result<AppendOutcome, StorageError>) -> Void
-    ) throws(StorageError) {
-        let leading = try leading(currentLeaderEpoch: batch.currentLeaderEpoch)
-        let known = batch.producerID >= 0 ? pendingProducer(batch.producerID) : nil
-        if let known {
-            let last = ProducerState.sequence(batch.baseSequence, advancedBy: batch.recordCount - 1)
-            switch known.judge(epoch: batch.producerEpoch, first: batch.baseSequence, last: last) {
-            case .append: break
-            case .duplicate(let original): return answerDuplicate(original, done)
-            case .outOfOrder(let expected):
-                throw leading.awaitsEarlier(than: batch.baseSequence, expected: expected, at: environment.clock.now)
-                    ? .earlierBatchAwaited : .outOfOrderSequence(expected: expected, got: batch.baseSequence)
-            case .staleEpoch(let current): throw .staleProducerEpoch(current: current, got: batch.producerEpoch)
-            }
-        } else if batch.producerID >= 0, mayFollowAnother(batch, leading) {
-            throw .earlierBatchAwaited
-        }
-        try admit(batch, of: known)
-        let baseOffset = leading.nextOffset
-        // We are the range's only writer: the gateway handed it over and nobody reads it before it is committed.
-        RecordBatchHeader.unsafePatch(shared: batch.bytes, baseOffset: baseOffset, leaderEpoch: leading.epoch)
+    private func propose(_ batch: AppendBatch, _ leadership: PartitionLeadership, _ done: @escaping Completion) throws(StorageError) {
+        let baseOffset = leadership.nextOffset
+        // This is the only writer of these bytes: the gateway has handed them over, and nothing reads them before they are committed.
+        RecordBatchHeader.unsafePatch(shared: batch.bytes, baseOffset: baseOffset, leaderEpoch: leadership.epoch)
         let index: LogIndex
         do throws(ProposalRefused) {
-            index = try replica.propose(batch.bytes)
+            index = try partition.replica.propose(batch.bytes)
         } catch {
-            if case .diskFull = error, mutant == .fullDiskAcknowledged {
-                return done(.success(AppendOutcome(baseOffset: baseOffset, logStart: logStart)))
+            if case .diskFull = error, partition.mutant == .fullDiskAcknowledged {
+                return done(.success(AppendOutcome(baseOffset: baseOffset, logStart: partition.logStart)))
             }
-            leadership?.refusedAt = environment.clock.now
+            leadership.refusedAt = partition.environment.clock.now
             throw StorageError(error)
         }
-        note(batch, at: baseOffset)
-        leadership?.nextOffset = baseOffset + Int64(batch.recordCount)
-        leadership?.inFlight.append(PartitionLeadership.InFlight(index: index, baseOffset: baseOffset, done: [done]))
-        limitProducers()
+        producers.noteProposed(batch, at: baseOffset, leadership)
+        leadership.nextOffset = baseOffset + Int64(batch.recordCount)
+        leadership.inFlight.append(PartitionLeadership.InFlight(index: index, baseOffset: baseOffset, done: [done]))
+        producers.evictIfFull(leadership)
     }
 
-    /// Whether an earlier batch of a producer that is not known here may be on its way: this replica has refused it, or the leader before this
-    /// one has it and will never answer.
-    private func mayFollowAnother(_ batch: AppendBatch, _ leading: LeaderStanding) -> Bool {
-        let now = environment.clock.now
-        if mutant != .beginningAtFormerLeaderForgotten, leading.awaitsBeginning(before: batch.baseSequence, at: now) { return true }
-        return refusedBeginnings.awaitsEarlier(producer: batch.producerID, epoch: batch.producerEpoch, than: batch.baseSequence, at: now)
-    }
-
-    /// A retry: its original is committed, or on the way, and then it is answered with it.
-    private func answerDuplicate(_ original: ProducerState.Batch, _ done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
-        if original.firstOffset < highWatermark {
-            return done(
-                .success(
-                    AppendOutcome(baseOffset: original.firstOffset, logStart: logStart, originalTimestamp: original.timestamp)))
+    /// Responds with the offset of the original batch, as soon as that is committed.
+    private func respondToRetry(of original: ProducerState.Batch, _ leadership: PartitionLeadership, _ done: @escaping Completion) {
+        if original.firstOffset < partition.highWatermark {
+            let outcome = AppendOutcome(
+                baseOffset: original.firstOffset, logStart: partition.logStart, originalTimestamp: original.timestamp)
+            return done(.success(outcome))
         }
-        guard let place = leadership?.inFlight.firstIndex(where: { $0.baseOffset == original.firstOffset }) else {
+        guard let place = leadership.inFlight.firstIndex(where: { $0.baseOffset == original.firstOffset }) else {
             violated("a batch past the high watermark must be in flight")
         }
-        leadership?.inFlight[place].done.append { outcome in
+        leadership.inFlight[place].done.append { outcome in
             done(outcome.map { AppendOutcome(baseOffset: $0.baseOffset, logStart: $0.logStart, originalTimestamp: original.timestamp) })
         }
     }
 
-    /// A producer as it will be once everything in flight is committed.
-    func pendingProducer(_ id: Int64) -> ProducerState? { leadership?.producers[id] ?? image.producers[id] }
+    // MARK: - Replay
 
-    private func note(_ batch: AppendBatch, at baseOffset: Int64) {
-        guard batch.producerID >= 0 else { return }
-        let known = pendingProducer(batch.producerID)
-        if known == nil { refusedBeginnings.forget(producer: batch.producerID) }
-        var state = known ?? ProducerState(epoch: batch.producerEpoch)
-        state.note(
-            ProducerState.Batch(
-                firstSequence: batch.baseSequence,
-                lastSequence: ProducerState.sequence(batch.baseSequence, advancedBy: batch.recordCount - 1), firstOffset: baseOffset,
-                lastOffset: baseOffset + Int64(batch.recordCount) - 1, timestamp: batch.maxTimestamp), epoch: batch.producerEpoch)
-        if batch.isTransactional { state.transactionStart = state.transactionStart ?? baseOffset }
-        leadership?.producers[batch.producerID] = state
+    /// Appends committed batches to the log, updates the producers and transactions, and responds to the waiting requests.
+    /// - Returns: false if the disk is full. Nothing has changed then.
+    func apply(_ batches: CommittedBatches) -> Bool {
+        guard batches.write(to: partition) else { return false }
+        for ((header, markerSerial), batch) in zip(batches.headers, batches.inLog) {
+            if let markerSerial {
+                MarkerCommand(serial: markerSerial, batch: batch.bytes).replay(header, on: &partition.image)
+            } else {
+                producers.replayBatch(header)
+            }
+            guard let leadership = partition.leadership else { continue }
+            if header.isIdempotent { producers.dropPendingState(of: header.producerID, leadership) }
+            respond(to: LogIndex(batch.applied.index), baseOffset: header.baseOffset, leadership)
+        }
+        return true
+    }
+
+    private func respond(to index: LogIndex, baseOffset: Int64, _ leadership: PartitionLeadership) {
+        guard let first = leadership.inFlight.first, first.index == index else { return }
+        leadership.inFlight.removeFirst()
+        let outcome = AppendOutcome(baseOffset: baseOffset, logStart: partition.logStart)
+        for done in first.done { done(.success(outcome)) }
     }
 }
 
-extension StorageError {
-    init(_ refused: ProposalRefused) {
-        switch refused {
-        case .raft(.notLeader(let hint)): self = .notLeader(leader: hint?.node)
-        case .raft(.transferring(let target)): self = .notLeader(leader: target.node)
-        case .raft(.uncommittedBytesLimit): self = .overloaded
-        case .diskFull: self = .diskFull
+/// Consecutive committed batches, collected so that the log writes them together.
+struct CommittedBatches {
+    private(set) var inLog: [LogBatch] = []
+    /// The parsed header of each batch. A transaction marker also has its ``MarkerCommand/serial``.
+    private(set) var headers: [(header: RecordBatchHeader, markerSerial: UInt64?)] = []
+
+    var isEmpty: Bool { inLog.isEmpty }
+
+    mutating func append(_ bytes: ByteBuffer, of entry: LogEntry, markerSerial: UInt64? = nil) {
+        do throws(RecordsError) {
+            let header = try RecordBatchHeader(parsing: bytes)
+            headers.append((header, markerSerial))
+            inLog.append(
+                LogBatch(
+                    bytes: bytes, baseOffset: header.baseOffset, lastOffset: header.lastOffset, maxTimestamp: header.maxTimestamp,
+                    leaderEpoch: header.partitionLeaderEpoch, applied: AppliedPosition(entry.position)))
+        } catch {
+            violated("an entry that starts with a zero byte must be a complete batch, validated when it was proposed: \(error)")
         }
     }
+
+    /// - Returns: false if the disk is full. Any other failure also stops the node.
+    func write(to partition: PartitionState) -> Bool {
+        do throws(RecordLogError) {
+            try partition.log.append(inLog)
+            return true
+        } catch {
+            if !error.isDiskFull { partition.environment.crash("partition's Raft group \(partition.group): \(error)") }
+            return false
+        }
+    }
+}
+
+extension AppliedPosition {
+    init(_ position: LogPosition) { self.init(index: position.index.rawValue, term: position.term.rawValue) }
 }

@@ -1,75 +1,65 @@
 import Environment
-import KafkaProtocol
 import KafkaRecords
 public import NIOCore
 
-/// The replicated state of a partition besides its records: rebuilt from the checkpoint's copy and the entries after it. Record bytes, log start,
-/// log end and epochs stand in the log's own manifest.
+/// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the epochs.
+///
+/// A restarted replica reads the image from its checkpoint, and replays the entries after it.
 public struct PartitionImage: Hashable, Sendable {
-    public internal(set) var producers: [Int64: ProducerState] = [:]
-    /// The newest feature level that anything in it came with: it is written in no older version, or a node that has not heard of the cluster's level yet would
-    /// lose what is new.
-    var featureLevel: Int16 = 1
-    var arrivals = ArrivalTimes()
-    /// Neither the archive nor a member of the group has two records of one key below this offset: tombstones there delete nothing any more, on whichever member.
-    public internal(set) var cleanedUpTo: Int64 = 0
+    public internal(set) var producers = ProducerTable()
     public internal(set) var transactions = PartitionTransactions()
     public internal(set) var archive = PartitionArchive()
-    /// All before it is stored in the topic that this one is published to.
-    var publishedTo: Int64 = 0
+    var compaction = CompactionProgress()
+    var publishing = PublishingProgress()
+    var arrivals = ArrivalTimes()
+    /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the cluster's
+    /// level, because that would lose content.
+    private(set) var featureLevel: Int16 = 1
 
     public init() {}
 
+    mutating func requireFeatureLevel(_ level: Int16) { featureLevel = max(featureLevel, level) }
+
     /// The first offset that can be read.
-    /// - Parameter localStart: of what stands on the nodes' own disks.
+    /// - Parameter localStart: the first offset on the nodes' own disks.
     func logStart(onNodes localStart: Int64) -> Int64 { archive.segments.isEmpty ? localStart : archive.startOffset }
 
+    // MARK: - Changes that span sections
+
+    /// Records a batch of an idempotent producer, and the transaction that it may begin.
     mutating func note(_ batch: ProducerState.Batch, producer: Int64, epoch: Int16, isTransactional: Bool) {
-        producers[producer, default: ProducerState(epoch: epoch)].note(batch, epoch: epoch)
-        guard isTransactional, producers[producer]?.transactionStart == nil else { return }
-        producers[producer]?.transactionStart = batch.firstOffset
+        producers.note(batch, producer: producer, epoch: epoch)
+        guard isTransactional, producers.beginTransaction(of: producer, at: batch.firstOffset) else { return }
         transactions.begin(at: batch.firstOffset)
-        featureLevel = max(featureLevel, Self.transactionLevel)
+        requireFeatureLevel(Self.transactionLevel)
     }
 
-    /// A marker is in the log.
+    /// Records a transaction marker.
     mutating func endTransaction(of marker: RecordBatchHeader, serial: UInt64, commits: Bool) {
-        let id = marker.producerID
-        if let start = producers[id]?.transactionStart {
-            transactions.end(begunAt: start, by: id, commits: commits, markerAt: marker.baseOffset)
+        if let start = producers[marker.producerID]?.transactionStart {
+            transactions.end(begunAt: start, by: marker.producerID, commits: commits, markerAt: marker.baseOffset)
         }
-        producers[id, default: ProducerState(epoch: marker.producerEpoch)].endTransaction(
-            serial: serial, epoch: marker.producerEpoch, markerAt: marker.baseOffset, timestamp: marker.maxTimestamp)
-        featureLevel = max(featureLevel, Self.transactionLevel)
+        producers.endTransaction(of: marker, serial: serial)
+        requireFeatureLevel(Self.transactionLevel)
     }
 
-    /// See ``PartitionEntry/indexAborted``.
+    /// See ``AbortIndexCommand/indexAborted``.
     mutating func indexAborted(nextAt offset: Int64) {
         transactions.index(nextAt: offset, archive: archive)
-        featureLevel = max(featureLevel, Self.abortIndexLevel)
-    }
-
-    /// Forgets the producers whose newest record is older than `timestamp`, but for those with an open transaction: replay of a logged decision.
-    mutating func expire(before timestamp: Int64) {
-        producers = producers.filter { $0.value.lastTimestamp >= timestamp || $0.value.transactionStart != nil }
-    }
-
-    /// Evicts the producers that have written nothing at or after `offset` and have no open transaction.
-    mutating func evictProducers(below offset: Int64) {
-        producers = producers.filter { $0.value.newestOffset >= offset || $0.value.transactionStart != nil }
+        requireFeatureLevel(Self.abortIndexLevel)
     }
 }
 
-// MARK: - The form in which it stands in a checkpoint
+// MARK: - Encoding for checkpoints and snapshots
 
 extension PartitionImage {
-    /// The cluster's feature level from which on logs are compacted.
+    /// The feature level from which logs are compacted.
     public static let compactionLevel: Int16 = 2
-    /// The one from which on partitions take transactions.
+    /// The feature level from which partitions accept transactions.
     public static let transactionLevel: Int16 = 3
-    /// The one from which on partitions have a part in the archive, and are published to other systems.
+    /// The feature level from which partitions are archived, and published to other systems.
     public static let archiveLevel: Int16 = 8
-    /// The one from which on that part can be compacted.
+    /// The feature level from which the archive can be compacted.
     public static let compactedArchiveLevel: Int16 = 9
     /// The feature level from which producers are evicted by offset. It adds nothing to the image.
     static let evictionLevel: Int16 = 10
@@ -77,104 +67,38 @@ extension PartitionImage {
     static let abortIndexLevel: Int16 = 10
     private static let versions = FormatVersions(
         since: 1, compactionLevel, transactionLevel, archiveLevel, compactedArchiveLevel, abortIndexLevel)
-    /// Under this id stand ``arrivals``, each as a batch: nodes of the first release keep it as a producer that never comes back. Clients' ids begin at 0.
-    private static let arrivalsID: Int64 = -2
 
-    /// The same image gives the same bytes: producers go in order of id.
-    /// - Parameter level: the cluster's feature level, which says in which version.
+    /// Writes the format version, and then each section. The same image always gives the same bytes.
+    /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
     public func encoded(at level: Int16) -> ByteBuffer {
+        let level = max(level, featureLevel)
         var buffer = ByteBuffer()
-        let version = Self.versions.written(at: max(level, featureLevel))
-        buffer.writeInteger(Int16(version))
-        if version >= 2 { buffer.writeInteger(cleanedUpTo) }
-        var producers = producers
-        if !arrivals.entries.isEmpty { producers[Self.arrivalsID] = arrivals.asProducer }
-        buffer.writeInteger(Int32(producers.count))
-        for (id, state) in producers.sorted(by: { $0.key < $1.key }) {
-            buffer.writeInteger(id)
-            buffer.writeInteger(state.epoch)
-            buffer.writeInteger(state.lastTimestamp)
-            buffer.writeInteger(UInt8(state.batches.count))
-            for batch in state.batches {
-                buffer.writeInteger(batch.firstSequence)
-                buffer.writeInteger(batch.lastSequence)
-                buffer.writeInteger(batch.firstOffset)
-                buffer.writeInteger(batch.lastOffset)
-                buffer.writeInteger(batch.timestamp)
-            }
-            if version >= 3 { buffer.writeMultipleIntegers(state.transactionStart ?? -1, state.outcomes, state.markerOffset) }
-        }
-        if version >= 3 { transactions.encode(into: &buffer, indexed: version >= 6) }
-        if version >= 4 {
-            archive.encode(into: &buffer, compacted: version >= 5)
-            buffer.writeInteger(publishedTo)
-        }
+        buffer.writeInteger(Int16(Self.versions.written(at: level)))
+        compaction.encode(into: &buffer, at: level)
+        producers.encode(into: &buffer, at: level, with: arrivals)
+        transactions.encode(into: &buffer, at: level)
+        archive.encode(into: &buffer, at: level)
+        publishing.encode(into: &buffer, at: level)
         return buffer
     }
 
-    /// nil if the bytes are not an image (the checkpoint's checksum was right, so this is a version from the future or our own mistake).
+    /// nil if the bytes are invalid, or of a newer format.
     public init?(decoding bytes: ByteBuffer) {
         var bytes = bytes
         guard let version = bytes.readInteger(as: Int16.self), let level = Self.versions.level(of: Int(version)),
-            let cleanedUpTo = version >= 2 ? bytes.readInteger(as: Int64.self) : 0, let count = bytes.readInteger(as: Int32.self),
-            count >= 0
+            let compaction = CompactionProgress(reading: &bytes, at: level),
+            let (producers, arrivals) = ProducerTable.read(&bytes, at: level),
+            let transactions = PartitionTransactions(reading: &bytes, at: level, open: producers.states.compactMap(\.transactionStart)),
+            let archive = PartitionArchive(reading: &bytes, at: level),
+            let publishing = PublishingProgress(reading: &bytes, at: level),
+            bytes.readableBytes == 0
         else { return nil }
         featureLevel = level
-        self.cleanedUpTo = cleanedUpTo
-        for _ in 0..<count {
-            guard let id = bytes.readInteger(as: Int64.self), let state = Self.readProducer(&bytes, Int(version)) else { return nil }
-            producers[id] = state
-        }
-        if version >= 3 {
-            let open = producers.values.compactMap(\.transactionStart)
-            guard let transactions = PartitionTransactions(reading: &bytes, indexed: version >= 6, open: open) else { return nil }
-            self.transactions = transactions
-        }
-        if version >= 4 {
-            guard let archive = PartitionArchive(reading: &bytes, compacted: version >= 5),
-                let published = bytes.readInteger(as: Int64.self)
-            else { return nil }
-            (self.archive, publishedTo) = (archive, published)
-        }
-        guard bytes.readableBytes == 0 else { return nil }
-        if let state = producers.removeValue(forKey: Self.arrivalsID) {
-            guard let arrivals = ArrivalTimes(producer: state) else { return nil }
-            self.arrivals = arrivals
-        }
-    }
-
-    private static func readProducer(_ bytes: inout ByteBuffer, _ version: Int) -> ProducerState? {
-        guard let epoch = bytes.readInteger(as: Int16.self), let last = bytes.readInteger(as: Int64.self),
-            let count = bytes.readInteger(as: UInt8.self)
-        else { return nil }
-        var state = ProducerState(epoch: epoch, lastTimestamp: last)
-        for _ in 0..<count {
-            guard let (first, lastSequence) = bytes.readMultipleIntegers(as: (Int32, Int32).self),
-                let (firstOffset, lastOffset, timestamp) = bytes.readMultipleIntegers(as: (Int64, Int64, Int64).self)
-            else { return nil }
-            state.batches.append(
-                ProducerState.Batch(
-                    firstSequence: first, lastSequence: lastSequence, firstOffset: firstOffset, lastOffset: lastOffset,
-                    timestamp: timestamp))
-        }
-        if version >= 3 {
-            guard let (start, outcomes, marker) = bytes.readMultipleIntegers(as: (Int64, UInt64, Int64).self) else { return nil }
-            (state.transactionStart, state.outcomes, state.markerOffset) = (start < 0 ? nil : start, outcomes, marker)
-        }
-        return state
-    }
-}
-
-extension ArrivalTimes {
-    fileprivate var asProducer: ProducerState {
-        let batches = entries.map {
-            ProducerState.Batch(firstSequence: 0, lastSequence: 0, firstOffset: $0.endOffset, lastOffset: $0.endOffset, timestamp: $0.time)
-        }
-        // Never expires.
-        return ProducerState(epoch: 0, batches: batches, lastTimestamp: .max)
-    }
-
-    fileprivate init?(producer: ProducerState) {
-        self.init(producer.batches.map { Entry(endOffset: $0.firstOffset, time: $0.timestamp) })
+        self.compaction = compaction
+        self.producers = producers
+        self.arrivals = arrivals
+        self.transactions = transactions
+        self.archive = archive
+        self.publishing = publishing
     }
 }

@@ -1,84 +1,105 @@
 import DequeModule
 import Environment
-import Raft
+public import Raft
 
-/// What exists only while this node leads the partition: the image as it will be once everything proposed is committed, and who waits for it.
-/// Dropped when it is deposed.
-struct PartitionLeadership {
-    /// A batch proposed and not yet committed.
+/// What a replica currently is to its partition.
+enum PartitionRole {
+    /// - `leaderlessSince`: when the replica lost its leader; nil if it has one, or has never had one.
+    case follower(leaderlessSince: Instant?)
+    case leader(PartitionLeadership)
+    /// The majority of the replicas is gone, so none can lead. This one serves consumers what it knows to be committed.
+    /// - `lastTerm`: the newest term that had a leader.
+    case readOnly(lastTerm: Term)
+    /// The replica is gone from this node. No other role follows.
+    case removed
+
+    var servesConsumers: Bool {
+        switch self {
+        case .leader, .readOnly: true
+        case .follower, .removed: false
+        }
+    }
+}
+
+/// The state that exists only while this node leads a partition: its uncommitted proposals, and the callers that wait for them.
+///
+/// It is a class so that an append changes its collections in place, although it is the payload of a ``PartitionRole``.
+final class PartitionLeadership {
+    /// A batch that is proposed and not yet committed.
     struct InFlight {
         var index: LogIndex
         var baseOffset: Int64
-        /// Several when a retry arrived before the original was committed.
+        /// Has several elements if a retry arrived before the original was committed.
         var done: [(Result<AppendOutcome, StorageError>) -> Void]
     }
 
-    /// A command proposed and not yet committed.
+    /// A command that is proposed and not yet committed.
     struct Command {
         var index: LogIndex
         var done: (Result<Int64, StorageError>) -> Void
     }
 
-    let term: Term
-    /// When this node took over from another; nil: it is the partition's first leader.
-    let tookOver: Instant?
-    /// When it last refused a batch that will come again: it was handing over, or had no room.
+    let epoch: Int32
+    /// When this node took over from another leader; nil if it is the partition's first leader.
+    private let tookOver: Instant?
+    /// When Raft last rejected a batch that the producer will retry, because of a leadership transfer or a limit.
     var refusedAt: Instant?
     /// The offset of the next record to be proposed.
     var nextOffset: Int64
-    /// Where the log start will be.
-    var logStart: Int64
-    /// Producers with batches in flight, as they will be; the others stand in the committed image.
-    var producers: [Int64: ProducerState] = [:]
     var inFlight = Deque<InFlight>()
     var commands = Deque<Command>()
+
+    /// The producers that have batches in flight, as they will be when those are committed.
+    var producers: [Int64: ProducerState] = [:]
     var ages: LogAges
-    /// Where the log ended when retention last looked. What has come since stays until the next look, so that history that is loaded with its old times can be read.
+    /// The log end at the last retention check. Later records stay until the next check, so that imported records with old timestamps can be read.
     var seenByRetention: Int64
-    /// How far the other members have compacted their logs for good, as they say.
-    var cleaned: [VoterID: Int64] = [:]
-    /// What was proposed of that.
-    var cleanedProposed: Int64 = 0
     var rolls = SharedRolls()
+    var compaction = CompactionAgreement.Reports()
+    /// The archive may hold objects that are no longer needed.
+    var mustTidyArchive = false
 
-    var epoch: Int32 { term.leaderEpoch }
+    /// How long a producer has to retry a rejected batch.
+    private static let retryTimeMax: Duration = .seconds(30)
 
-    var standing: LeaderStanding { LeaderStanding(epoch: epoch, tookOver: tookOver, refusedAt: refusedAt, nextOffset: nextOffset) }
-
-    init(term: Term, tookOver: Instant?, nextOffset: Int64, logStart: Int64, at now: Instant) {
-        self.term = term
+    init(term: Term, tookOver: Instant?, nextOffset: Int64, at now: Instant) {
+        epoch = term.leaderEpoch
         self.tookOver = tookOver
         self.nextOffset = nextOffset
-        self.logStart = logStart
         ages = LogAges(end: nextOffset, at: now)
         seenByRetention = nextOffset
     }
-}
 
-/// What decisions depend on while a node leads a partition. Whoever held the whole leadership would have it copied with its next change.
-struct LeaderStanding {
-    var epoch: Int32
-    /// See ``PartitionLeadership/tookOver``.
-    var tookOver: Instant?
-    /// See ``PartitionLeadership/refusedAt``.
-    var refusedAt: Instant?
-    /// The offset of the next record to be proposed.
-    var nextOffset: Int64
+    /// Calls `done` when every batch that is now in flight is committed, or has failed.
+    /// - Returns: false if no batch is in flight. `done` is not called then.
+    func awaitBatchesInFlight(_ done: @escaping (Result<AppendOutcome, StorageError>) -> Void) -> Bool {
+        guard let newest = inFlight.indices.last else { return false }
+        inFlight[newest].done.append(done)
+        return true
+    }
 
-    /// How long producers have to bring again what was refused.
-    private static let refusedMax: Duration = .seconds(30)
+    func failProposals(with error: StorageError) {
+        for batch in inFlight { for done in batch.done { done(.failure(error)) } }
+        for command in commands { command.done(.failure(error)) }
+    }
 
-    /// Whether a gap in a producer's sequence may be closed yet. Of the batches that it had on their way one was refused, by this leader or before
-    /// it led, and the next has come. Told that its sequence is broken, librdkafka begins a new one and sends all again that was not acknowledged, under which may be what the log
-    /// has already.
+    /// Whether a retry may still close a gap in a producer's sequence, because this leader or its predecessor rejected an earlier batch.
+    ///
+    /// After `OUT_OF_ORDER_SEQUENCE_NUMBER`, librdkafka starts a new sequence and resends all unacknowledged batches. That would duplicate those that
+    /// the log already has.
     func awaitsEarlier(than got: Int32, expected: Int32, at now: Instant) -> Bool {
         guard let since = refusedAt ?? tookOver, ProducerState.isAhead(got, of: expected) else { return false }
-        return now - since < Self.refusedMax
+        return now - since < Self.retryTimeMax
     }
 
-    /// Whether the first batches of a producer that the partition does not know may still come: they begin at 0, and the leader before may have had them.
+    /// Whether the first batches of an unknown producer may still arrive. They begin at sequence 0, and may have gone to the previous leader.
     func awaitsBeginning(before sequence: Int32, at now: Instant) -> Bool {
         guard let tookOver, sequence != 0 else { return false }
-        return now - tookOver < Self.refusedMax
+        return now - tookOver < Self.retryTimeMax
     }
+}
+
+extension Term {
+    /// Kafka's leader epoch: terms count from 1, epochs from 0.
+    public var leaderEpoch: Int32 { Int32(clamping: rawValue == 0 ? 0 : rawValue - 1) }
 }

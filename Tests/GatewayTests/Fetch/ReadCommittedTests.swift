@@ -103,7 +103,7 @@ import Testing
         _ = try append(by: 7, transaction: 1)
         end(7, epoch: 1, commits: true)
         _ = try append(by: 8, transaction: 1)
-        partition?.expireProducers(silentFor: .seconds(60))
+        partition?.producers.expire(silentFor: .seconds(60))
         fixture.settle()
         end(7, epoch: 1, commits: true)
         #expect(partition?.highWatermark == 3, "the outcome is written once")

@@ -83,7 +83,7 @@ import Testing
             try send(by: 0)
             try end(0, commits: false)
         }
-        partition(on: 1)?.proposeQuietly(.rollSegment)
+        partition(on: 1)?.state.proposeQuietly(RetentionCommand.rollSegment)
         try cluster.advance(by: .milliseconds(100))
     }
 
@@ -127,7 +127,7 @@ import Testing
         try create(on: [1, 2, 3], policy: "delete")
         try writeTransactions()
         for node in 1...3 as ClosedRange<Int32> {
-            #expect(try #require(partition(on: node)).image.transactions.aborted.count <= 2 * Self.perSegment)
+            #expect(try #require(partition(on: node)).state.image.transactions.aborted.count <= 2 * Self.perSegment)
             #expect(try files(".txnindex", on: node).count >= 8, "the indexes are written before anybody reads")
             #expect(try consume(on: node) == expected)
             #expect(try consume(on: node, bytesMax: 1) == expected)
@@ -194,7 +194,7 @@ import Testing
         try writeTransactions()
         try cluster.start(3)
         let end = try #require(partition(on: 1)).highWatermark
-        try compact { (1...3).allSatisfy { partition(on: $0)?.image.cleanedUpTo ?? 0 >= end } }
+        try compact { (1...3).allSatisfy { partition(on: $0)?.state.image.compaction.cleanedUpTo ?? 0 >= end } }
         for node in 1...3 as ClosedRange<Int32> {
             #expect(try consume(on: node) == expected)
             #expect(try committed(on: node).count == expected.count, "no aborted record is left in the files")
@@ -208,12 +208,12 @@ import Testing
         try writeTransactions(steps: 20)
         let partition = try #require(self.partition(on: 1))
         let end = partition.highWatermark
-        try compact { partition.image.cleanedUpTo >= end }
+        try compact { partition.state.image.compaction.cleanedUpTo >= end }
         #expect(partition.snapshotOnlyThrough > .zero)
         let object = ArchivedSegment(baseOffset: 0, endOffset: 5, size: 100, maxTimestamp: -1, epoch: 0, generation: 0)
-        partition.proposeQuietly(.noteArchived(object, aborted: [AbortedSpan(producerID: 8, firstOffset: 0, markerOffset: 9)]))
-        try cluster.run(until: "the object is logged") { partition.image.archive.endOffset == 5 }
-        #expect(partition.image.transactions.aborted.isEmpty)
+        partition.state.proposeQuietly(ArchiveCommand.noteArchived(object, aborted: [AbortedSpan(producerID: 8, firstOffset: 0, markerOffset: 9)]))
+        try cluster.run(until: "the object is logged") { partition.state.image.archive.endOffset == 5 }
+        #expect(partition.state.image.transactions.aborted.isEmpty)
     }
 
     @Test func anIndexIsDeletedWithItsSegment() throws {
@@ -221,7 +221,7 @@ import Testing
         try writeTransactions()
         let partition = try #require(self.partition(on: 1))
         try #require(try !files(".txnindex", on: 1).isEmpty)
-        partition.proposeQuietly(.advanceLogStart(partition.highWatermark))
+        partition.state.proposeQuietly(RetentionCommand.advanceLogStart(partition.highWatermark))
         try cluster.advance(by: .milliseconds(100))
         try cluster.stop(1)
         #expect(try #require(cluster.disks[1]).list("partitions/\(group)").filter { $0.hasSuffix(".txnindex") }.isEmpty)

@@ -60,7 +60,7 @@ private final class DamagedPartition: PartitionScript {
 
     func awaitRepair(on node: Int32) throws {
         try cluster.run(until: "node \(node) repairs its replica") {
-            count(\.repairedSegments, on: node) > 0 && problems(on: node).isEmpty && partition(on: node)?.log.isDamaged == false
+            count(\.repairedSegments, on: node) > 0 && problems(on: node).isEmpty && partition(on: node)?.state.log.isDamaged == false
         }
     }
 }
@@ -163,8 +163,8 @@ private final class DamagedPartition: PartitionScript {
         #expect(script.count(\.repairedSegments, on: 1) == 0)
         let source = try #require(script.partition(on: 2))
         #expect(source.isLeading, "node 2 serves the consumers meanwhile")
-        #expect(source.cleaningUrgency(at: source.environment.clock.wallTime) == 2, "the source is asked to compact")
-        source.clean(at: source.environment.clock.wallTime, CompactionBudget(keyBytesMax: 1 << 20, freeBytesMin: 0)) {}
+        #expect(source.compactor.urgency(at: source.state.environment.clock.wallTime) == 2, "the source is asked to compact")
+        source.compactor.compact(at: source.state.environment.clock.wallTime, CompactionBudget(keyBytesMax: 1 << 20, freeBytesMin: 0)) {}
         try script.awaitRepair(on: 1)
         #expect(try script.committed(on: 1) == compacted)
     }
@@ -244,7 +244,7 @@ private final class DamagedPartition: PartitionScript {
         try script.write("f", "while it was down")
         try script.cluster.start(3)
         try script.cluster.run(until: "node 3 has a healthy replica") {
-            script.partition(on: 3).map { $0.highWatermark == 6 && !$0.log.isDamaged } ?? false && script.problems(on: 3).isEmpty
+            script.partition(on: 3).map { $0.highWatermark == 6 && !$0.state.log.isDamaged } ?? false && script.problems(on: 3).isEmpty
         }
         #expect(script.count(\.damageFound, on: 3) > 0)
         // Node 3 counts towards the majority again.

@@ -49,17 +49,17 @@ import Testing
         try cluster.advance(by: .milliseconds(500))
         try cluster.stop(3)
         try move(to: [1, 2])
-        try compact { partition(on: 1)?.image.transactions.aborted.isEmpty == true }
+        try compact { partition(on: 1)?.state.image.transactions.aborted.isEmpty == true }
         try cluster.start(3)
         try cluster.run(until: "node 3 opens its replica") { partition(on: 3) != nil }
 
         let (leader, returning) = (try #require(partition(on: 1)), try #require(partition(on: 3)))
         let rules = CleaningRules(now: timestamp, tombstoneMilliseconds: 100, tombstonesGoBelow: 0, segmentBytes: 1 << 20)
-        let job = try #require(returning.log.beginCleaning(upTo: .max, rules))
+        let job = try #require(returning.state.log.beginCleaning(upTo: .max, rules))
         let mark = SnapshotMark(index: leader.replica.applied, term: leader.replica.term, configuration: leader.replica.configuration)
         let isAccepted = { returning.receiveSnapshot(mark, leader.snapshot(at: mark), after: nil) != nil }
         #expect(!isAccepted())
-        returning.log.finishCleaning(job.run())
+        returning.state.log.finishCleaning(job.run())
         #expect(isAccepted())
     }
 
@@ -69,12 +69,12 @@ import Testing
         try write("balance", "committed")
         try write("balance", "aborted", inTransaction: true)
         try abort()
-        try compact { partition(on: 1)?.leadership?.cleaned.values.filter { $0 > 3 }.count == 3 }
+        try compact { partition(on: 1)?.state.leadership?.compaction.byMember.values.filter { $0 > 3 }.count == 3 }
         try cluster.stop(4)
         try write("filler", "x")
         try cluster.stop(3)
         try move(to: [1, 2, 4, 5])
-        try compact { partition(on: 1)?.image.transactions.aborted.isEmpty == true }
+        try compact { partition(on: 1)?.state.image.transactions.aborted.isEmpty == true }
         try cluster.start(3)
         try move(to: [1, 2, 3, 4, 5])
         #expect(try committed(on: 3) == ["balance=committed"])

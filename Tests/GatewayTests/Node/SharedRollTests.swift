@@ -9,7 +9,7 @@ import Testing
     @Test func replicasWithDifferentSegmentsComeToEndThemAtTheSameOffset() throws {
         let script = PartitionScript(try ClusterFixture(nodes: 3))
         try script.create(on: [1, 2, 3], policy: "delete")
-        let logs = try [1, 2, 3].map { try #require(script.partition(on: $0)).log }
+        let logs = try [1, 2, 3].map { try #require(script.partition(on: $0)).state.log }
         for log in logs { (log.configuration.segmentBytes, log.configuration.segmentTime) = (8 << 20, .seconds(1 << 40)) }
         for number in 0..<20 {
             try script.write("key", String(repeating: "x", count: 500_000))

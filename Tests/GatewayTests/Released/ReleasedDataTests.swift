@@ -9,8 +9,9 @@ import NodeFixtures
 import Raft
 import RecordLog
 import Simulator
-import Storage
 import Testing
+
+@testable import Storage
 
 /// Whoever runs a released version can go on with this one. What stands on its disks is read for ever, and written the same as long as a node of the release
 /// may come to read it.
@@ -46,7 +47,7 @@ import Testing
         var offset = replica.logStart
         while offset < replica.highWatermark {
             var bytes = ByteBuffer()
-            switch try replica.replicatedRecords(from: offset, bytesMax: 1 << 20) {
+            switch try replica.inspector.replicatedRecords(from: offset, bytesMax: 1 << 20) {
             case .bytes(let part): bytes = part
             case .pieces(let pieces):
                 for piece in pieces {

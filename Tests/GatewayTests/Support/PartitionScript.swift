@@ -43,7 +43,7 @@ class PartitionScript {
         let response: CreateTopicsResponse = try cluster.send(request, version: 7)
         try #require(response.topics.map(\.errorCode) == [.none])
         group = try #require(cluster.members[1]?.cores[0].gateway.metadata.partition("kv", 0)).group
-        try cluster.run(until: "node 1 leads") { partition(on: 1)?.leadership != nil }
+        try cluster.run(until: "node 1 leads") { partition(on: 1)?.state.leadership != nil }
     }
 
     func beginMove(to replicas: [Int32]) throws {
@@ -101,12 +101,12 @@ class PartitionScript {
         let partition = try #require(self.partition(on: node))
         var (found, offset): ([String], Int64) = ([], 0)
         while offset < partition.highWatermark {
-            var search = partition.log.search(from: offset)
+            var search = partition.state.log.search(from: offset)
             let bytes = try search.read(from: offset, upTo: partition.highWatermark, maxBytes: 1, minOneBatch: true).bytes()
             let batch = try RecordBatch(parsing: bytes)
             offset = batch.header.nextOffset
             let isAborted =
-                batch.header.isTransactional && !partition.image.transactions.aborted(in: batch.header.baseOffset..<offset).isEmpty
+                batch.header.isTransactional && !partition.state.image.transactions.aborted(in: batch.header.baseOffset..<offset).isEmpty
             guard !batch.header.isControl, !isAborted else { continue }
             for record in try batch.records(limit: 1000) {
                 found.append("\(String(buffer: record.key ?? ByteBuffer()))=\(record.value.map { String(buffer: $0) } ?? "null")")

@@ -95,11 +95,11 @@ import TransactionCoordinator
             LogEntry(index: LogIndex(1), term: Term(1), kind: .empty, payload: ByteBuffer()),
             LogEntry(index: LogIndex(2), term: Term(1), kind: .normal, payload: try AppendBatch.record().bytes),
         ]
-        let before = partition.replicatedState
+        let before = partition.inspector.replicatedState
         environment.simulatedDisk.fill(leaving: 0)
 
         let applied = partition.replay(entries, at: .origin)
-        try #require(partition.replicatedState != before && partition.highWatermark == 0)
+        try #require(partition.inspector.replicatedState != before && partition.highWatermark == 0)
         #expect(applied == (mutant == nil ? 1 : 0))
     }
 }

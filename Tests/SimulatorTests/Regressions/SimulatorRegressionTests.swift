@@ -56,7 +56,7 @@ import Testing
         world.add { Producer(index: $0, group: group, isIdempotent: false, batchesMax: 30, random: $1) }
         try cluster.run(until: "all records are replicated, and the first are only in the archive") {
             world.model(group).acknowledgedCount == 30
-                && world.replicas(of: group).allSatisfy { $0.localStart > 0 && $0.highWatermark == world.model(group).acknowledgedEnd }
+                && world.replicas(of: group).allSatisfy { $0.inspector.localStart > 0 && $0.highWatermark == world.model(group).acknowledgedEnd }
         }
         let archive = try #require(world.archive)
         let objects = archive.objects.keys

@@ -113,7 +113,7 @@ final class OddInputProducer: SimulatedClient {
         guard world.bitRot == nil else { return }
         let end = world.queue.now + 15_000_000_000
         func trouble(of replica: Partition) -> String? {
-            replica.dirt(at: WallTime(milliseconds: SimulatedClock.epoch))?.ratio ?? 0 > Self.dirtyRatio ? replica.cleanings.trouble : nil
+            replica.compactor.dirt(at: WallTime(milliseconds: SimulatedClock.epoch))?.ratio ?? 0 > Self.dirtyRatio ? replica.compactor.tally.trouble : nil
         }
         while let trouble = world.replicas(of: link.group).compactMap(trouble).first {
             guard world.queue.now < end else { throw SimulationFailure(.crash, "group \(link.group): compaction has stopped: \(trouble)") }

@@ -87,7 +87,7 @@ final class ReturningReplica: SimulatedClient {
         case .returningEarly where now >= due:
             restart()
             stage = .returning
-            if world.replicas(of: group).contains(where: { $0.cleanings.savedBytes > 0 }) { world.saw(.replicaReturned) }
+            if world.replicas(of: group).contains(where: { $0.compactor.tally.savedBytes > 0 }) { world.saw(.replicaReturned) }
         case .awaitingRemoval:
             let isRemoved = node.alive.map { $0.node.isReady && $0.cores.allSatisfy { $0.engine.partition(group) == nil } } ?? false
             if isRemoved || !isOff { return stage = .returning }

@@ -128,7 +128,7 @@ extension Partition {
             var offset = logStart
             while offset < highWatermark {
                 var gathered = WireBytes()
-                let next = try RecordBatch.all(in: gathered.gather(replicatedRecords(from: offset, bytesMax: 1 << 20)))
+                let next = try RecordBatch.all(in: gathered.gather(inspector.replicatedRecords(from: offset, bytesMax: 1 << 20)))
                 guard let last = next.last else { break }
                 offset = last.header.nextOffset
                 batches += next

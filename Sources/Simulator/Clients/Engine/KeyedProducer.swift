@@ -109,7 +109,7 @@ final class KeyedProducer: SimulatedClient {
         // A follower that has not heard of the last compaction yet would look for objects that are gone.
         if world.archive != nil {
             try world.awaitReplicas(of: [group], "does not come to rest") {
-                $0.replicatedState == world.replicas(of: group)[0].replicatedState
+                $0.inspector.replicatedState == world.replicas(of: group)[0].inspector.replicatedState
             }
         }
         for node in world.nodes {

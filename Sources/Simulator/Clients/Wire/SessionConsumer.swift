@@ -202,7 +202,7 @@ final class SessionConsumer: SimulatedClient {
     private func vain(_ asked: Asked, _ world: SimulatedWorld) throws(SimulationFailure) {
         guard asked.hasMore, !world.caretaking.mayAnswer(positions[asked.number].place.group, askedAt: asked.askedAt) else { return }
         // Records that stand in the archive alone come when the store gives them.
-        if world.replicas(of: positions[asked.number].place.group).contains(where: { asked.offset < $0.localStart }) { return }
+        if world.replicas(of: positions[asked.number].place.group).contains(where: { asked.offset < $0.inspector.localStart }) { return }
         positions[asked.number].vainAnswers += 1
         guard positions[asked.number].vainAnswers > 20 + 4 * positions.count else { return }
         throw failure("the session keeps back what group \(positions[asked.number].place.group) has at \(asked.offset)")

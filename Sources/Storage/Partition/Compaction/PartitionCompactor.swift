@@ -1,9 +1,6 @@
 public import Environment
-import Raft
 public import RecordLog
 import Replication
-
-// Compaction: of each key the newest record stays. Each replica does it by itself, when it has come to it; only from when on tombstones may go is agreed upon.
 
 /// What a compacted topic asks for.
 public struct CompactionSettings: Hashable, Sendable {
@@ -74,117 +71,104 @@ public struct CompactionBudget: Sendable {
     }
 }
 
-extension Partition {
-    /// What there is to clean; nil if the topic is not compacted.
+/// Compacts one replica's local log, so that only the newest record of each key stays. Each replica does this on its own schedule.
+public final class PartitionCompactor {
+    private let partition: PartitionState
+    private let aborts: AbortIndexLookup
+    /// What compaction has done on this replica since the node started.
+    public private(set) var tally = CleaningTally()
+
+    init(_ partition: PartitionState, aborts: AbortIndexLookup) { (self.partition, self.aborts) = (partition, aborts) }
+
+    private var log: PartitionLog { partition.log }
+
+    var report: CompactionReport {
+        CompactionReport(dirtyBytes: log.dirtyByteCount, savedBytes: tally.savedBytes, last: tally.last, isInTrouble: tally.trouble != nil)
+    }
+
+    /// What there is to compact; nil if the topic is not compacted.
     public func dirt(at now: WallTime) -> PartitionLog.Dirt? {
-        guard let compaction = settings.compaction, replica.featureLevel >= PartitionImage.compactionLevel else { return nil }
-        // The archive gets every record first. Else it could end between one that was taken away and the one that replaces it, and be restored without that key.
-        let archived = settings.archive?.takesRecords ?? false ? archiveEnd : .max
+        guard let compaction = partition.settings.compaction, partition.replica.featureLevel >= PartitionImage.compactionLevel else {
+            return nil
+        }
+        // Records are archived first. Otherwise the archive could end between a removed record and its successor, and a restore would lose that key.
+        let archived = partition.settings.archive?.takesRecords ?? false ? partition.archiveEnd : .max
         return log.dirt(
-            youngest: compaction.youngest(at: now), stable: min(lastStableOffset, archived), arrival: image.arrivals.time(below:))
+            youngest: compaction.youngest(at: now), stable: min(partition.lastStableOffset, archived),
+            arrival: partition.image.arrivals.time(below:))
     }
 
-    var compactionReport: CompactionReport? {
-        guard settings.compaction != nil else { return nil }
-        return CompactionReport(
-            dirtyBytes: log.dirtyByteCount, savedBytes: cleanings.savedBytes, last: cleanings.last, isInTrouble: cleanings.trouble != nil)
-    }
-
-    /// How urgent a cleaning is; nil if it is not due.
-    public func cleaningUrgency(at now: WallTime) -> Double? {
-        guard let compaction = settings.compaction, let dirt = dirt(at: now), dirt.dirtyBytes > 0, !log.isCleaning, !cleanings.isHopeless,
-            !isRemoved, !replica.isFetchingSnapshot, !log.isDamaged
+    /// How urgent a compaction is; nil if none is due.
+    public func urgency(at now: WallTime) -> Double? {
+        guard let compaction = partition.settings.compaction, let dirt = dirt(at: now), dirt.dirtyBytes > 0, !log.isCleaning,
+            !tally.isHopeless, !partition.isRemoved, !partition.replica.isFetchingSnapshot, !log.isDamaged
         else { return nil }
-        return cleanings.wantedUpTo > log.cleanedUpTo ? 2 : compaction.urgency(dirt, at: now)
+        return tally.wantedUpTo > log.cleanedUpTo ? 2 : compaction.urgency(dirt, at: now)
     }
 
-    func cleaningRules(
-        _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime, _ means: CompactionBudget
-    ) -> CleaningRules {
-        var rules = CleaningRules(
-            now: now.milliseconds, tombstoneMilliseconds: compaction.tombstones,
-            tombstonesGoBelow: mutant == .tombstonesGoAlone ? .max : image.cleanedUpTo, segmentBytes: settings.segmentBytes,
-            keyBytesMax: means.keyBytesMax, freeBytesMin: means.freeBytesMin)
-        rules.aborted = AbortedRanges(aborted.lazy.map(\.span))
-        return rules
+    /// Makes a compaction up to an offset urgent, because a damaged replica needs this one as its source.
+    func requestCompaction(upTo offset: Int64) {
+        tally.wantedUpTo = max(tally.wantedUpTo, offset)
+        log.closeLastSegment(ifStartingBelow: offset)
     }
 
-    /// Cleans on a lane of its own.
-    /// - Parameter done: called on this core when that has ended, however it did. The log has files to remove then.
-    public func clean(at now: WallTime, _ means: CompactionBudget, done: @escaping () -> Void) {
+    /// Compacts the log on the compaction thread.
+    /// - Parameter done: called on this core when that has succeeded or failed. The log may then have files to remove.
+    public func compact(at now: WallTime, _ budget: CompactionBudget, done: @escaping () -> Void) {
         guard let dirt = dirt(at: now) else { return done() }
         // The aborted transactions get as much memory as the keys. With more of them, the next compaction continues where this one ends.
-        let countMax = max(1, means.keyBytesMax / 128)
-        abortIndexes.collect(in: min(log.cleanedUpTo, dirt.end)..<dirt.end, countMax: countMax) { [self] found in
-            guard !isRemoved, !replica.isFetchingSnapshot, let compaction = settings.compaction else { return done() }
+        let countMax = max(1, budget.keyBytesMax / 128)
+        aborts.collect(in: min(log.cleanedUpTo, dirt.end)..<dirt.end, countMax: countMax) { [self] found in
+            guard !partition.isRemoved, !partition.replica.isFetchingSnapshot, let compaction = partition.settings.compaction else {
+                return done()
+            }
             switch found {
             case .success((let aborted, let end)):
-                guard let job = log.beginCleaning(upTo: end, cleaningRules(compaction, aborted: aborted, at: now, means)) else {
-                    return done()
-                }
+                let rules = CleaningRules(for: partition, compaction, aborted: aborted, at: now, budget)
+                guard let job = log.beginCleaning(upTo: end, rules) else { return done() }
                 run(job, at: now, done: done)
             case .failure(let error):
-                // A segment that retention deleted meanwhile is no fault.
+                // Retention may have deleted the segment meanwhile, which is no failure.
                 if case .disk(let disk) = error, disk.kind == .notFound { return done() }
-                note(error)
+                noteFailure(error)
                 done()
             }
         }
     }
 
     private func run(_ job: CleaningJob, at now: WallTime, done: @escaping () -> Void) {
-        replica.offCore(on: environment.cleaningLane) {
+        partition.replica.offCore(on: partition.environment.cleaningLane) {
             job.run()
         } done: { [self] result in
-            guard !isRemoved else { return done() }
+            guard !partition.isRemoved else { return done() }
             let saved = log.finishCleaning(result)
-            cleanings.savedBytes += saved
-            if let failure = result.failure { note(failure) } else { (cleanings.last, cleanings.trouble) = (now, nil) }
-            environment.log(
+            tally.savedBytes += saved
+            if let failure = result.failure { noteFailure(failure) } else { (tally.last, tally.trouble) = (now, nil) }
+            partition.environment.log(
                 .debug,
-                "Raft group \(group): compacted \(result.bytesRead) bytes up to offset \(log.cleanedUpTo), which saved \(saved) bytes")
+                "Raft group \(partition.group): compacted \(result.bytesRead) bytes up to offset \(log.cleanedUpTo), which saved \(saved) bytes"
+            )
             done()
         }
     }
 
-    private func note(_ failure: RecordLogError) {
-        if cleanings.trouble == nil { environment.log(.warning, "Raft group \(group) cannot be compacted: \(failure)") }
-        cleanings.trouble = "\(failure)"
-        if !log.noteDamage(failure), case .corrupt(_, position: ..<0, _, _) = failure { cleanings.isHopeless = true }
+    private func noteFailure(_ failure: RecordLogError) {
+        if tally.trouble == nil { partition.environment.log(.warning, "Raft group \(partition.group) cannot be compacted: \(failure)") }
+        tally.trouble = "\(failure)"
+        if !log.noteDamage(failure), case .corrupt(_, position: ..<0, _, _) = failure { tally.isHopeless = true }
     }
+}
 
-    // MARK: - What the members agree upon
-
-    /// Another member has compacted its log up to an offset, for good.
-    public func noteCleaned(upTo offset: Int64, by member: VoterID) {
-        leadership?.cleaned[member] = offset
-        proposeCleaned()
-    }
-
-    /// See ``StateMachine/prepareToAdd(_:)``. A returning member may have deleted the log whose compaction it reported earlier.
-    public func prepareToAdd(_ members: [VoterID]) -> Bool {
-        for member in members { leadership?.cleaned[member] = nil }
-        guard let leadership else { return false }
-        return leadership.commands.isEmpty || leadership.cleanedProposed <= image.cleanedUpTo
-    }
-
-    /// How far this replica has; nil if that is nothing new to the leader.
-    public var cleanedNews: Int64? {
-        let cleaned = log.durablyCleanedUpTo
-        return leadership == nil && settings.compaction != nil && cleaned > image.cleanedUpTo ? cleaned : nil
-    }
-
-    /// Has it logged how far all members are. One that is away holds that up: with an older record of its own, and the tombstone gone elsewhere, a deleted key would
-    /// live again.
-    func proposeCleaned() {
-        guard let leadership, settings.compaction != nil, replica.featureLevel >= PartitionImage.compactionLevel else { return }
-        let configuration = replica.configuration
-        let members = configuration.voters + configuration.outgoing + configuration.learners
-        var least = members.map { $0.node == replica.node ? log.durablyCleanedUpTo : leadership.cleaned[$0] ?? 0 }.min() ?? 0
-        // The archive counts as one more member, and as the only one for what the disks have dropped.
-        if hasArchive, mutant != .tombstonesGoBeforeArchive { least = min(max(least, log.startOffset), image.archive.cleanedUpTo) }
-        guard least > max(image.cleanedUpTo, leadership.cleanedProposed) else { return }
-        self.leadership?.cleanedProposed = least
-        proposeQuietly(.noteCleaned(upTo: least))
+extension CleaningRules {
+    /// The rules for compacting a partition's local log or its archive.
+    init(
+        for partition: PartitionState, _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime,
+        _ budget: CompactionBudget
+    ) {
+        self.init(
+            now: now.milliseconds, tombstoneMilliseconds: compaction.tombstones,
+            tombstonesGoBelow: partition.mutant == .tombstonesGoAlone ? .max : partition.image.compaction.cleanedUpTo,
+            segmentBytes: partition.settings.segmentBytes, keyBytesMax: budget.keyBytesMax, freeBytesMin: budget.freeBytesMin)
+        self.aborted = AbortedRanges(aborted.lazy.map(\.span))
     }
 }

@@ -1,40 +1,165 @@
 import Environment
+import KafkaRecords
+import Replication
 
-// Which idempotent producers are forgotten. The leader decides it by its own clock and logs it; the log can say "all whose newest record is older
-// than this", by the times that the records have from their producers.
+/// Validates the batches of idempotent and transactional producers, and decides when a partition forgets a producer.
+public final class PartitionProducers {
+    /// What to do with a valid batch.
+    enum Admission {
+        case append
+        /// The batch is a retry of this one, which is committed or in flight.
+        case duplicate(ProducerState.Batch)
+    }
 
-extension Partition {
-    /// Forgets producers that have been silent for so long (`producer.id.expiration.ms`).
+    private let partition: PartitionState
+    private var refusedBeginnings = RefusedBeginnings()
+
+    init(_ partition: PartitionState) { self.partition = partition }
+
+    /// The producer as it will be when everything in flight is committed.
+    func pendingState(of id: Int64) -> ProducerState? { partition.leadership?.producers[id] ?? partition.image.producers[id] }
+
+    /// See ``StorageEngine/producers(in:done:)``.
+    func summaries() -> Result<[ProducerSummary], StorageError> {
+        guard partition.isLeading else { return .failure(.notLeader(leader: partition.isRemoved ? nil : partition.leader)) }
+        return .success(
+            partition.image.producers.sortedByID.map { id, state in
+                ProducerSummary(
+                    producerID: id, epoch: state.epoch, lastSequence: state.batches.last?.lastSequence ?? -1,
+                    lastTimestamp: state.lastTimestamp, transactionStart: state.transactionStart)
+            })
+    }
+
+    // MARK: - Validating
+
+    /// Checks the batch's epoch, sequence and transaction against its producer's pending state.
+    func validate(_ batch: AppendBatch, _ leadership: PartitionLeadership) throws(StorageError) -> Admission {
+        let known = batch.producerID >= 0 ? pendingState(of: batch.producerID) : nil
+        if let known {
+            switch known.judge(epoch: batch.producerEpoch, first: batch.baseSequence, last: batch.lastSequence) {
+            case .append: break
+            case .duplicate(let original): return .duplicate(original)
+            case .outOfOrder(let expected):
+                throw leadership.awaitsEarlier(than: batch.baseSequence, expected: expected, at: partition.environment.clock.now)
+                    ? .earlierBatchAwaited : .outOfOrderSequence(expected: expected, got: batch.baseSequence)
+            case .staleEpoch(let current): throw .staleProducerEpoch(current: current, got: batch.producerEpoch)
+            }
+        } else if batch.producerID >= 0, awaitsEarlierBatch(than: batch, leadership) {
+            throw .earlierBatchAwaited
+        }
+        try validateTransaction(of: batch, known)
+        return .append
+    }
+
+    /// Whether an unknown producer may still retry an earlier batch, which this replica rejected or the previous leader never responded to.
+    private func awaitsEarlierBatch(than batch: AppendBatch, _ leadership: PartitionLeadership) -> Bool {
+        let now = partition.environment.clock.now
+        if partition.mutant != .beginningAtFormerLeaderForgotten, leadership.awaitsBeginning(before: batch.baseSequence, at: now) {
+            return true
+        }
+        return refusedBeginnings.awaitsEarlier(producer: batch.producerID, epoch: batch.producerEpoch, than: batch.baseSequence, at: now)
+    }
+
+    /// The coordinator must know of a transaction's first batch. Otherwise the transaction would never end.
+    private func validateTransaction(of batch: AppendBatch, _ known: ProducerState?) throws(StorageError) {
+        let mutant = partition.mutant
+        let isOpen = known.map { $0.transactionStart != nil && $0.epoch == batch.producerEpoch } ?? false
+        guard batch.isTransactional else {
+            // Whatever its epoch, the batch would lie inside the transaction's offsets.
+            if known?.transactionStart != nil, isOpen || mutant != .plainBatchInsideTransaction { throw .invalidTransactionState }
+            return
+        }
+        guard !isOpen else { return }
+        guard let transaction = batch.transaction else { throw .transactionUnknown }
+        // A delayed batch must not reopen a transaction that has ended.
+        guard transaction > known?.outcomes ?? 0 || mutant == .lateTransactionalBatchTaken else { throw .invalidTransactionState }
+        guard known?.transactionStart == nil || mutant == .outcomeOvertaken else { throw .outcomeAwaited }
+    }
+
+    // MARK: - Following a batch
+
+    func noteRejected(_ batch: AppendBatch) {
+        guard batch.producerID >= 0, pendingState(of: batch.producerID) == nil, partition.mutant != .refusedBeginningForgotten else { return }
+        refusedBeginnings.note(
+            producer: batch.producerID, epoch: batch.producerEpoch, sequence: batch.baseSequence, at: partition.environment.clock.now)
+    }
+
+    func noteProposed(_ batch: AppendBatch, at baseOffset: Int64, _ leadership: PartitionLeadership) {
+        guard batch.producerID >= 0 else { return }
+        let known = pendingState(of: batch.producerID)
+        if known == nil { refusedBeginnings.forget(producer: batch.producerID) }
+        var state = known ?? ProducerState(epoch: batch.producerEpoch)
+        state.note(
+            ProducerState.Batch(
+                firstSequence: batch.baseSequence, lastSequence: batch.lastSequence, firstOffset: baseOffset,
+                lastOffset: baseOffset + Int64(batch.recordCount) - 1, timestamp: batch.maxTimestamp), epoch: batch.producerEpoch)
+        if batch.isTransactional { state.transactionStart = state.transactionStart ?? baseOffset }
+        leadership.producers[batch.producerID] = state
+    }
+
+    /// Records a committed batch in the image.
+    func replayBatch(_ header: RecordBatchHeader) {
+        guard header.isIdempotent, partition.mutant != .dedupTableForgotten else { return }
+        partition.image.note(
+            ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: header.isTransactional)
+    }
+
+    /// Drops a producer's pending state if it has nothing in flight any more. Only the newest batch is compared, because the committed state has fewer
+    /// batches if the producer expired in between.
+    func dropPendingState(of id: Int64, _ leadership: PartitionLeadership) {
+        let known = partition.image.producers[id]
+        guard let pending = leadership.producers[id], pending.batches.last == known?.batches.last,
+            pending.outcomes == known?.outcomes ?? 0, pending.transactionStart == known?.transactionStart
+        else { return }
+        leadership.producers[id] = nil
+    }
+
+    // MARK: - Expiry and eviction
+
+    /// Proposes to forget the producers that have written nothing for this long (`producer.id.expiration.ms`), by the leader's clock.
     ///
-    /// Of these, one goes whose records are older than those of every producer that is not silent. The others stay until that one is silent too, or
-    /// until there are too many.
-    public func expireProducers(silentFor expiration: Duration) {
-        let now = environment.clock.now
+    /// The log entry selects producers by their own timestamps. An idle producer therefore expires only if its records are older than those of every
+    /// active producer. Otherwise it stays until those are idle too, or until it is evicted.
+    public func expire(silentFor expiration: Duration) {
+        let now = partition.environment.clock.now
         refusedBeginnings.forgetOld(at: now)
-        leadership?.ages.note(end: highWatermark, at: now, upTo: expiration)
-        guard let leadership else { return }
+        guard let leadership = partition.leadership else { return }
+        leadership.ages.note(end: partition.highWatermark, at: now, upTo: expiration)
         let silentBelow = leadership.ages.end(atLeast: expiration, before: now)
-        // What is in flight is in the log before this decision.
+        // The batches in flight precede this entry in the log.
         var horizon = leadership.producers.values.map(\.lastTimestamp).min() ?? .max
-        for state in image.producers.values where state.newestOffset >= silentBelow {
+        for state in partition.image.producers.states where state.newestOffset >= silentBelow {
             horizon = min(horizon, state.lastTimestamp)
         }
-        if image.producers.values.contains(where: { $0.lastTimestamp < horizon && $0.transactionStart == nil }) {
-            proposeQuietly(.expireProducers(before: horizon))
+        if partition.image.producers.states.contains(where: { $0.lastTimestamp < horizon && $0.transactionStart == nil }) {
+            partition.proposeQuietly(ProducerCommand.expireProducers(before: horizon))
         }
-        limitProducers()
+        evictIfFull(leadership)
     }
 
     /// At the limit, evicts the eighth of the producers that wrote least recently. Offsets give that order; record timestamps are the clients' choice.
-    func limitProducers() {
-        guard let leadership, image.producers.count > limits.recordLog.producersMax, leadership.commands.isEmpty else { return }
-        let idle = image.producers.filter { $0.value.transactionStart == nil }.map { leadership.producers[$0.key] ?? $0.value }
+    func evictIfFull(_ leadership: PartitionLeadership) {
+        guard partition.image.producers.count > partition.limits.recordLog.producersMax, leadership.commands.isEmpty else { return }
+        let idle = partition.image.producers.byID.filter { $0.value.transactionStart == nil }.map { leadership.producers[$0.key] ?? $0.value }
         guard !idle.isEmpty else { return }
-        if replica.featureLevel >= PartitionImage.evictionLevel, mutant != .producersEvictedByTimestamp {
-            proposeQuietly(.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
+        if partition.replica.featureLevel >= PartitionImage.evictionLevel, partition.mutant != .producersEvictedByTimestamp {
+            partition.proposeQuietly(ProducerCommand.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
         } else {
             // Older nodes can only expire by timestamp. All producers with the same timestamp go together.
-            proposeQuietly(.expireProducers(before: min(idle.map(\.lastTimestamp).sorted()[idle.count / 8], .max - 1) + 1))
+            let newest = idle.map(\.lastTimestamp).sorted()[idle.count / 8]
+            partition.proposeQuietly(ProducerCommand.expireProducers(before: min(newest, .max - 1) + 1))
         }
+    }
+}
+
+extension AppendBatch {
+    fileprivate var lastSequence: Int32 { ProducerState.sequence(baseSequence, advancedBy: recordCount - 1) }
+}
+
+extension ProducerState.Batch {
+    init(_ header: RecordBatchHeader) {
+        self.init(
+            firstSequence: header.baseSequence, lastSequence: header.lastSequence, firstOffset: header.baseOffset,
+            lastOffset: header.lastOffset, timestamp: header.maxTimestamp)
     }
 }

@@ -1,19 +1,68 @@
-// How far a partition has come in another system's topic: its leader publishes, and every replica knows where the next leader is to go on.
+import NIOCore
+import Replication
 
-extension Partition {
-    /// Whether this node publishes it now.
-    public var isPublishing: Bool {
-        leadership != nil && !isRemoved && settings.published != nil && !isToBeRestored
-            && replica.featureLevel >= PartitionImage.archiveLevel
+/// Records how far a partition is published to another system's topic, so that the next leader continues there.
+public struct PartitionPublishing {
+    let partition: PartitionState
+
+    /// Whether this node publishes the partition now.
+    public var isActive: Bool {
+        partition.isLeading && partition.settings.published != nil && !partition.isToBeRestored
+            && partition.replica.featureLevel >= PartitionImage.archiveLevel
     }
 
-    /// The first record that is not known to be stored there.
-    public var publishedTo: Int64 { max(image.publishedTo, logStart) }
+    /// The first offset that the other system is not known to have stored.
+    public var publishedTo: Int64 { max(partition.image.publishing.publishedTo, partition.logStart) }
+
+    /// The number of records from ``publishedTo`` on; nil if this node does not publish the partition.
+    var unpublishedCount: Int64? { isActive ? partition.highWatermark - publishedTo : nil }
 
     public func notePublished(to offset: Int64) {
-        if offset > image.publishedTo, leadership != nil, !isRemoved { proposeQuietly(.notePublished(to: offset)) }
+        guard offset > partition.image.publishing.publishedTo, partition.isLeading else { return }
+        partition.proposeQuietly(PublishingCommand.notePublished(to: offset))
+    }
+}
+
+/// The log entry that advances ``PublishingProgress``.
+enum PublishingCommand: PartitionCommand {
+    /// The other system has stored the records below the offset. Since ``PartitionImage/archiveLevel``.
+    case notePublished(to: Int64)
+
+    private static let kind: UInt8 = 8
+
+    init?(_ frame: CommandFrame) {
+        guard frame.kind == Self.kind, !frame.hasPayload else { return nil }
+        self = .notePublished(to: frame.value)
     }
 
-    /// Records that are not known to be stored there; nil: they are none of this node's business.
-    var unpublishedCount: Int64? { isPublishing ? highWatermark - publishedTo : nil }
+    private var offset: Int64 {
+        switch self {
+        case .notePublished(let offset): offset
+        }
+    }
+
+    var frame: CommandFrame { CommandFrame(kind: Self.kind, value: offset) }
+
+    func replay(on image: inout PartitionImage) {
+        image.publishing.publishedTo = max(image.publishing.publishedTo, offset)
+        image.requireFeatureLevel(PartitionImage.archiveLevel)
+    }
+}
+
+/// The section of a partition's image that says how far it is published.
+struct PublishingProgress: Hashable, Sendable {
+    /// The other system has stored all records below this offset.
+    fileprivate(set) var publishedTo: Int64 = 0
+
+    init() {}
+
+    init?(reading bytes: inout ByteBuffer, at level: Int16) {
+        guard level >= PartitionImage.archiveLevel else { return }
+        guard let offset = bytes.readInteger(as: Int64.self) else { return nil }
+        publishedTo = offset
+    }
+
+    func encode(into buffer: inout ByteBuffer, at level: Int16) {
+        if level >= PartitionImage.archiveLevel { buffer.writeInteger(publishedTo) }
+    }
 }

@@ -1,77 +1,108 @@
 import Environment
+import Raft
 import RecordLog
+import Replication
 
-// ListOffsets and OffsetForLeaderEpoch.
+/// Serves ListOffsets and OffsetForLeaderEpoch for one partition.
+struct OffsetLookup {
+    typealias Completion = (Result<OffsetOutcome, StorageError>) -> Void
 
-extension Partition {
-    /// See ``StorageEngine/offset(_:in:done:)``. What can change under a new leader is confirmed with a quorum first; and the answer counts every
-    /// batch that was proposed before: who wrote with acks=0 finds what it wrote.
-    func offset(_ query: OffsetQuery, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
-        if let caretakerTerm { return look(query, asCaretakerSince: caretakerTerm, done) }
+    let partition: PartitionState
+
+    private var log: PartitionLog { partition.log }
+
+    /// See ``StorageEngine/offset(_:in:done:)``.
+    ///
+    /// The leader first confirms its leadership with a quorum. The result includes every batch that was proposed before, so a producer with acks=0
+    /// finds its own records.
+    func find(_ query: OffsetQuery, done: @escaping Completion) {
+        if case .readOnly(let lastTerm) = partition.role { return findAsReadOnly(query, lastTerm: lastTerm, done) }
+        let leadership: PartitionLeadership
         do throws(StorageError) {
-            _ = try leading(currentLeaderEpoch: query.currentLeaderEpoch)
+            leadership = try partition.requireLeadership(currentLeaderEpoch: query.currentLeaderEpoch)
         } catch {
             return done(.failure(error))
         }
-        guard mutant != .readUnconfirmed else { return look(query, done) }
-        if let newest = leadership?.inFlight.indices.last {
-            // A quorum that commits what is in flight says as well that this node leads.
-            leadership?.inFlight[newest].done.append { [self] appended in
-                if case .failure(let error) = appended { return done(.failure(error)) }
-                look(query, done)
-            }
-            return
+        guard partition.mutant != .readUnconfirmed else { return resolve(query, done) }
+        // A quorum that commits the batches in flight also confirms the leadership.
+        let isWaiting = leadership.awaitBatchesInFlight { appended in
+            if case .failure(let error) = appended { return done(.failure(error)) }
+            resolve(query, done)
         }
-        replica.confirmLeadership { [self] confirmed in
-            guard confirmed, leadership != nil else { return done(.failure(.notLeader(leader: nil))) }
-            look(query, done)
+        guard !isWaiting else { return }
+        partition.replica.confirmLeadership { confirmed in
+            guard confirmed, partition.isLeading else { return done(.failure(.notLeader(leader: nil))) }
+            resolve(query, done)
         }
     }
 
-    func look(_ query: OffsetQuery, _ done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
+    /// The partition may have more committed records than this replica knows of, so it rejects every query that depends on the log end.
+    private func findAsReadOnly(_ query: OffsetQuery, lastTerm: Term, _ done: @escaping Completion) {
+        do throws(StorageError) {
+            try ReadAdmission.validateReadOnlyEpoch(query.currentLeaderEpoch, lastTerm: lastTerm)
+        } catch {
+            return done(.failure(error))
+        }
         switch query.kind {
-        case .earliest: done(.success(place(of: logStart)))
-        case .latest: done(.success(OffsetOutcome(offset: end(query.committedOnly), timestamp: -1, leaderEpoch: leadership?.epoch ?? -1)))
-        case .earliestLocal: done(.success(place(of: log.startOffset)))
-        case .latestArchived: done(.success(image.archive.endOffset.map { place(of: $0 - 1) } ?? .nothing))
-        case .earliestUnarchived:
-            let isArchived = settings.archive != nil || image.archive.endOffset != nil
-            done(.success(isArchived ? place(of: max(image.archive.endOffset ?? 0, logStart)) : .nothing))
-        case .maxTimestamp:
-            let localStart = log.startOffset
-            findNewestRecord { [self] in answer($0, from: localStart, to: query, done) }
-        case .atOrAfter(let timestamp):
-            let localStart = log.startOffset
-            findRecord(atOrAfter: timestamp) { [self] in answer($0, from: localStart, to: query, done) }
+        case .earliest, .earliestLocal: resolve(query, done)
+        case .latest where partition.mutant == .caretakerTellsEnd: resolve(query, done)
+        case .latest, .maxTimestamp, .latestArchived, .earliestUnarchived: done(.failure(.endUnknown))
+        case .atOrAfter:
+            // A match is the first of the whole partition. Without a match, there may be one past the known end.
+            resolve(query) { outcome in done(outcome.flatMap { $0.offset < 0 ? .failure(.endUnknown) : .success($0) }) }
         case .endOfEpoch(let epoch):
-            let end = log.epochs.end(of: epoch, logEnd: highWatermark)
+            let isOver = log.epochs.entries.last.map { $0.epoch > epoch } ?? false
+            if isOver { resolve(query, done) } else { done(.failure(.endUnknown)) }
+        }
+    }
+
+    private func resolve(_ query: OffsetQuery, _ done: @escaping Completion) {
+        let (localStart, archiveEnd) = (log.startOffset, partition.image.archive.endOffset)
+        switch query.kind {
+        case .earliest: done(.success(outcome(at: partition.logStart)))
+        case .latest:
+            let end = partition.readableEnd(committedOnly: query.committedOnly)
+            done(.success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: partition.leadership?.epoch ?? -1)))
+        case .earliestLocal: done(.success(outcome(at: localStart)))
+        case .latestArchived: done(.success(archiveEnd.map { outcome(at: $0 - 1) } ?? .nothing))
+        case .earliestUnarchived:
+            let isArchived = partition.settings.archive != nil || archiveEnd != nil
+            done(.success(isArchived ? outcome(at: max(archiveEnd ?? 0, partition.logStart)) : .nothing))
+        case .maxTimestamp:
+            TimestampSearch(partition: partition).findNewestRecord { respond(to: query, with: $0, localStart: localStart, done) }
+        case .atOrAfter(let timestamp):
+            TimestampSearch(partition: partition).findRecord(atOrAfter: timestamp) {
+                respond(to: query, with: $0, localStart: localStart, done)
+            }
+        case .endOfEpoch(let epoch):
+            let end = log.epochs.end(of: epoch, logEnd: partition.highWatermark)
             done(.success(end.map { OffsetOutcome(offset: $0.endOffset, timestamp: -1, leaderEpoch: $0.epoch) } ?? .nothing))
         }
     }
 
-    /// Since it was sought the partition may have changed in any way.
-    /// - Parameter localStart: where the log began then. What has gone to the archive alone since was looked for in neither.
-    private func answer(
-        _ found: Result<FoundRecord?, StorageError>, from localStart: Int64, to query: OffsetQuery,
-        _ done: @escaping (Result<OffsetOutcome, StorageError>) -> Void
+    /// Validates the result of a search, because the partition may have changed since it began.
+    /// - Parameter localStart: the local log start when the search began. If it has moved, the search may have missed the records in between.
+    private func respond(
+        to query: OffsetQuery, with found: Result<FoundRecord?, StorageError>, localStart: Int64, _ done: @escaping Completion
     ) {
-        guard !isRemoved else { return done(.failure(.notLeader(leader: nil))) }
-        guard servesReaders else { return done(.failure(.notLeader(leader: replica.leader?.node))) }
+        guard !partition.isRemoved else { return done(.failure(.notLeader(leader: nil))) }
+        guard partition.role.servesConsumers else { return done(.failure(.notLeader(leader: partition.leader))) }
         switch found {
-        case .success where log.startOffset != localStart: look(query, done)
+        case .success where log.startOffset != localStart: resolve(query, done)
         case .success(nil): done(.success(.nothing))
-        case .success(let record?) where record.offset >= end(query.committedOnly): done(.success(.nothing))
-        // Deleted meanwhile: there is another first.
-        case .success(let record?) where record.offset < logStart: look(query, done)
+        case .success(let record?) where record.offset >= partition.readableEnd(committedOnly: query.committedOnly):
+            done(.success(.nothing))
+        // The record was deleted meanwhile, so another one is now the first.
+        case .success(let record?) where record.offset < partition.logStart: resolve(query, done)
         case .success(let record?):
             done(.success(OffsetOutcome(offset: record.offset, timestamp: record.timestamp, leaderEpoch: record.leaderEpoch)))
         case .failure(let error): done(.failure(error))
         }
     }
 
-    private func place(of offset: Int64) -> OffsetOutcome { OffsetOutcome(offset: offset, timestamp: -1, leaderEpoch: epoch(at: offset)) }
-
-    private func epoch(at offset: Int64) -> Int32 { log.epochs.epoch(at: offset) ?? leadership?.epoch ?? -1 }
+    private func outcome(at offset: Int64) -> OffsetOutcome {
+        OffsetOutcome(offset: offset, timestamp: -1, leaderEpoch: log.epochs.epoch(at: offset) ?? partition.leadership?.epoch ?? -1)
+    }
 }
 
 extension OffsetOutcome {

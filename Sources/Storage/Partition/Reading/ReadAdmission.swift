@@ -1,53 +1,64 @@
 import Environment
+import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import Raft
+import RecordLog
 import Replication
 
-// Reading from replicas that follow (KIP-392): what is committed never changes, so what they have is as true as the leader's. They may have less.
+/// Decides whether a replica, in its current role, may serve a read.
+///
+/// Committed records never change, so a follower (KIP-392) or a read-only replica serves the same records as the leader. It may only have fewer.
+struct ReadAdmission {
+    let partition: PartitionState
 
-extension Partition {
-    /// How long a follower that hears of no leader goes on as before: an election takes less. Then the client looks for somebody who knows more.
+    /// How long a follower keeps serving after it has lost its leader. An election takes less. After that, the client must try another replica.
     private static let leaderlessMax: Duration = .seconds(1)
 
-    func admitAsFollower(_ request: ReadRequest) throws(StorageError) -> ReadOutcome {
-        if isRemoved { throw .notLeader(leader: nil) }
-        // A follower applies records only after its own sync. The error sends the client back to the leader.
-        if replica.hasSlowDisk { throw .notLeader(leader: nil) }
-        if replica.leader != nil {
-            if let epoch = request.currentLeaderEpoch {
-                if epoch < replica.term.leaderEpoch { throw .fencedLeaderEpoch }
-                if epoch > replica.term.leaderEpoch { throw .unknownLeaderEpoch }
-            }
-        } else {
-            guard let leaderlessSince, environment.clock.now - leaderlessSince < Self.leaderlessMax else { throw .notLeader(leader: nil) }
-        }
-        let end = highWatermark
-        guard request.offset >= logStart else { throw .offsetOutOfRange(logStart: logStart, logEnd: end) }
-        // Who is far behind would let the client wait at an end that is none.
-        if request.offset >= end, replica.isFetchingSnapshot { throw .notHereYet }
-        // The leader told of it, and this replica does not know yet that it is committed: the client waits as at the end.
-        guard request.offset <= end || request.offset <= uncommittedEnd else { throw .notHereYet }
-        if mutant == .followerReadsAhead, request.offset == end, let next = replica.entry(at: replica.applied.next),
-            let end = next.batchHeader?.nextOffset
-        {
-            return ReadOutcome(records: .bytes(next.payload), highWatermark: end, lastStableOffset: end, logStart: logStart)
-        }
-        return emptyOutcome
+    private var replica: Replica { partition.replica }
+
+    var emptyOutcome: ReadOutcome {
+        ReadOutcome(
+            records: .empty, highWatermark: partition.highWatermark, lastStableOffset: partition.lastStableOffset,
+            logStart: partition.logStart)
     }
 
-    /// Where the log will end if everything that has come is committed.
-    private var uncommittedEnd: Int64 {
-        var index = replica.last
-        while index > replica.applied {
-            if let end = replica.entry(at: index)?.batchHeader?.nextOffset { return end }
-            index = index.previous
+    private var outOfRange: StorageError { .offsetOutOfRange(logStart: partition.logStart, logEnd: partition.highWatermark) }
+
+    /// Returns the response without its records, or throws the reason why the read is rejected.
+    func admit(_ request: ReadRequest) throws(StorageError) -> ReadOutcome {
+        switch partition.role {
+        case .readOnly(let lastTerm): try admitAsReadOnly(request, lastTerm: lastTerm)
+        case .follower(let leaderlessSince) where request.mayFollow: try admitAsFollower(request, leaderlessSince: leaderlessSince)
+        case .leader, .follower, .removed: try admitAsLeader(request)
         }
-        return highWatermark
     }
 
-    /// The most complete of the replicas near a client that have everything up to what it asks for. One that is not in sync is none: the client would fall behind with it.
-    func nearest(_ request: ReadRequest) -> NodeID? {
+    // MARK: - The leader
+
+    private func admitAsLeader(_ request: ReadRequest) throws(StorageError) -> ReadOutcome {
+        let logEnd = try partition.requireLeadership(currentLeaderEpoch: request.currentLeaderEpoch).nextOffset
+        var outcome = emptyOutcome
+        if let diverging = try divergingEpoch(request, logEnd: logEnd) {
+            outcome.divergingEpoch = diverging
+            return outcome
+        }
+        // A follower can learn before the leader that records are committed. A consumer that has read them there waits here as if at the end.
+        let offsetMax = partition.mutant == .leaderRefusesAhead ? outcome.highWatermark : logEnd
+        guard request.offset >= outcome.logStart, request.offset <= offsetMax else { throw outOfRange }
+        outcome.preferredReplica = preferredReplica(for: request)
+        return outcome
+    }
+
+    /// Detects a consumer whose last record is of an epoch that ended earlier in this log (KIP-320 with KIP-595).
+    private func divergingEpoch(_ request: ReadRequest, logEnd: Int64) throws(StorageError) -> EpochEnd? {
+        guard let lastFetched = request.lastFetchedEpoch, lastFetched >= 0 else { return nil }
+        guard let (epoch, end) = partition.log.epochs.end(of: lastFetched, logEnd: logEnd) else { throw outOfRange }
+        return epoch < lastFetched || end < request.offset ? EpochEnd(epoch: epoch, endOffset: end) : nil
+    }
+
+    /// The most complete in-sync replica near the client that has reached the requested offset.
+    private func preferredReplica(for request: ReadRequest) -> NodeID? {
         guard !request.nearer.isEmpty else { return nil }
         let candidates = replica.membersInSync.filter { request.nearer.contains($0.id.node) && !replica.isDamaged(on: $0.id.node) }
         guard !candidates.isEmpty else { return nil }
@@ -55,10 +66,10 @@ extension Partition {
         return candidates.filter { $0.match >= needed }.max { ($0.match, $1.id) < ($1.match, $0.id) }?.id.node
     }
 
-    /// The entry by which the log came to end at an offset or beyond, or a later one.
+    /// The entry with which the log end reached an offset, or a later entry.
     private func entry(reaching offset: Int64) -> LogIndex {
-        var found = log.marks.entries.first { $0.endOffset >= offset }.map { LogIndex($0.applied.index) } ?? replica.applied
-        // Marks stand far apart. Nearer to the end the entries are still in memory.
+        var found = partition.log.marks.entries.first { $0.endOffset >= offset }.map { LogIndex($0.applied.index) } ?? replica.applied
+        // The marks are far apart. Near the log end, the entries in memory give a closer result.
         var index = found
         while let entry = replica.entry(at: index) {
             if let header = entry.batchHeader {
@@ -68,6 +79,59 @@ extension Partition {
             index = index.previous
         }
         return found
+    }
+
+    // MARK: - A follower
+
+    private func admitAsFollower(_ request: ReadRequest, leaderlessSince: Instant?) throws(StorageError) -> ReadOutcome {
+        // A follower applies records only after its own sync. The error sends the client back to the leader.
+        if replica.hasSlowDisk { throw .notLeader(leader: nil) }
+        if replica.leader != nil {
+            if let epoch = request.currentLeaderEpoch {
+                if epoch < replica.term.leaderEpoch { throw .fencedLeaderEpoch }
+                if epoch > replica.term.leaderEpoch { throw .unknownLeaderEpoch }
+            }
+        } else {
+            guard let leaderlessSince, partition.environment.clock.now - leaderlessSince < Self.leaderlessMax else {
+                throw .notLeader(leader: nil)
+            }
+        }
+        let end = partition.highWatermark
+        guard request.offset >= partition.logStart else { throw outOfRange }
+        // A replica that lags this much would keep the client waiting, although the partition has more records.
+        if request.offset >= end, replica.isFetchingSnapshot { throw .notHereYet }
+        // If this replica has the records and does not know yet that they are committed, the client waits as if at the end.
+        guard request.offset <= end || request.offset <= uncommittedEnd else { throw .notHereYet }
+        if partition.mutant == .followerReadsAhead, request.offset == end, let next = replica.entry(at: replica.applied.next),
+            let end = next.batchHeader?.nextOffset
+        {
+            return ReadOutcome(records: .bytes(next.payload), highWatermark: end, lastStableOffset: end, logStart: partition.logStart)
+        }
+        return emptyOutcome
+    }
+
+    /// Where the log will end if all received entries are committed.
+    private var uncommittedEnd: Int64 {
+        var index = replica.last
+        while index > replica.applied {
+            if let end = replica.entry(at: index)?.batchHeader?.nextOffset { return end }
+            index = index.previous
+        }
+        return partition.highWatermark
+    }
+
+    // MARK: - A read-only replica
+
+    /// The partition may have more committed records than this replica knows of, so no offset counts as past the end.
+    private func admitAsReadOnly(_ request: ReadRequest, lastTerm: Term) throws(StorageError) -> ReadOutcome {
+        try Self.validateReadOnlyEpoch(request.currentLeaderEpoch, lastTerm: lastTerm)
+        guard request.offset >= partition.logStart else { throw outOfRange }
+        return emptyOutcome
+    }
+
+    /// An old epoch is harmless, because committed records never change. A newer epoch than this replica knows means that there is a leader.
+    static func validateReadOnlyEpoch(_ epoch: Int32?, lastTerm: Term) throws(StorageError) {
+        if let epoch, epoch > lastTerm.leaderEpoch { throw .unknownLeaderEpoch }
     }
 }
 

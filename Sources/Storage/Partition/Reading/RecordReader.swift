@@ -4,168 +4,180 @@ import KafkaRecords
 import NIOCore
 import RecordLog
 
-// Reading: committed batches only. A follower may serve it too (KIP-392): what is committed never changes.
-//
-// The newest records are in memory. What lies in files is looked for on a lane, since it waits for the disk; when that comes back the partition may have lost
-// its leadership, its beginning or all of it, so the request is looked at again as if it came now.
+/// Serves the reads of one partition from memory, from a segment file, or from a downloaded object of the archive.
+///
+/// A read from a file runs on a worker thread. The partition may lose its leadership or its records meanwhile, so the request is validated again
+/// when the result arrives.
+struct RecordReader {
+    typealias Completion = (Result<ReadOutcome, StorageError>) -> Void
 
-extension Partition {
+    /// A read from a file, as it passes through its steps.
+    private struct FileRead {
+        let request: ReadRequest
+        let search: LogSearch
+        /// The readable end when the read began.
+        let end: Int64
+        /// The transactions when the read began. A compaction may drop aborted ones while their records are being read.
+        let transactions: PartitionTransactions
+        /// Whether a second attempt may succeed: segments may be deleted meanwhile, or the first may find damage after the requested batch.
+        let mayRepeat: Bool
+        let done: Completion
+
+        init(_ request: ReadRequest, by search: LogSearch, of partition: PartitionState, mayRepeat: Bool, done: @escaping Completion) {
+            (self.request, self.search, self.mayRepeat, self.done) = (request, search, mayRepeat, done)
+            end = partition.readableEnd(committedOnly: request.committedOnly)
+            transactions = partition.image.transactions
+        }
+    }
+
+    let partition: PartitionState
+    let aborts: AbortIndexLookup
+
+    private var log: PartitionLog { partition.log }
+    private var admission: ReadAdmission { ReadAdmission(partition: partition) }
+
     /// See ``StorageEngine/read(_:from:done:)``.
-    func read(_ request: ReadRequest, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
+    func read(_ request: ReadRequest, done: @escaping Completion) {
         do throws(StorageError) {
-            var outcome = try admit(request)
+            var outcome = try admission.admit(request)
             guard wantsRecords(request, outcome) else { return done(.success(outcome)) }
-            if let found = try recordsInMemory(request) {
-                outcome.take(found, request, image.transactions, [], mutant)
+            if let found = try readFromMemory(request) {
+                outcome.take(found, request, partition.image.transactions, [], partition.mutant)
                 return done(.success(outcome))
             }
-            readFromDisk(request, mayRepeat: true, done)
+            readFromFile(request, mayRepeat: true, done)
         } catch {
             done(.failure(error))
         }
     }
 
-    /// What is answered besides records, or why nothing is.
-    private func admit(_ request: ReadRequest) throws(StorageError) -> ReadOutcome {
-        if isRemoved { throw .notLeader(leader: nil) }
-        if let caretakerTerm { return try admit(request, asCaretakerSince: caretakerTerm) }
-        if leadership == nil, request.mayFollow { return try admitAsFollower(request) }
-        let leading = try leading(currentLeaderEpoch: request.currentLeaderEpoch)
-        let end = highWatermark
-        var outcome = emptyOutcome
-        if let diverging = try divergence(request, logEnd: leading.nextOffset) {
-            outcome.divergingEpoch = diverging
-            return outcome
-        }
-        // A follower can know earlier than the leader that records are committed. Who has read them there and comes here waits as at the end.
-        guard request.offset >= logStart, request.offset <= (mutant == .leaderRefusesAhead ? end : leading.nextOffset) else {
-            throw .offsetOutOfRange(logStart: logStart, logEnd: end)
-        }
-        outcome.preferredReplica = nearest(request)
-        return outcome
-    }
-
-    /// How far a reader may read.
-    func end(_ committedOnly: Bool) -> Int64 { committedOnly && mutant != .undecidedRead ? lastStableOffset : highWatermark }
-
-    var emptyOutcome: ReadOutcome {
-        ReadOutcome(records: .empty, highWatermark: highWatermark, lastStableOffset: lastStableOffset, logStart: logStart)
+    /// See ``StorageEngine/wait(forDataAt:in:mayFollow:committedOnly:notify:)``.
+    func wait(forDataAt offset: Int64, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void) -> UInt64? {
+        guard partition.role.servesConsumers || mayFollow,
+            partition.readableEnd(committedOnly: committedOnly) <= offset || isDownloading(offset)
+        else { return nil }
+        return partition.waiters.add(offset: offset, committedOnly: committedOnly, notify: notify)
     }
 
     private func wantsRecords(_ request: ReadRequest, _ outcome: ReadOutcome) -> Bool {
         outcome.divergingEpoch == nil && outcome.preferredReplica == nil && outcome.records.count == 0
-            && request.offset < end(request.committedOnly) && (request.bytesMax > 0 || request.atLeastOneBatch)
+            && request.offset < partition.readableEnd(committedOnly: request.committedOnly)
+            && (request.bytesMax > 0 || request.atLeastOneBatch)
     }
 
     private func needsAbortIndex(_ request: ReadRequest) -> Bool {
-        request.committedOnly && request.offset < image.transactions.indexedBelow && mutant != .abortIndexIgnored
+        request.committedOnly && request.offset < partition.image.transactions.indexedBelow && partition.mutant != .abortIndexIgnored
     }
 
-    /// - Returns: nil if they are to come from a file.
-    private func recordsInMemory(_ request: ReadRequest) throws(StorageError) -> FoundRecords? {
+    // MARK: - Choosing the source
+
+    /// - Returns: nil if the records must come from a file.
+    private func readFromMemory(_ request: ReadRequest) throws(StorageError) -> FoundRecords? {
         if request.sparesMemory || request.offset < log.startOffset || needsAbortIndex(request) { return nil }
         do throws(RecordLogError) {
             let read = try log.readInMemory(
-                from: request.offset, upTo: end(request.committedOnly), maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch)
+                from: request.offset, upTo: partition.readableEnd(committedOnly: request.committedOnly), maxBytes: request.bytesMax,
+                minOneBatch: request.atLeastOneBatch)
             return try read.map { read throws(RecordLogError) in try FoundRecords(read) }
         } catch {
             throw StorageError(error)
         }
     }
 
-    /// - Parameter mayRepeat: whether a second attempt may succeed: segments went meanwhile, or the first found damage after the requested batch.
-    private func readFromDisk(
-        _ request: ReadRequest, mayRepeat: Bool, _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void
-    ) {
-        guard let segment = coldSegment(holding: request.offset) else {
-            let search = log.search(from: request.offset, recentFrom: recentAppends.first(at: environment.clock.now))
-            return read(request, by: search, in: nil, mayRepeat: mayRepeat, done)
-        }
-        if !request.waitsForArchive, cold.sendFor(segment, of: self) {
-            var outcome = emptyOutcome
+    private func readFromFile(_ request: ReadRequest, mayRepeat: Bool, _ done: @escaping Completion) {
+        if let segment = archivedSegment(holding: request.offset) { return readFromArchive(request, segment, done) }
+        let search = log.search(from: request.offset, recentFrom: partition.recentAppends.first(at: partition.environment.clock.now))
+        findAborted(for: FileRead(request, by: search, of: partition, mayRepeat: mayRepeat, done: done), in: nil)
+    }
+
+    private func readFromArchive(_ request: ReadRequest, _ segment: ArchivedSegment, _ done: @escaping Completion) {
+        if !request.waitsForArchive, partition.cold.sendFor(segment, of: partition) {
+            var outcome = admission.emptyOutcome
             outcome.isOnItsWay = true
             return done(.success(outcome))
         }
-        cold.find(segment, of: self) { [self] copy in
-            // Compaction has replaced it meanwhile: it may be gone, and which of its records were aborted may be forgotten.
-            guard image.archive.has(segment) else { return read(request, done: done) }
+        partition.cold.find(segment, of: partition) { copy in
+            // A compaction has replaced the object meanwhile. It may be deleted, and its aborted transactions may be forgotten.
+            guard partition.image.archive.has(segment) else { return read(request, done: done) }
             switch copy {
             case .failure(let error): done(.failure(error))
             case .success(let copy):
-                read(request, by: search(in: copy), in: copy, mayRepeat: false, done)
-                // Who is in the midst of it will want the next one.
-                if request.offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4, segment.endOffset < log.startOffset,
-                    let next = image.archive.segment(after: segment)
-                {
-                    cold.prepare(next, of: self)
-                }
+                findAborted(for: FileRead(request, by: partition.search(in: copy), of: partition, mayRepeat: false, done: done), in: copy)
+                prefetchObject(after: segment, readAt: request.offset)
             }
         }
     }
 
-    /// - Returns: nil if the record stands on this node's own disk.
-    private func coldSegment(holding offset: Int64) -> ArchivedSegment? {
-        offset < log.startOffset ? image.archive.segment(holding: offset) : nil
+    /// A consumer that has read a quarter of an object will probably need the next one.
+    private func prefetchObject(after segment: ArchivedSegment, readAt offset: Int64) {
+        guard offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4, segment.endOffset < log.startOffset,
+            let next = partition.image.archive.segment(after: segment)
+        else { return }
+        partition.cold.prepare(next, of: partition)
     }
 
-    /// Whether the record at an offset is on its way from the archive.
-    func awaitsArchive(at offset: Int64) -> Bool { coldSegment(holding: offset).map { cold.isAwaited($0, of: self) } ?? false }
-
-    /// - Parameter copy: the downloaded object that `search` reads; nil for a local segment.
-    private func read(
-        _ request: ReadRequest, by search: LogSearch, in copy: ColdSegment?, mayRepeat: Bool,
-        _ done: @escaping (Result<ReadOutcome, StorageError>) -> Void
-    ) {
-        let end = end(request.committedOnly)
-        // As they are now: what is read may be of segments that are compacted meanwhile, and then the aborted ones are forgotten.
-        let transactions = image.transactions
-        func readRecords(_ index: Result<[AbortedSpan], RecordLogError>) {
-            let indexed: [AbortedSpan]
-            do throws(RecordLogError) { indexed = try index.get() } catch {
-                // Without its index, the intact records of the segment cannot be served either.
-                if let lost = log.lostRecords(causing: error) { return done(.failure(.recordsLost(lost))) }
-                return finish(.failure(error), [])
-            }
-            run(search) { search throws(RecordLogError) in
-                try FoundRecords(
-                    search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch))
-            } done: {
-                finish($0, indexed)
-            }
-        }
-        func finish(_ found: Result<FoundRecords, RecordLogError>, _ indexed: [AbortedSpan]) {
-            do throws(StorageError) {
-                var outcome = try admit(request)
-                switch found {
-                case .success(let found):
-                    if wantsRecords(request, outcome) { outcome.take(found, request, transactions, indexed, mutant) }
-                case .failure where mayRepeat: return readFromDisk(request, mayRepeat: false, done)
-                case .failure(let error):
-                    let lost = log.damage.first { $0.hasNoHealthyCopy && $0.offsets.contains(request.offset) }
-                    throw lost.map { .recordsLost($0.offsets) } ?? StorageError(error)
-                }
-                done(.success(outcome))
-            } catch {
-                done(.failure(error))
-            }
-        }
-        guard needsAbortIndex(request) else { return readRecords(.success([])) }
-        if let copy { return abortIndexes.find(in: copy) { readRecords($0.map(\.spans)) } }
-        guard let file = log.abortIndexFile(at: request.offset) else { return readRecords(.success([])) }
-        abortIndexes.find(file) { readRecords($0.map(\.spans)) }
+    /// - Returns: nil if the record is on this node's own disk.
+    private func archivedSegment(holding offset: Int64) -> ArchivedSegment? {
+        offset < log.startOffset ? partition.image.archive.segment(holding: offset) : nil
     }
 
-    /// Tells a fetcher whose last record is of an epoch that ended earlier here (KIP-320 with KIP-595).
-    private func divergence(_ request: ReadRequest, logEnd: Int64) throws(StorageError) -> EpochEnd? {
-        guard let lastFetched = request.lastFetchedEpoch, lastFetched >= 0 else { return nil }
-        guard let (epoch, end) = log.epochs.end(of: lastFetched, logEnd: logEnd) else {
-            throw .offsetOutOfRange(logStart: logStart, logEnd: highWatermark)
+    /// Whether the object with the record at an offset is being downloaded.
+    private func isDownloading(_ offset: Int64) -> Bool {
+        archivedSegment(holding: offset).map { partition.cold.isAwaited($0, of: partition) } ?? false
+    }
+
+    // MARK: - The steps of a read from a file
+
+    /// Step 1 gets the aborted transactions that the image no longer lists.
+    /// - Parameter copy: the downloaded object that is read; nil for a local segment.
+    private func findAborted(for read: FileRead, in copy: ColdSegment?) {
+        guard needsAbortIndex(read.request) else { return readRecords(read, indexed: []) }
+        if let copy { return aborts.find(in: copy) { continueRead(read, with: $0) } }
+        guard let file = log.abortIndexFile(at: read.request.offset) else { return readRecords(read, indexed: []) }
+        aborts.find(file) { continueRead(read, with: $0) }
+    }
+
+    private func continueRead(_ read: FileRead, with index: AbortIndexLookup.Lookup) {
+        switch index {
+        case .success(let index): readRecords(read, indexed: index.spans)
+        case .failure(let error):
+            // Without its index, the intact records of the segment cannot be served either.
+            if let lost = log.lostRecords(causing: error) { return read.done(.failure(.recordsLost(lost))) }
+            respond(to: read, with: .failure(error), indexed: [])
         }
-        return epoch < lastFetched || end < request.offset ? EpochEnd(epoch: epoch, endOffset: end) : nil
+    }
+
+    /// Step 2 reads the records on a worker thread.
+    private func readRecords(_ read: FileRead, indexed: [AbortedSpan]) {
+        let (request, end) = (read.request, read.end)
+        partition.runSearch(read.search) { search throws(RecordLogError) in
+            try FoundRecords(search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch))
+        } done: {
+            respond(to: read, with: $0, indexed: indexed)
+        }
+    }
+
+    /// Step 3 validates the request again, and responds.
+    private func respond(to read: FileRead, with found: Result<FoundRecords, RecordLogError>, indexed: [AbortedSpan]) {
+        let request = read.request
+        do throws(StorageError) {
+            var outcome = try admission.admit(request)
+            switch found {
+            case .success(let found):
+                if wantsRecords(request, outcome) { outcome.take(found, request, read.transactions, indexed, partition.mutant) }
+            case .failure where read.mayRepeat: return readFromFile(request, mayRepeat: false, read.done)
+            case .failure(let error):
+                let lost = log.damage.first { $0.hasNoHealthyCopy && $0.offsets.contains(request.offset) }
+                throw lost.map { .recordsLost($0.offsets) } ?? StorageError(error)
+            }
+            read.done(.success(outcome))
+        } catch {
+            read.done(.failure(error))
+        }
     }
 }
 
-/// What a read found, and the offset behind it.
+/// The records that a read found, and the offset after them.
 private struct FoundRecords: Sendable {
     var records: RecordData
     var nextOffset: Int64

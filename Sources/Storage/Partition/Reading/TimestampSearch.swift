@@ -1,18 +1,23 @@
 import Environment
 import RecordLog
 
-// Records that are known by their time, in the archive and the log as if these were one. The archive's segments say what times they have, so that few are fetched.
+/// Finds records by timestamp in the archive and the local log, as if they were one log.
+///
+/// The image has each object's largest timestamp, so only few objects are downloaded.
+struct TimestampSearch {
+    let partition: PartitionState
 
-extension Partition {
     /// A part of the partition that may hold what is sought.
     private enum Part {
         case archived(ArchivedSegment)
-        /// What stands on this node's own disk.
+        /// The records on this node's own disk.
         case local
     }
 
-    /// Segments of which something stands in the archive alone.
-    private var coldSegments: ArraySlice<ArchivedSegment> { image.archive.segments.prefix { $0.baseOffset < log.startOffset } }
+    /// The objects with records that only the archive has.
+    private var coldSegments: ArraySlice<ArchivedSegment> {
+        partition.image.archive.segments.prefix { $0.baseOffset < partition.log.startOffset }
+    }
 
     /// The first record with at least this timestamp.
     func findRecord(atOrAfter timestamp: Int64, done: @escaping (Result<FoundRecord?, StorageError>) -> Void) {
@@ -24,15 +29,15 @@ extension Partition {
         in parts: ArraySlice<Part>, atOrAfter timestamp: Int64, _ done: @escaping (Result<FoundRecord?, StorageError>) -> Void
     ) {
         guard let part = parts.first else { return done(.success(nil)) }
-        search(part, { search throws(RecordLogError) in try search.firstRecord(atOrAfter: timestamp) }) { [self] found in
-            // What the segment says may be true of a record that was deleted.
+        search(part, { search throws(RecordLogError) in try search.firstRecord(atOrAfter: timestamp) }) { found in
+            // The object's largest timestamp may be that of a deleted record.
             if case .success(nil) = found { findFirst(in: parts.dropFirst(), atOrAfter: timestamp, done) } else { done(found) }
         }
     }
 
     /// The first record with the largest timestamp.
     func findNewestRecord(done: @escaping (Result<FoundRecord?, StorageError>) -> Void) {
-        search(.local, { search throws(RecordLogError) in try search.recordWithMaxTimestamp() }) { [self] found in
+        search(.local, { search throws(RecordLogError) in try search.recordWithMaxTimestamp() }) { found in
             guard case .success(let local) = found else { return done(found) }
             findNewer(
                 than: local, in: coldSegments.sorted { ($1.maxTimestamp, $0.baseOffset) < ($0.maxTimestamp, $1.baseOffset) }[...], done)
@@ -45,35 +50,31 @@ extension Partition {
     ) {
         guard let segment = segments.first, best.map({ ($0.timestamp, segment.baseOffset) < (segment.maxTimestamp, $0.offset) }) ?? true
         else { return done(.success(best)) }
-        search(.archived(segment), { search throws(RecordLogError) in try search.recordWithMaxTimestamp() }) { [self] found in
+        search(.archived(segment), { search throws(RecordLogError) in try search.recordWithMaxTimestamp() }) { found in
             guard case .success(let record) = found else { return done(found) }
             let better = [best, record].compactMap(\.self).min { ($1.timestamp, $0.offset) < ($0.timestamp, $1.offset) }
             findNewer(than: better, in: segments.dropFirst(), done)
         }
     }
 
-    /// - Parameter mayRepeat: whether a failure may come of segments that went meanwhile.
+    /// - Parameter mayRepeat: whether to try again after a failure, because segments may have been deleted meanwhile.
     private func search(
         _ part: Part, _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> FoundRecord?, mayRepeat: Bool = true,
         _ done: @escaping (Result<FoundRecord?, StorageError>) -> Void
     ) {
         switch part {
         case .local:
-            run(log.searchByTime(), look) { [self] found in
+            partition.runSearch(partition.log.searchByTime(), look) { found in
                 if case .failure = found, mayRepeat { return search(part, look, mayRepeat: false, done) }
                 done(found.mapError { StorageError($0) })
             }
         case .archived(let segment):
-            cold.find(segment, of: self) { [self] copy in
+            partition.cold.find(segment, of: partition) { copy in
                 switch copy {
                 case .failure(let error): done(.failure(error))
-                case .success(let copy): run(search(in: copy), look) { done($0.mapError { StorageError($0) }) }
+                case .success(let copy): partition.runSearch(partition.search(in: copy), look) { done($0.mapError { StorageError($0) }) }
                 }
             }
         }
-    }
-
-    func search(in copy: ColdSegment) -> LogSearch {
-        copy.search(startOffset: logStart, batchBytesMax: log.configuration.limits.searchBytesMax)
     }
 }

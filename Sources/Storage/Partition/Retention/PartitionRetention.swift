@@ -1,63 +1,98 @@
 public import Environment
-import NIOCore
-import Raft
+public import RecordLog
 import Replication
-import RecordLog
 
-// What makes the log forget: DeleteRecords, retention, expiry of producers. Each is decided by the leader and logged.
+/// The log entries that delete records, and those that prepare their deletion.
+enum RetentionCommand: PartitionCommand {
+    /// Retention or DeleteRecords deletes the records below the offset.
+    case advanceLogStart(Int64)
+    /// All earlier records had been written at this time, in milliseconds since the epoch. Retention uses it for records without timestamps.
+    case noteArrival(time: Int64)
+    /// The next batch starts a new segment: see ``SharedRolls``. Since ``SharedRolls/featureLevel``.
+    case rollSegment
 
-extension Partition {
+    private static let logStartKind: UInt8 = 1
+    private static let rollKind: UInt8 = 13
+    /// Nodes of the first release know no kind for an arrival time. It is therefore encoded as a producer expiry so long ago that it expires none.
+    private static let arrivalEpoch = 2 * ProducerCommand.expiryMin
+
+    init?(_ frame: CommandFrame) {
+        guard !frame.hasPayload else { return nil }
+        switch frame.kind {
+        case Self.logStartKind: self = .advanceLogStart(frame.value)
+        case Self.rollKind: self = .rollSegment
+        case ProducerCommand.expiryKind where frame.value < ProducerCommand.expiryMin:
+            self = .noteArrival(time: frame.value - Self.arrivalEpoch)
+        default: return nil
+        }
+    }
+
+    var frame: CommandFrame {
+        switch self {
+        case .advanceLogStart(let offset): CommandFrame(kind: Self.logStartKind, value: offset)
+        case .noteArrival(let time): CommandFrame(kind: ProducerCommand.expiryKind, value: Self.arrivalEpoch + time)
+        case .rollSegment: CommandFrame(kind: Self.rollKind)
+        }
+    }
+}
+
+/// Deletes a partition's old records. The leader logs the new log start offset, and each replica then erases the records from its disk.
+public struct PartitionRetention {
+    let partition: PartitionState
+
+    private var log: PartitionLog { partition.log }
+
+    // MARK: - Deciding
+
     /// See ``StorageEngine/deleteRecords(before:in:done:)``.
     func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
         do throws(StorageError) {
-            _ = try leading(currentLeaderEpoch: nil)
-            let target = offset == -1 ? highWatermark : offset
-            guard target >= 0, target <= highWatermark else { throw .offsetOutOfRange(logStart: logStart, logEnd: highWatermark) }
-            guard target > logStart else { return done(.success(logStart)) }
-            if mutant == .logStartUnlogged {
+            _ = try partition.requireLeadership()
+            let (start, end) = (partition.logStart, partition.highWatermark)
+            let target = offset == -1 ? end : offset
+            guard target >= 0, target <= end else { throw .offsetOutOfRange(logStart: start, logEnd: end) }
+            guard target > start else { return done(.success(start)) }
+            if partition.mutant == .logStartUnlogged {
                 log.advanceLogStart(to: target)
-                return done(.success(logStart))
+                return done(.success(partition.logStart))
             }
-            try propose(.advanceLogStart(target), done)
+            try partition.propose(RetentionCommand.advanceLogStart(target), done: done)
         } catch {
             done(.failure(error))
         }
     }
 
-    /// Proposes what retention asks for now. Called from time to time by the core.
-    /// - Parameter isPressed: the disk is nearly full: what may go need not wait until it could have been read.
-    public func retain(at now: WallTime, isPressed: Bool) {
-        guard let leadership, leadership.commands.isEmpty else { return }
-        var retention = PartitionLog.Retention(
-            time: settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: settings.retentionBytes,
-            oldBelow: isPressed ? .max : leadership.seenByRetention, arrival: image.arrivals.time(below:))
-        if !isPressed { self.leadership?.seenByRetention = highWatermark }
-        if let start = start(by: retention, at: now) { proposeQuietly(.advanceLogStart(min(start, highWatermark))) }
-        if let archive = settings.archive, let end = image.archive.endOffset {
-            // Only what is in the archive may go here, and all of it if nothing else can be written.
-            (retention.endMax, retention.bytes) = (mutant == .unarchivedDropped ? .max : end, isPressed ? 0 : archive.localBytes)
-            retention.time = archive.localMilliseconds.map { .milliseconds($0) }
-            if let start = log.retentionCandidate(at: now, retention) { proposeQuietly(.advanceLocalStart(start)) }
+    /// Proposes the deletions that the retention settings require now. The core calls it periodically.
+    /// - Parameter isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
+    public func enforce(at now: WallTime, isPressed: Bool) {
+        guard let leadership = partition.leadership, leadership.commands.isEmpty else { return }
+        let retention = PartitionLog.Retention(
+            time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
+            oldBelow: isPressed ? .max : leadership.seenByRetention, arrival: partition.image.arrivals.time(below:))
+        if !isPressed { leadership.seenByRetention = partition.highWatermark }
+        if let start = newLogStart(by: retention, at: now) {
+            partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
-        // The topic has left the archive: what only that has goes (`remote.log.delete.on.disable`).
-        if settings.archive == nil, !image.archive.segments.isEmpty {
-            if mayCompactArchive {
-                proposeQuietly(.leaveArchive)
-            } else if logStart < log.startOffset {
-                proposeQuietly(.advanceLogStart(log.startOffset))
-            }
+        if let archive = partition.settings.archive {
+            enforceLocalRetention(archive, retention, at: now, isPressed: isPressed)
+        } else if !partition.image.archive.segments.isEmpty {
+            leaveArchive()
         }
-        if let end = log.untimedEnd, end > image.arrivals.endOffset { proposeQuietly(.noteArrival(time: now.milliseconds)) }
+        if let end = log.untimedEnd, end > partition.image.arrivals.endOffset {
+            partition.proposeQuietly(RetentionCommand.noteArrival(time: now.milliseconds))
+        }
     }
 
-    /// What retention leaves of the archive and the log, as if they were one; nil: all.
-    private func start(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
-        let archived = image.archive.segments.prefix { $0.endOffset <= log.startOffset }
+    /// Applies retention to the archive and the local log as if they were one log.
+    /// - Returns: nil if nothing is to be deleted.
+    private func newLogStart(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
+        let logStart = partition.logStart
+        let archived = partition.image.archive.segments.prefix { $0.endOffset <= log.startOffset }
         var excess = retention.bytes.map { archived.reduce(log.byteCount) { $0 + $1.size } - max(0, $0) } ?? 0
         var start = logStart
         for segment in archived {
             let isExcess = retention.bytes != nil && excess >= segment.size
-            // One without records has no time either, and would hold up all behind it.
+            // An object without records has no timestamp, and would block the deletion of all later ones.
             let isEmpty = retention.time != nil && segment.isEmpty
             guard isExcess || isEmpty || retention.isExpired(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now) else {
                 return start > logStart ? start : nil
@@ -68,26 +103,79 @@ extension Partition {
         return log.retentionCandidate(at: now, retention) ?? (start > logStart ? start : nil)
     }
 
-    private func propose(
-        _ command: PartitionEntry, _ done: @escaping (Result<Int64, StorageError>) -> Void
-    ) throws(StorageError) {
-        let index: LogIndex
-        do throws(ProposalRefused) {
-            index = try replica.propose(command.encoded, onFullDisk: true)
-        } catch {
-            throw StorageError(error)
-        }
-        leadership?.commands.append(PartitionLeadership.Command(index: index, done: done))
+    /// Deletes local copies of archived records only, and all of them if the disk is nearly full.
+    private func enforceLocalRetention(_ archive: ArchiveSettings, _ retention: PartitionLog.Retention, at now: WallTime, isPressed: Bool) {
+        guard let end = partition.image.archive.endOffset else { return }
+        var local = retention
+        local.endMax = partition.mutant == .unarchivedDropped ? .max : end
+        local.bytes = isPressed ? 0 : archive.localBytes
+        local.time = archive.localMilliseconds.map { .milliseconds($0) }
+        if let start = log.retentionCandidate(at: now, local) { partition.proposeQuietly(ArchiveCommand.advanceLocalStart(start)) }
     }
 
-    /// Housekeeping: if it is refused now, the next round tries again.
-    /// - Parameter done: called when it is committed, or will not be.
-    func proposeQuietly(_ command: PartitionEntry, done: @escaping () -> Void = {}) {
-        do throws(StorageError) {
-            try propose(command) { _ in done() }
-        } catch {
-            environment.log(.debug, "Raft group \(group): \(command) is postponed: \(error)")
-            done()
+    /// Deletes the records that only the archive has, after the topic has disabled tiered storage (`remote.log.delete.on.disable`).
+    private func leaveArchive() {
+        if partition.replica.featureLevel >= PartitionImage.compactedArchiveLevel {
+            partition.proposeQuietly(ArchiveCommand.leaveArchive)
+        } else if partition.logStart < log.startOffset {
+            partition.proposeQuietly(RetentionCommand.advanceLogStart(log.startOffset))
         }
+    }
+
+    /// See ``SharedRolls``.
+    func proposeRollIfDue() {
+        guard partition.leadership?.rolls.isDue(for: log) == true, partition.replica.featureLevel >= SharedRolls.featureLevel,
+            !partition.replica.members.isEmpty
+        else { return }
+        partition.proposeQuietly(RetentionCommand.rollSegment)
+    }
+
+    // MARK: - Replay
+
+    func replay(_ command: RetentionCommand) {
+        switch command {
+        case .advanceLogStart(let offset): advanceLogStart(to: min(offset, partition.highWatermark))
+        case .rollSegment: log.closeLastSegment(ifStartingBelow: .max)
+        case .noteArrival(let time):
+            partition.image.arrivals.note(time, at: log.endOffset)
+            log.closeUntimed(at: time, arrival: partition.image.arrivals.time(below:))
+        }
+    }
+
+    /// Drops the records below an offset, and everything that the image says about them. Only replay may call it.
+    func advanceLogStart(to offset: Int64) {
+        if partition.image.archive.removeBelow(offset) { partition.leadership?.mustTidyArchive = true }
+        log.advanceLogStart(to: offset)
+        let logStart = partition.logStart
+        log.forgetEpochs(below: logStart)
+        partition.image.arrivals.removeBelow(logStart)
+        partition.image.transactions.forgetAborted(below: logStart)
+        partition.waiters.wakeAll()
+    }
+
+    // MARK: - Erasing
+
+    /// The deleted records in the first segment; nil if it has none. A cluster at the first feature level cannot store a rewritten segment.
+    ///
+    /// DeleteRecords can move the log start offset into a segment. So can retention, on a replica whose segments end elsewhere than the leader's.
+    public var deletedPrefix: DeletedPrefix? {
+        partition.replica.featureLevel >= PartitionImage.compactionLevel ? log.deletedPrefix(below: partition.logStart) : nil
+    }
+
+    /// Rewrites the first segment without its deleted records, on the compaction thread.
+    /// - Parameter done: gets the prefix that needs no more work, on this core.
+    /// - Returns: false if it cannot begin now. `done` is not called then.
+    public func eraseDeletedPrefix(freeBytesMin: Int64, done: @escaping (Result<DeletedPrefix?, RecordLogError>) -> Void) -> Bool {
+        guard !partition.replica.isFetchingSnapshot, deletedPrefix != nil,
+            let job = log.beginErasure(below: partition.logStart, freeBytesMin: freeBytesMin)
+        else { return false }
+        partition.replica.offCore(on: partition.environment.cleaningLane) {
+            job.run()
+        } done: { result in
+            guard !partition.isRemoved else { return done(.success(nil)) }
+            let prefix = log.finishErasure(of: job, result)
+            done(result.failure.map { .failure($0) } ?? .success(prefix))
+        }
+        return true
     }
 }

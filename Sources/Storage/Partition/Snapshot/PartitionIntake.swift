@@ -10,7 +10,7 @@ import Replication
 final class PartitionIntake: SnapshotIntake {
     let mark: SnapshotMark
     private let snapshot: PartitionSnapshot
-    private unowned let partition: Partition
+    private let partition: PartitionState
     private(set) var stage: PartitionLog
     private var isSaving = false
     private var hasRecords = false
@@ -20,16 +20,16 @@ final class PartitionIntake: SnapshotIntake {
     /// transactions that the snapshot no longer lists, so all records are fetched again.
     private let replacesRecords: Bool
 
-    /// See ``PartitionImage/cleanedUpTo``.
-    var cleanedUpTo: Int64 { snapshot.image.cleanedUpTo }
+    /// See ``CompactionProgress/cleanedUpTo``.
+    var cleanedUpTo: Int64 { snapshot.image.compaction.cleanedUpTo }
 
     /// - Parameter stageCleanedUpTo: ``cleanedUpTo`` of the snapshot for which `stage` got its records.
-    init(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot, of partition: Partition, stage: PartitionLog, stageCleanedUpTo: Int64 = 0) {
+    init(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot, of partition: PartitionState, stage: PartitionLog, stageCleanedUpTo: Int64 = 0) {
         self.mark = mark
         self.snapshot = snapshot
         self.partition = partition
         self.stage = stage
-        replacesRecords = partition.isReplaced(by: snapshot)
+        replacesRecords = PartitionSnapshotter(partition: partition).isReplaced(by: snapshot)
         // Staged records can be as stale as the partition's own, or begin after them.
         if replacesRecords, stage.endOffset > 0, stageCleanedUpTo < cleanedUpTo || stage.startOffset > snapshot.startOffset { emptyStage() }
         // Whoever gave the earlier snapshot was further than who gave this one.
@@ -38,15 +38,17 @@ final class PartitionIntake: SnapshotIntake {
     }
 
     /// One that was saved before the node stopped; nil if what stands there does not read.
-    convenience init?(resuming opened: PartitionLog.Opened, of partition: Partition) {
+    convenience init?(resuming opened: PartitionLog.Opened, of partition: PartitionState) {
         var bytes = opened.ownerState
         guard let configuration = Configuration(reading: &bytes), let snapshot = PartitionSnapshot(decoding: bytes),
             snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark
         else { return nil }
         let mark = SnapshotMark(index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
-        self.init(mark, snapshot, of: partition, stage: opened.log, stageCleanedUpTo: snapshot.image.cleanedUpTo)
+        self.init(mark, snapshot, of: partition, stage: opened.log, stageCleanedUpTo: snapshot.image.compaction.cleanedUpTo)
         hasRecords = true
     }
+
+    private var snapshotter: PartitionSnapshotter { PartitionSnapshotter(partition: partition) }
 
     /// The end of the partition's own records that it keeps.
     private var keptEnd: Int64 { replacesRecords ? 0 : partition.highWatermark }
@@ -78,7 +80,7 @@ final class PartitionIntake: SnapshotIntake {
     private func emptyStage() {
         do throws(RecordLogError) {
             try PartitionLog.remove(partition.environment.disk, directory: stage.directory)
-            stage = try partition.openStage().log
+            stage = try snapshotter.openStage().log
             hasRecords = false
         } catch {
             partition.environment.crash("Raft group \(partition.group): cannot empty \(stage.directory): \(error)")
@@ -205,14 +207,16 @@ final class PartitionIntake: SnapshotIntake {
     func finishInstall(_ outcome: CheckpointOutcome) {
         guard let result = outcome.detail as? InstallResult else { violated("a partition's snapshot must carry the log's result") }
         partition.log.finishInstall(result, logSnapshot, of: stage)
-        partition.adopt(snapshot)
+        invariant(!partition.isLeading, "a leader must not receive a snapshot")
+        partition.image = snapshot.image
+        partition.waiters.wakeAll()
     }
 
     private var logSnapshot: LogSnapshot {
         var log = LogSnapshot(
             applied: AppliedPosition(mark.position), startOffset: snapshot.startOffset, endOffset: snapshot.endOffset,
             epochs: snapshot.epochs, epochStart: snapshot.image.logStart(onNodes: snapshot.startOffset),
-            ownerState: partition.ownerState(mark.configuration, snapshot.image))
+            ownerState: snapshotter.ownerState(mark.configuration, snapshot.image))
         log.replacesRecords = replacesRecords
         return log
     }

@@ -1,33 +1,63 @@
 import Environment
-public import NIOCore
-public import Raft
+import NIOCore
+import Raft
 import RecordLog
-public import Replication
+import Replication
 
-// Giving a snapshot to a member that is behind, and beginning with one.
+/// Saves a partition's state in checkpoints, gives snapshots to lagging members, and begins to receive one.
+struct PartitionSnapshotter {
+    let partition: PartitionState
 
-extension Partition {
-    /// What a snapshot on its way here has brought lies beside the partition's own directory.
+    /// The directory of the *stage*, the log that collects the records of an incoming snapshot.
     static func stageDirectory(of directory: String) -> String { directory + ".incoming" }
 
-    public func snapshot(at mark: SnapshotMark) -> ByteBuffer {
-        PartitionSnapshot(startOffset: log.startOffset, endOffset: log.endOffset, epochs: log.epochs, image: image)
-            .encoded(at: replica.featureLevel)
+    // MARK: - Checkpoints
+
+    /// See ``StateMachine/beginCheckpoint(_:)``.
+    func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
+        do throws(RecordLogError) {
+            let job = try partition.log.beginCheckpoint(
+                applied: AppliedPosition(mark.position), ownerState: ownerState(mark.configuration, partition.image))
+            return Checkpoint(work: {
+                let result = job.run()
+                return CheckpointOutcome(isDurable: result.isDurable, failure: result.failure, detail: result)
+            })
+        } catch {
+            partition.environment.log(.error, "checkpoint of Raft group \(partition.group) cannot start: \(error)")
+            return nil
+        }
     }
 
-    public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords {
-        if range.lowerBound < log.startOffset { return .gone }
-        if range.upperBound > log.endOffset { return .behind }
+    /// What the log's manifest stores for the partition: the members and the image. ``Partition/decodeOwnerState(_:)`` reads it.
+    func ownerState(_ configuration: Configuration, _ image: PartitionImage) -> ByteBuffer {
+        var buffer = ByteBuffer()
+        configuration.encode(into: &buffer)
+        buffer.writeImmutableBuffer(image.encoded(at: partition.replica.featureLevel))
+        return buffer
+    }
+
+    // MARK: - Sending
+
+    /// The snapshot without its records.
+    func encodeHead() -> ByteBuffer {
+        PartitionSnapshot(startOffset: partition.log.startOffset, endOffset: partition.log.endOffset, epochs: partition.log.epochs, image: partition.image)
+            .encoded(at: partition.replica.featureLevel)
+    }
+
+    /// See ``StateMachine/snapshotRecords(_:bytesMax:)``.
+    func records(in range: Range<Int64>, bytesMax: Int) -> SnapshotRecords {
+        if range.lowerBound < partition.log.startOffset { return .gone }
+        if range.upperBound > partition.log.endOffset { return .behind }
         do throws(RecordLogError) {
-            if let read = try log.readInMemory(from: range.lowerBound, upTo: range.upperBound, maxBytes: bytesMax, minOneBatch: true) {
+            if let read = try partition.log.readInMemory(from: range.lowerBound, upTo: range.upperBound, maxBytes: bytesMax, minOneBatch: true) {
                 return .bytes(try read.bytes())
             }
         } catch {
-            environment.log(.error, "Raft group \(group): cannot read records for a snapshot: \(error)")
+            partition.environment.log(.error, "Raft group \(partition.group): cannot read records for a snapshot: \(error)")
             return .behind
         }
-        if let finished = finishedSearch.take() { log.adopt(finished) }
-        let (search, finished, file) = (log.search(from: range.lowerBound), finishedSearch, directory)
+        let (search, finished) = partition.detachedSearch(from: range.lowerBound)
+        let file = partition.directory
         return .read { () throws(DiskError) in
             var search = search
             defer { finished.set(search) }
@@ -40,86 +70,80 @@ extension Partition {
         }
     }
 
-    public func receiveSnapshot(
-        _ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?
-    ) -> (any SnapshotIntake)? {
+    // MARK: - Receiving
+
+    /// See ``StateMachine/receiveSnapshot(_:_:after:)``.
+    func beginIntake(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: PartitionIntake?) -> PartitionIntake? {
         guard let snapshot = PartitionSnapshot(decoding: head) else {
-            environment.log(
-                .error, "Raft group \(group): received a snapshot in a format that this version of Martlet does not know; upgrade this node"
+            partition.environment.log(
+                .error, "Raft group \(partition.group): received a snapshot in a format that this version of Martlet does not know; upgrade this node"
             )
             return nil
         }
-        guard snapshot.startOffset >= log.startOffset, snapshot.endOffset >= highWatermark else {
-            environment.log(.error, "Raft group \(group): the snapshot at \(mark.position) is older than the data committed on this node")
+        guard snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark else {
+            partition.environment.log(.error, "Raft group \(partition.group): the snapshot at \(mark.position) is older than the data committed on this node")
             return nil
         }
-        if log.isCleaning, isReplaced(by: snapshot) {
+        if partition.log.isCleaning, isReplaced(by: snapshot) {
             // The compaction would report offsets as clean whose segments the snapshot then replaces. The snapshot is requested again.
-            log.stopCleaning()
+            partition.log.stopCleaning()
             return nil
         }
-        if let previous = previous as? PartitionIntake {
-            return PartitionIntake(mark, snapshot, of: self, stage: previous.stage, stageCleanedUpTo: previous.cleanedUpTo)
+        if let previous {
+            return PartitionIntake(mark, snapshot, of: partition, stage: previous.stage, stageCleanedUpTo: previous.cleanedUpTo)
         }
         do throws(RecordLogError) {
-            return PartitionIntake(mark, snapshot, of: self, stage: try openStage().log)
+            return PartitionIntake(mark, snapshot, of: partition, stage: try openStage().log)
         } catch {
-            environment.log(.warning, "Raft group \(group): the files left by an earlier snapshot are unusable: \(error)")
-            return begun(mark, snapshot)
+            partition.environment.log(.warning, "Raft group \(partition.group): the files left by an earlier snapshot are unusable: \(error)")
+            return beginIntakeWithEmptyStage(mark, snapshot)
         }
     }
 
     /// Whether the other replicas compacted past this one while it was not a member, so that the snapshot replaces all its records.
     func isReplaced(by snapshot: PartitionSnapshot) -> Bool {
-        mutant != .returningReplicaKeepsRecords
-            && snapshot.image.cleanedUpTo > max(log.cleanedUpTo, image.cleanedUpTo, snapshot.startOffset)
+        partition.mutant != .returningReplicaKeepsRecords
+            && snapshot.image.compaction.cleanedUpTo > max(partition.cleanedUpTo, snapshot.startOffset)
     }
 
-    /// With an empty stage.
-    private func begun(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot) -> PartitionIntake? {
+    private func beginIntakeWithEmptyStage(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot) -> PartitionIntake? {
         do throws(RecordLogError) {
-            try PartitionLog.remove(environment.disk, directory: Self.stageDirectory(of: directory))
-            return PartitionIntake(mark, snapshot, of: self, stage: try openStage().log)
+            try PartitionLog.remove(partition.environment.disk, directory: Self.stageDirectory(of: partition.directory))
+            return PartitionIntake(mark, snapshot, of: partition, stage: try openStage().log)
         } catch {
-            environment.log(.error, "Raft group \(group): cannot receive a snapshot: \(error)")
+            partition.environment.log(.error, "Raft group \(partition.group): cannot receive a snapshot: \(error)")
             return nil
         }
     }
 
-    public func resumeSnapshot() -> (any SnapshotIntake)? {
-        let stage = Self.stageDirectory(of: directory)
+    /// See ``StateMachine/resumeSnapshot()``.
+    func resumeIntake() -> PartitionIntake? {
+        let stage = Self.stageDirectory(of: partition.directory)
         do throws(DiskError) {
-            guard try environment.disk.exists(stage) else { return nil }
+            guard try partition.environment.disk.exists(stage) else { return nil }
         } catch {
-            environment.log(.warning, "cannot check whether \(stage) exists: \(error)")
+            partition.environment.log(.warning, "cannot check whether \(stage) exists: \(error)")
             return nil
         }
         do throws(RecordLogError) {
             let opened = try openStage()
-            if opened.applied != .none, let intake = PartitionIntake(resuming: opened, of: self) { return intake }
+            if opened.applied != .none, let intake = PartitionIntake(resuming: opened, of: partition) { return intake }
         } catch {
             // Its segments may have moved into the partition already.
-            environment.log(.debug, "\(stage) is no longer usable: \(error)")
+            partition.environment.log(.debug, "\(stage) is no longer usable: \(error)")
         }
         do throws(RecordLogError) {
-            try PartitionLog.remove(environment.disk, directory: stage)
+            try PartitionLog.remove(partition.environment.disk, directory: stage)
         } catch {
-            environment.log(.warning, "cannot remove \(stage): \(error)")
+            partition.environment.log(.warning, "cannot remove \(stage): \(error)")
         }
         return nil
     }
 
-    /// Its configuration is the partition's, but nobody reads it.
+    /// Opens the stage with the partition's configuration. It keeps no records in memory, because no consumer reads it.
     func openStage() throws(RecordLogError) -> PartitionLog.Opened {
-        var configuration = log.configuration
+        var configuration = partition.log.configuration
         configuration.limits.tailBytesMax = 0
-        return try PartitionLog.open(environment.disk, directory: Self.stageDirectory(of: directory), configuration: configuration)
-    }
-
-    /// A snapshot is in place.
-    func adopt(_ snapshot: PartitionSnapshot) {
-        invariant(leadership == nil, "a leader must not receive a snapshot")
-        image = snapshot.image
-        waiters.wakeAll()
+        return try PartitionLog.open(partition.environment.disk, directory: Self.stageDirectory(of: partition.directory), configuration: configuration)
     }
 }

@@ -2,65 +2,22 @@ import Environment
 import RecordLog
 import Replication
 
-/// Keeps a partition's older aborted transactions in index files next to its segments, and looks them up there.
+/// Looks up aborted transactions in the index files that ``AbortIndexer`` writes, and rebuilds an index that is missing or outdated.
 ///
 /// The image lists every aborted transaction whose marker is at or after ``PartitionTransactions/indexedBelow``. A complete answer is that list together
 /// with the indexes.
-final class AbortIndexes {
+final class AbortIndexLookup {
     typealias Lookup = Result<AbortIndex, RecordLogError>
 
-    private unowned let partition: Partition
+    private let partition: PartitionState
     /// The lookups that wait for a rebuild, by the file's path.
     private var waiting: [String: [(Lookup) -> Void]] = [:]
     /// The index that was used last. It also keeps a full disk from making every fetch rebuild it.
     private var latest: (path: String, index: AbortIndex)?
     /// Why the last rebuild failed. It is not repeated while that damage lasts.
     private var failure: (path: String, error: RecordLogError)?
-    /// Proposed entries and lookups that the next ``PartitionEntry/indexAborted`` must wait for.
-    private var holds = 0
 
-    init(of partition: Partition) { self.partition = partition }
-
-    // MARK: - Moving transactions from the image to the indexes
-
-    /// Called on the leader after it has applied entries.
-    func proposeIfDue() {
-        guard partition.image.transactions.isDueForIndexing(perSegment: partition.limits.recordLog.abortedPerSegment), holds == 0,
-            partition.replica.featureLevel >= PartitionImage.abortIndexLevel
-        else { return }
-        holds += 1
-        partition.proposeQuietly(.indexAborted) { [self] in holds -= 1 }
-    }
-
-    /// Replays ``PartitionEntry/indexAborted``.
-    func replay() {
-        let (before, log) = (partition.image.transactions, partition.log)
-        partition.image.indexAborted(nextAt: log.endOffset)
-        log.closeLastSegment(ifStartingBelow: .max)
-        let files = log.abortIndexFiles(startingIn: before.indexedBelow..<partition.image.transactions.indexedBelow)
-        guard !files.isEmpty else { return }
-        let (environment, end) = (partition.environment, log.endOffset)
-        environment.backgroundLane.run {
-            for file in files {
-                let isFinal = before.firstOpen ?? .max >= file.offsets.upperBound
-                let spans = before.aborted(in: file.offsets).map(\.span)
-                let index = AbortIndex(offsets: file.offsets, completeBelow: isFinal ? .max : end, spans: spans)
-                guard Self.save(index, to: file, environment) else { return }
-            }
-        }
-    }
-
-    /// Blocks.
-    /// - Returns: false if it failed. The index is then rebuilt when it is needed.
-    private static func save(_ index: AbortIndex, to file: AbortIndexFile, _ environment: any NodeEnvironment) -> Bool {
-        do throws(RecordLogError) {
-            try file.save(index)
-            return true
-        } catch {
-            environment.log(.warning, "cannot write the index of aborted transactions \(file.path): \(error)")
-            return false
-        }
-    }
+    init(_ partition: PartitionState) { self.partition = partition }
 
     // MARK: - Lookups
 
@@ -118,17 +75,6 @@ final class AbortIndexes {
         search(from: offsets.lowerBound)
     }
 
-    /// Finds the aborted transactions that have records in an uploaded object and their markers after it. The object alone does not reveal them.
-    /// - Parameter done: must propose them at once. Until then, nothing more leaves the image.
-    func collect(crossingEndOf object: ArchivedSegment, done: @escaping (Result<[AbortedSpan], RecordLogError>) -> Void) {
-        guard partition.image.transactions.usesIndexes, partition.mutant != .archivedAbortsForgotten else { return done(.success([])) }
-        holds += 1
-        collect(in: object.baseOffset..<object.endOffset) { [self] found in
-            done(found.map { aborted, _ in aborted.filter { $0.lastOffset >= object.endOffset }.map(\.span) })
-            holds -= 1
-        }
-    }
-
     // MARK: - Rebuilding
 
     private func rebuild(_ file: AbortIndexFile, markersBelow limit: Int64, _ done: @escaping (Lookup) -> Void) {
@@ -167,7 +113,7 @@ final class AbortIndexes {
     private func save(rebuilt index: AbortIndex, to file: AbortIndexFile) {
         let environment = partition.environment
         offCore(on: environment.backgroundLane, for: file.path) {
-            _ = Self.save(index, to: file, environment)
+            _ = file.save(index, loggingFailureTo: environment)
         } done: { [self] ended in
             latest = (file.path, index)
             finish(file, ended.map { index })
@@ -187,7 +133,7 @@ final class AbortIndexes {
         partition.replica.offCore(on: lane) {
             Result(catching: work)
         } done: { [partition] result in
-            withExtendedLifetime(partition) { done(partition.isRemoved ? .failure(Self.gone(path)) : result) }
+            done(partition.isRemoved ? .failure(Self.gone(path)) : result)
         }
     }
 

@@ -28,99 +28,110 @@ public struct TransactionEnd: Hashable, Sendable {
     }
 }
 
-extension Partition {
-    /// Below it every transaction has its outcome: so far `read_committed` consumers read.
-    public var lastStableOffset: Int64 { max(logStart, image.transactions.firstOpen ?? highWatermark) }
+/// The log entry that commits or aborts a transaction. Since ``PartitionImage/transactionLevel``.
+struct MarkerCommand {
+    /// See ``TransactionEnd/serial``.
+    var serial: UInt64
+    /// The transaction marker, which is appended to the log like any other batch.
+    var batch: ByteBuffer
 
-    /// Whether a batch may come now, of a producer as it will be. The first of a transaction needs to be known to its coordinator, or nobody would end it.
-    func admit(_ batch: AppendBatch, of known: ProducerState?) throws(StorageError) {
-        let isOpen = known.map { $0.transactionStart != nil && $0.epoch == batch.producerEpoch } ?? false
-        guard batch.isTransactional else {
-            // Whatever its epoch: the batch would lie inside the transaction's offsets.
-            if known?.transactionStart != nil, isOpen || mutant != .plainBatchInsideTransaction { throw .invalidTransactionState }
-            return
+    /// Records the marker in the image, after it is appended.
+    func replay(_ header: RecordBatchHeader, on image: inout PartitionImage) {
+        do throws(RecordsError) {
+            let commits = if case .commit = try RecordBatch(parsing: batch).controlMarker() { true } else { false }
+            image.endTransaction(of: header, serial: serial, commits: commits)
+        } catch {
+            violated("a transaction marker that a leader wrote must be valid: \(error)")
         }
-        guard !isOpen else { return }
-        guard let transaction = batch.transaction else { throw .transactionUnknown }
-        // It came late, and its transaction has ended since.
-        guard transaction > known?.outcomes ?? 0 || mutant == .lateTransactionalBatchTaken else { throw .invalidTransactionState }
-        guard known?.transactionStart == nil || mutant == .outcomeOvertaken else { throw .outcomeAwaited }
+    }
+}
+
+extension MarkerCommand: PartitionCommand {
+    private static let kind: UInt8 = 4
+
+    init?(_ frame: CommandFrame) {
+        guard frame.kind == Self.kind else { return nil }
+        self.init(serial: UInt64(bitPattern: frame.value), batch: frame.payload)
     }
 
+    var frame: CommandFrame { CommandFrame(kind: Self.kind, value: Int64(bitPattern: serial), payload: batch) }
+}
+
+/// Writes the markers that end transactions in a partition, exactly once for each transaction.
+struct MarkerWriter {
+    typealias Completion = (Result<Void, StorageError>) -> Void
+
+    let partition: PartitionState
+    let producers: PartitionProducers
+
     /// See ``StorageEngine/endTransaction(_:in:done:)``.
-    func endTransaction(_ end: TransactionEnd, done: @escaping (Result<Void, StorageError>) -> Void) {
+    func endTransaction(_ end: TransactionEnd, done: @escaping Completion) {
         do throws(StorageError) {
-            let leading = try leading(currentLeaderEpoch: nil)
-            let known = pendingProducer(end.producerID)
-            if let known, end.serial > 0, known.outcomes >= end.serial, mutant != .markerWrittenTwice { return answerWritten(end, done) }
-            if let known, end.raisesEpoch, known.transactionStart != nil, known.epoch >= end.producerEpoch,
-                mutant != .markerEndsNextTransaction
-            {
-                return answerNothingToEnd(done)
+            let leadership = try partition.requireLeadership()
+            let known = producers.pendingState(of: end.producerID)
+            if let known {
+                if end.serial > 0, known.outcomes >= end.serial, partition.mutant != .markerWrittenTwice {
+                    return respondToRetry(of: end, leadership, done)
+                }
+                if end.raisesEpoch, known.transactionStart != nil, known.epoch >= end.producerEpoch,
+                    partition.mutant != .markerEndsNextTransaction
+                {
+                    return respondWithoutMarker(done)
+                }
+                if known.epoch > end.producerEpoch { throw .staleProducerEpoch(current: known.epoch, got: end.producerEpoch) }
             }
-            if let known, known.epoch > end.producerEpoch { throw .staleProducerEpoch(current: known.epoch, got: end.producerEpoch) }
-            let now = environment.clock.wallTime.milliseconds
-            let offset = leading.nextOffset
-            let index: LogIndex
-            do throws(ProposalRefused) {
-                index = try replica.propose(PartitionEntry.endTransaction(serial: end.serial, marker(end, leading, now)).encoded)
-            } catch {
-                throw StorageError(error)
-            }
-            var state = known ?? ProducerState(epoch: end.producerEpoch)
-            state.endTransaction(serial: end.serial, epoch: end.producerEpoch, markerAt: offset, timestamp: now)
-            leadership?.producers[end.producerID] = state
-            leadership?.nextOffset = offset + 1
-            leadership?.inFlight.append(
-                PartitionLeadership.InFlight(index: index, baseOffset: offset, done: [{ done($0.map { _ in }) }]))
+            try proposeMarker(for: end, known, leadership, done)
         } catch {
             done(.failure(error))
         }
     }
 
-    /// The partition has nothing of the transaction, and already something of the next. Whoever leads it now might have.
-    private func answerNothingToEnd(_ done: @escaping (Result<Void, StorageError>) -> Void) {
-        replica.confirmLeadership { [self] confirmed in
-            done(confirmed && leadership != nil ? .success(()) : .failure(.notLeader(leader: nil)))
-        }
-    }
-
-    /// Whether a producer has records here of a transaction without an outcome; nil: this replica cannot tell.
+    /// Whether a producer has an open transaction with records in this partition; nil if this replica does not lead.
     func hasOpenTransaction(of producer: Int64, done: @escaping (Bool?) -> Void) {
-        guard leadership != nil else { return done(nil) }
-        replica.confirmLeadership { [self] confirmed in
-            done(confirmed && leadership != nil ? pendingProducer(producer)?.transactionStart != nil : nil)
+        guard partition.isLeading else { return done(nil) }
+        partition.replica.confirmLeadership { confirmed in
+            done(confirmed && partition.isLeading ? producers.pendingState(of: producer)?.transactionStart != nil : nil)
         }
     }
 
-    /// The marker is committed, or on the way.
-    private func answerWritten(_ end: TransactionEnd, _ done: @escaping (Result<Void, StorageError>) -> Void) {
-        guard (image.producers[end.producerID]?.outcomes ?? 0) < end.serial, let newest = leadership?.inFlight.indices.last else {
-            return done(.success(()))
+    private func proposeMarker(
+        for end: TransactionEnd, _ known: ProducerState?, _ leadership: PartitionLeadership, _ done: @escaping Completion
+    ) throws(StorageError) {
+        let (now, offset) = (partition.environment.clock.wallTime.milliseconds, leadership.nextOffset)
+        let command = MarkerCommand(serial: end.serial, batch: Self.marker(for: end, at: offset, epoch: leadership.epoch, timestamp: now))
+        let index: LogIndex
+        do throws(ProposalRefused) {
+            index = try partition.replica.propose(command.frame.encoded)
+        } catch {
+            throw StorageError(error)
         }
-        leadership?.inFlight[newest].done.append { done($0.map { _ in }) }
+        var state = known ?? ProducerState(epoch: end.producerEpoch)
+        state.endTransaction(serial: end.serial, epoch: end.producerEpoch, markerAt: offset, timestamp: now)
+        leadership.producers[end.producerID] = state
+        leadership.nextOffset = offset + 1
+        leadership.inFlight.append(PartitionLeadership.InFlight(index: index, baseOffset: offset, done: [{ done($0.map { _ in }) }]))
     }
 
-    private func marker(_ end: TransactionEnd, _ leading: LeaderStanding, _ now: Int64) -> ByteBuffer {
+    /// The marker is committed or in flight.
+    private func respondToRetry(of end: TransactionEnd, _ leadership: PartitionLeadership, _ done: @escaping Completion) {
+        let isCommitted = (partition.image.producers[end.producerID]?.outcomes ?? 0) >= end.serial
+        if isCommitted || !leadership.awaitBatchesInFlight({ done($0.map { _ in }) }) { done(.success(())) }
+    }
+
+    /// This replica has no records of the transaction, but already some of the next one. A newer leader might have both, so confirm the leadership.
+    private func respondWithoutMarker(_ done: @escaping Completion) {
+        partition.replica.confirmLeadership { confirmed in
+            done(confirmed && partition.isLeading ? .success(()) : .failure(.notLeader(leader: nil)))
+        }
+    }
+
+    private static func marker(for end: TransactionEnd, at offset: Int64, epoch: Int32, timestamp: Int64) -> ByteBuffer {
         do throws(RecordsError) {
             return try RecordBatch.endOfTransaction(
                 end.commits ? .commit(coordinatorEpoch: end.coordinatorEpoch) : .abort(coordinatorEpoch: end.coordinatorEpoch),
-                producerID: end.producerID, producerEpoch: end.producerEpoch, timestamp: now, baseOffset: leading.nextOffset,
-                leaderEpoch: leading.epoch)
+                producerID: end.producerID, producerEpoch: end.producerEpoch, timestamp: timestamp, baseOffset: offset, leaderEpoch: epoch)
         } catch {
             violated("encoding a transaction marker must not fail: \(error)")
-        }
-    }
-
-    /// A marker is in the log.
-    func finishMarker(_ bytes: ByteBuffer, _ header: RecordBatchHeader, serial: UInt64) {
-        do throws(RecordsError) {
-            guard case .commit = try RecordBatch(parsing: bytes).controlMarker() else {
-                return image.endTransaction(of: header, serial: serial, commits: false)
-            }
-            image.endTransaction(of: header, serial: serial, commits: true)
-        } catch {
-            violated("a transaction marker that a leader wrote must be valid: \(error)")
         }
     }
 }

@@ -20,7 +20,7 @@ extension AbortedTransaction {
     var span: AbortedSpan { AbortedSpan(producerID: producerID, firstOffset: firstOffset, markerOffset: lastOffset) }
 }
 
-/// The transactions with records in a partition: those that are open, and those that were aborted recently. `AbortIndexes` has the older ones.
+/// The transactions with records in a partition: those that are open, and those that were aborted recently. `AbortIndexLookup` finds the older ones.
 public struct PartitionTransactions: Hashable, Sendable {
     /// The first offset of each open one, ascending.
     private var open: [Int64] = []
@@ -118,8 +118,9 @@ public struct PartitionTransactions: Hashable, Sendable {
 
 extension PartitionTransactions {
     /// Only the aborted ones: what is open stands with its producer.
-    func encode(into buffer: inout ByteBuffer, indexed: Bool) {
-        if indexed { buffer.writeMultipleIntegers(indexedBelow, nextIndexedBelow) }
+    func encode(into buffer: inout ByteBuffer, at level: Int16) {
+        guard level >= PartitionImage.transactionLevel else { return }
+        if level >= PartitionImage.abortIndexLevel { buffer.writeMultipleIntegers(indexedBelow, nextIndexedBelow) }
         buffer.writeInteger(UInt32(aborted.count))
         for transaction in aborted {
             buffer.writeMultipleIntegers(
@@ -128,7 +129,9 @@ extension PartitionTransactions {
     }
 
     /// nil if the bytes are none.
-    init?(reading bytes: inout ByteBuffer, indexed: Bool, open: some Sequence<Int64>) {
+    init?(reading bytes: inout ByteBuffer, at level: Int16, open: some Sequence<Int64>) {
+        guard level >= PartitionImage.transactionLevel else { return }
+        let indexed = level >= PartitionImage.abortIndexLevel
         guard let limits = indexed ? bytes.readMultipleIntegers(as: (Int64, Int64).self) : (0, 0), limits.0 <= limits.1 else { return nil }
         (indexedBelow, nextIndexedBelow) = limits
         guard let count = bytes.readInteger(as: UInt32.self), Int(count) * 32 <= bytes.readableBytes else { return nil }

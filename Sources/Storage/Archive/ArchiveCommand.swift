@@ -1,0 +1,142 @@
+import Environment
+import KafkaRecords
+import NIOCore
+import Raft
+import RecordLog
+
+/// The log entries that change a partition's ``PartitionArchive``.
+enum ArchiveCommand: PartitionCommand {
+    /// An object is uploaded. Since ``PartitionImage/archiveLevel``.
+    /// `aborted` are the transactions that continue past its end. They are logged from ``PartitionImage/abortIndexLevel`` on.
+    case noteArchived(ArchivedSegment, aborted: [AbortedSpan] = [])
+    /// The replicas delete their local copies of the records below the offset. Since ``PartitionImage/archiveLevel``.
+    case advanceLocalStart(Int64)
+    /// The partition begins with what an earlier cluster archived: an encoded ``RestoredPartition``. Since ``PartitionImage/archiveLevel``.
+    case restore(ByteBuffer)
+    /// A compacted object replaces the objects with its offsets. Since ``PartitionImage/compactedArchiveLevel``.
+    case replaceArchived(ArchivedSegment)
+    /// No two records in the archive below the offset have the same key. Since ``PartitionImage/compactedArchiveLevel``.
+    case noteArchiveCleaned(upTo: Int64)
+    /// The topic has disabled tiered storage, which deletes the records that only the archive has. Since ``PartitionImage/compactedArchiveLevel``.
+    case leaveArchive
+
+    // MARK: - Encoding
+
+    private enum Kind: UInt8 {
+        case noteArchived = 5
+        case advanceLocalStart = 6
+        case restore = 7
+        case replaceArchived = 9
+        case noteArchiveCleaned = 10
+        case leaveArchive = 11
+    }
+
+    var frame: CommandFrame {
+        switch self {
+        case .noteArchived(let segment, let aborted): Self.frame(.noteArchived, segment, aborted)
+        case .replaceArchived(let segment): Self.frame(.replaceArchived, segment, [])
+        case .restore(let partition): CommandFrame(kind: Kind.restore.rawValue, payload: partition)
+        case .advanceLocalStart(let offset): CommandFrame(kind: Kind.advanceLocalStart.rawValue, value: offset)
+        case .noteArchiveCleaned(let offset): CommandFrame(kind: Kind.noteArchiveCleaned.rawValue, value: offset)
+        case .leaveArchive: CommandFrame(kind: Kind.leaveArchive.rawValue)
+        }
+    }
+
+    /// The frame's value is the segment's generation.
+    private static func frame(_ kind: Kind, _ segment: ArchivedSegment, _ aborted: [AbortedSpan]) -> CommandFrame {
+        var payload = ByteBuffer()
+        segment.encode(into: &payload, compacted: false)
+        for span in aborted { payload.writeMultipleIntegers(span.producerID, span.firstOffset, span.markerOffset) }
+        return CommandFrame(kind: kind.rawValue, value: Int64(segment.generation), payload: payload)
+    }
+
+    init?(_ frame: CommandFrame) {
+        guard let kind = Kind(rawValue: frame.kind) else { return nil }
+        switch kind {
+        case .noteArchived:
+            guard let (segment, aborted) = Self.readSegment(frame) else { return nil }
+            self = .noteArchived(segment, aborted: aborted)
+        case .replaceArchived:
+            guard let (segment, aborted) = Self.readSegment(frame), aborted.isEmpty else { return nil }
+            self = .replaceArchived(segment)
+        case .restore: self = .restore(frame.payload)
+        case _ where frame.hasPayload: return nil
+        case .advanceLocalStart: self = .advanceLocalStart(frame.value)
+        case .noteArchiveCleaned: self = .noteArchiveCleaned(upTo: frame.value)
+        case .leaveArchive: self = .leaveArchive
+        }
+    }
+
+    private static func readSegment(_ frame: CommandFrame) -> (ArchivedSegment, [AbortedSpan])? {
+        var payload = frame.payload
+        guard var segment = ArchivedSegment(reading: &payload, compacted: false), let generation = UInt32(exactly: frame.value) else {
+            return nil
+        }
+        segment.generation = generation
+        var aborted: [AbortedSpan] = []
+        while let (producer, first, marker) = payload.readMultipleIntegers(as: (Int64, Int64, Int64).self) {
+            aborted.append(AbortedSpan(producerID: producer, firstOffset: first, markerOffset: marker))
+        }
+        return payload.readableBytes == 0 ? (segment, aborted) : nil
+    }
+
+    // MARK: - Replay
+
+    /// - Parameter compactor: the leader's compactor of the archive, if it exists.
+    /// - Returns: false if the disk is full. Replaying the entry again later gives the same result.
+    func replay(_ entry: LogEntry, in partition: PartitionState, compactor: ArchiveCompactor?) -> Bool {
+        let log = partition.log
+        switch self {
+        case .noteArchived(let segment, let aborted):
+            // Compaction may have removed the marker too. A consumer would then skip the producer's later records.
+            let cleanedUpTo = partition.image.compaction.cleanedUpTo
+            partition.image.transactions.keep(aborted.filter { $0.markerOffset >= cleanedUpTo })
+            partition.image.archive.append(segment, logStart: partition.logStart)
+            partition.image.requireFeatureLevel(segment.featureLevel)
+        case .replaceArchived(let segment):
+            partition.image.archive.replace(by: segment)
+            partition.image.requireFeatureLevel(PartitionImage.compactedArchiveLevel)
+        case .noteArchiveCleaned(let offset):
+            partition.image.archive.noteCleaned(upTo: offset)
+            partition.image.requireFeatureLevel(PartitionImage.compactedArchiveLevel)
+        case .leaveArchive:
+            partition.image.archive.removeAll()
+            PartitionRetention(partition: partition).advanceLogStart(to: log.startOffset)
+            partition.leadership?.mustTidyArchive = true
+            compactor?.cancel()
+        case .advanceLocalStart(let offset):
+            let end = partition.mutant == .unarchivedDropped ? offset : partition.image.archive.endOffset ?? log.startOffset
+            log.advanceLogStart(to: min(offset, end), epochStart: partition.logStart)
+        case .restore(let bytes): return Self.restore(partition, from: bytes, of: entry)
+        }
+        return true
+    }
+
+    private static func restore(_ partition: PartitionState, from bytes: ByteBuffer, of entry: LogEntry) -> Bool {
+        guard let restored = RestoredPartition(decoding: bytes) else {
+            partition.environment.crash(
+                "partition's Raft group \(partition.group): entry \(entry.index) is a restore in a format that this version of Martlet does not know; upgrade this node"
+            )
+            return false
+        }
+        let snapshot = restored.snapshot
+        // Successive leaders may each log a restore; apply only the first.
+        guard !partition.image.archive.isRestored, partition.log.endOffset <= snapshot.endOffset else { return true }
+        partition.log.restart(at: snapshot.endOffset)
+        partition.log.adoptEpochs(snapshot.epochs, from: snapshot.image.logStart(onNodes: snapshot.startOffset))
+        var markers = restored.markers
+        var batches = CommittedBatches()
+        do throws(RecordsError) {
+            while markers.readableBytes > 0 {
+                let marker = try RecordBatch(parsing: markers)
+                batches.append(marker.bytes, of: entry)
+                markers.moveReaderIndex(forwardBy: marker.header.sizeInBytes)
+            }
+        } catch {
+            violated("an entry must hold the valid transaction markers that its leader created: \(error)")
+        }
+        guard batches.write(to: partition) else { return false }
+        partition.image = snapshot.image
+        return true
+    }
+}

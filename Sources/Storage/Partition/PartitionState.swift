@@ -1,0 +1,180 @@
+import Environment
+import NIOCore
+import Raft
+import RecordLog
+import Replication
+import Synchronization
+
+/// What all parts of a ``Partition`` share: its log, its replicated image, its role, and the way to propose an entry.
+///
+/// It refers to no part. A part's callback can therefore hold it strongly, and may outlive the partition.
+final class PartitionState {
+    let group: RaftGroupID
+    let environment: any NodeEnvironment
+    let limits: Limits
+    let mutant: Mutant?
+    let directory: String
+    let log: PartitionLog
+
+    var image: PartitionImage
+    var settings: PartitionSettings
+    private(set) var role = PartitionRole.follower(leaderlessSince: nil)
+    var waiters = WaitList()
+    var recentAppends = RecentAppends()
+    /// Shared by all partitions of the core.
+    var cold = ColdSegments()
+    /// Unowned, because the replica owns the partition.
+    unowned var replica: Replica!
+    private lazy var finishedSearch = FinishedSearch()
+
+    init(
+        group: RaftGroupID, log: PartitionLog, image: PartitionImage, directory: String, settings: PartitionSettings,
+        environment: any NodeEnvironment, limits: Limits, mutant: Mutant?
+    ) {
+        self.group = group
+        self.log = log
+        self.image = image
+        self.directory = directory
+        self.settings = settings
+        self.environment = environment
+        self.limits = limits
+        self.mutant = mutant
+    }
+
+    /// For log lines.
+    var name: String { "partition \(settings.place.topic)-\(settings.place.partition)" }
+
+    // MARK: - Offsets
+
+    var logStart: Int64 { image.logStart(onNodes: log.startOffset) }
+    var highWatermark: Int64 { log.endOffset }
+    var lastStableOffset: Int64 { max(logStart, image.transactions.firstOpen ?? highWatermark) }
+
+    /// The offset below which a consumer may read.
+    func readableEnd(committedOnly: Bool) -> Int64 { committedOnly && mutant != .undecidedRead ? lastStableOffset : highWatermark }
+
+    /// Below this offset, this replica has only the newest record of each key.
+    var cleanedUpTo: Int64 { max(log.cleanedUpTo, image.compaction.cleanedUpTo) }
+
+    /// The first offset that is not archived yet.
+    var archiveEnd: Int64 { image.archive.endOffset ?? logStart }
+
+    /// Whether the partition has objects in the archive, or will have.
+    var hasArchive: Bool { settings.archive != nil || !image.archive.segments.isEmpty || leadership?.mustTidyArchive == true }
+
+    /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
+    var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }
+
+    // MARK: - Role
+
+    var leadership: PartitionLeadership? { if case .leader(let leadership) = role { leadership } else { nil } }
+    var isLeading: Bool { if case .leader = role { true } else { false } }
+    var isRemoved: Bool { if case .removed = role { true } else { false } }
+
+    /// The leader, as far as this replica knows.
+    var leader: NodeID? { replica.leader?.node }
+
+    /// Changes the role. If this replica was the leader, its pending proposals fail with an unknown outcome.
+    func changeRole(to newRole: PartitionRole) {
+        let lost = leadership
+        role = newRole
+        lost?.failProposals(with: .outcomeUnknown)
+    }
+
+    /// Returns the leader's state, or throws the reason why this replica cannot act as the leader.
+    /// - Parameter currentLeaderEpoch: the epoch that the client expects; nil if it is not checked.
+    func requireLeadership(currentLeaderEpoch: Int32? = nil) throws(StorageError) -> PartitionLeadership {
+        if isToBeRestored, !isRemoved { throw .overloaded }
+        switch role {
+        case .removed: throw .notLeader(leader: nil)
+        case .follower: throw .notLeader(leader: leader)
+        case .readOnly: throw .noMajority
+        case .leader(let leadership):
+            if let epoch = currentLeaderEpoch {
+                if epoch < leadership.epoch { throw .fencedLeaderEpoch }
+                if epoch > leadership.epoch { throw .unknownLeaderEpoch }
+            }
+            return leadership
+        }
+    }
+
+    // MARK: - Proposing commands
+
+    /// - Parameter done: gets the log start offset when the command is applied.
+    func propose(_ command: some PartitionCommand, done: @escaping (Result<Int64, StorageError>) -> Void) throws(StorageError) {
+        let index: LogIndex
+        do throws(ProposalRefused) {
+            index = try replica.propose(command.frame.encoded, onFullDisk: true)
+        } catch {
+            throw StorageError(error)
+        }
+        leadership?.commands.append(PartitionLeadership.Command(index: index, done: done))
+    }
+
+    /// Proposes housekeeping. A rejection is only logged, because the next round tries again.
+    /// - Parameter done: called when the command is applied, is rejected, or has an unknown outcome.
+    func proposeQuietly(_ command: some PartitionCommand, done: @escaping () -> Void = {}) {
+        do throws(StorageError) {
+            try propose(command) { _ in done() }
+        } catch {
+            environment.log(.debug, "Raft group \(group): \(command) is postponed: \(error)")
+            done()
+        }
+    }
+
+    /// Reports an applied command to its proposer, if this replica proposed it.
+    func completeCommand(at index: LogIndex) {
+        guard let leadership, let first = leadership.commands.first, first.index == index else { return }
+        leadership.commands.removeFirst()
+        first.done(.success(logStart))
+    }
+
+    // MARK: - Searching files
+
+    /// Runs a search on a worker thread. The log keeps what the search has learned about its files.
+    /// - Parameter done: called on this core. The partition may have changed in any way by then.
+    func runSearch<Found: Sendable>(
+        _ search: LogSearch, _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> Found,
+        done: @escaping (Result<Found, RecordLogError>) -> Void
+    ) {
+        replica.offCore { () -> (LogSearch, Result<Found, RecordLogError>) in
+            var search = search
+            let found: Result<Found, RecordLogError>
+            do throws(RecordLogError) { found = .success(try look(&search)) } catch { found = .failure(error) }
+            return (search, found)
+        } done: { [self] search, found in
+            log.adopt(search)
+            done(found)
+        }
+    }
+
+    /// Prepares a search whose result does not return to this core. The caller stores the search in `finished` when it has run.
+    func detachedSearch(from offset: Int64) -> (search: LogSearch, finished: FinishedSearch) {
+        if let finished = finishedSearch.take() { log.adopt(finished) }
+        return (log.search(from: offset), finishedSearch)
+    }
+
+    /// Prepares a search in a downloaded object of the archive.
+    func search(in copy: ColdSegment) -> LogSearch {
+        copy.search(startOffset: logStart, batchBytesMax: log.configuration.limits.searchBytesMax)
+    }
+}
+
+/// Holds the last detached search, so that the log can adopt what it has learned before the next one begins.
+final class FinishedSearch: Sendable {
+    private let search = Mutex<LogSearch?>(nil)
+
+    func set(_ finished: LogSearch) { search.withLock { $0 = finished } }
+    func take() -> LogSearch? { search.withLock { $0.take() } }
+}
+
+extension StorageError {
+    init(_ refused: ProposalRefused) {
+        switch refused {
+        case .raft(.notLeader(let hint)): self = .notLeader(leader: hint?.node)
+        case .raft(.transferring(let target)): self = .notLeader(leader: target.node)
+        case .raft(.uncommittedBytesLimit): self = .overloaded
+        case .diskFull: self = .diskFull
+        }
+    }
+}

@@ -1,0 +1,70 @@
+import NIOCore
+import RecordLog
+import Testing
+
+@testable import Storage
+
+/// The bytes of a partition's log entries are a released format.
+@Suite struct PartitionEntryTests {
+    private static func bytes(kind: UInt8, value: Int64, payload: ByteBuffer = ByteBuffer()) -> ByteBuffer {
+        var buffer = ByteBuffer(bytes: [kind, 1])
+        buffer.writeInteger(value)
+        buffer.writeImmutableBuffer(payload)
+        return buffer
+    }
+
+    private static let commandsWithoutPayload: [(entry: PartitionEntry, kind: UInt8, value: Int64)] = [
+        (.retention(.advanceLogStart(77)), 1, 77),
+        (.producers(.expireProducers(before: -1)), 2, -1),
+        (.producers(.expireProducers(before: -1 << 61)), 2, -1 << 61),
+        (.retention(.noteArrival(time: 5)), 2, Int64.min / 2 + 5),
+        (.compaction(.noteCleaned(upTo: 77)), 3, 77),
+        (.archive(.advanceLocalStart(77)), 6, 77),
+        (.publishing(.notePublished(to: 77)), 8, 77),
+        (.archive(.noteArchiveCleaned(upTo: 77)), 10, 77),
+        (.archive(.leaveArchive), 11, 0),
+        (.producers(.evictProducers(below: 77)), 12, 77),
+        (.retention(.rollSegment), 13, 0),
+        (.abortIndex(.indexAborted), 14, 0),
+    ]
+
+    private func expect(_ entry: PartitionEntry, isEncodedAs bytes: ByteBuffer) {
+        #expect(entry.encoded == bytes)
+        #expect(PartitionEntry(decoding: bytes) == entry)
+    }
+
+    @Test func aCommandWithoutPayloadIsItsKindAndValue() {
+        for (entry, kind, value) in Self.commandsWithoutPayload {
+            expect(entry, isEncodedAs: Self.bytes(kind: kind, value: value))
+            #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: value, payload: ByteBuffer(bytes: [0]))) == nil)
+        }
+    }
+
+    @Test func batchesMarkersAndRestoresKeepTheirBytes() {
+        let payload = ByteBuffer(bytes: [0, 1, 2])
+        expect(.batch(payload), isEncodedAs: payload)
+        expect(.marker(MarkerCommand(serial: .max, batch: payload)), isEncodedAs: Self.bytes(kind: 4, value: -1, payload: payload))
+        expect(.archive(.restore(payload)), isEncodedAs: Self.bytes(kind: 7, value: 0, payload: payload))
+    }
+
+    @Test func onlyANewObjectListsAbortedTransactions() {
+        let segment = ArchivedSegment(baseOffset: 5, endOffset: 20, size: 70, maxTimestamp: 9, epoch: 2, generation: 3)
+        var payload = ByteBuffer()
+        payload.writeMultipleIntegers(Int64(5), Int64(20), Int64(70), Int64(9), Int32(2))
+        expect(.archive(.noteArchived(segment)), isEncodedAs: Self.bytes(kind: 5, value: 3, payload: payload))
+        expect(.archive(.replaceArchived(segment)), isEncodedAs: Self.bytes(kind: 9, value: 3, payload: payload))
+
+        payload.writeMultipleIntegers(Int64(8), Int64(6), Int64(30))
+        let aborted = [AbortedSpan(producerID: 8, firstOffset: 6, markerOffset: 30)]
+        expect(.archive(.noteArchived(segment, aborted: aborted)), isEncodedAs: Self.bytes(kind: 5, value: 3, payload: payload))
+        #expect(PartitionEntry(decoding: Self.bytes(kind: 9, value: 3, payload: payload)) == nil)
+    }
+
+    @Test func unknownKindsAndVersionsAndTruncatedEntriesAreRejected() {
+        for kind in 15...UInt8.max { #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: 0)) == nil) }
+        #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 2, 0, 0, 0, 0, 0, 0, 0, 0])) == nil)
+        #expect(PartitionEntry(decoding: Self.bytes(kind: 9, value: 0)) == nil)
+        #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 1, 0])) == nil)
+        #expect(PartitionEntry(decoding: ByteBuffer()) == nil)
+    }
+}
