@@ -100,7 +100,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "Authentication", "Authorization", "Quotas", "Raft", "Replication", "Coordination",
                 "CChecksums", bytes, hashTrees, deque,
             ]),
-        module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Coordination", bytes, deque]),
+        module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque]),
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Coordination", bytes]),
         module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque]),
 
@@ -197,9 +197,12 @@ let package = Package(
         tests("CoordinationTests", ["Coordination", "Environment", "Journal", "Raft", "Replication", "Simulator", bytes]),
         tests(
             "ClusterMetadataTests",
-            ["ClusterMetadata", "Authentication", "Authorization", "Quotas", "Environment", "KafkaProtocol", bytes]),
-        tests("GroupCoordinatorTests", ["GroupCoordinator", "Coordination", "Environment", "KafkaMessages", "KafkaProtocol", bytes]),
-        tests("TransactionCoordinatorTests", ["TransactionCoordinator", "Coordination", "Environment", "KafkaProtocol", bytes]),
+            ["ClusterMetadata", "Authentication", "Authorization", "Quotas", "Environment", "KafkaProtocol", "Replication", bytes]),
+        tests(
+            "GroupCoordinatorTests",
+            ["GroupCoordinator", "Coordination", "Environment", "KafkaMessages", "KafkaProtocol", "Replication", bytes]),
+        tests(
+            "TransactionCoordinatorTests", ["TransactionCoordinator", "Coordination", "Environment", "KafkaProtocol", "Replication", bytes]),
         tests(
             "GatewayTests",
             [

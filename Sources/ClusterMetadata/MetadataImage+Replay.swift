@@ -1,5 +1,6 @@
 public import Environment
 import KafkaProtocol
+import Replication
 
 extension MetadataImage {
     /// Applies a committed command. Total: what no longer fits (a topic deleted in between) changes nothing.

@@ -4,6 +4,7 @@ public import Environment
 public import HashTreeCollections
 public import KafkaProtocol
 public import Quotas
+import Replication
 
 /// What the cluster has agreed on: a cache of the metadata group's log, rebuilt from its checkpoint and the entries after it. Only
 /// ``replay(_:)`` changes it. Copies share structure, so one is published to every core at each change.

@@ -1,4 +1,5 @@
 public import Environment
+public import Replication
 
 /// A node of the cluster as the metadata group knows it. Replaced whole when the node starts with other facts.
 public struct NodeRecord: Hashable, Sendable {

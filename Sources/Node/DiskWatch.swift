@@ -8,8 +8,6 @@ import Replication
 /// Runs the ``SlowDiskDetector`` of a node: feeds it the journal's timings and the peers' reports, and passes its verdict to the cores and
 /// to operators. Confined to the home core.
 struct DiskWatch {
-    /// Older nodes would log a warning for each report.
-    private static let featureLevel: Int16 = 10
     /// How often a slow node tries again to transfer what it still leads.
     private static let retryInterval: Duration = .milliseconds(300)
     private static let problemKey = "slow disk"
@@ -33,7 +31,7 @@ struct DiskWatch {
         if now >= next {
             // A little early, so that it never misses the turn of the next heartbeat.
             next = now + SlowDiskDetector.interval * 9 / 10
-            let living = featureLevel >= Self.featureLevel ? node.nodes.living : []
+            let living = featureLevel >= FeatureLevel.diskReports ? node.nodes.living : []
             let actions = detector.observe(node.journal.takeActivity(), living: living, at: now)
             if actions.probes { node.journal.probe() }
             if let report = actions.report {

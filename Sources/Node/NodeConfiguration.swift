@@ -2,6 +2,7 @@ public import Authorization
 public import ClusterMetadata
 public import Environment
 public import Gateway
+import Replication
 
 /// What a node is told at its start.
 public struct NodeConfiguration: Sendable {

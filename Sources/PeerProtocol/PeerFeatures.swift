@@ -1,4 +1,5 @@
 import Environment
+public import Replication
 
 /// The feature levels that a node's release knows, and the one that its cluster has: nodes that cannot live together are told so before either hears anything else.
 public struct PeerFeatures: Hashable, Sendable {
@@ -7,7 +8,7 @@ public struct PeerFeatures: Hashable, Sendable {
     public var oldest: Int16
     public var newest: Int16
 
-    public init(level: Int16 = 0, known: ClosedRange<Int16> = 1...1) {
+    public init(level: Int16 = 0, known: ClosedRange<Int16> = FeatureLevel.first...FeatureLevel.first) {
         self.init(level: level, oldest: known.lowerBound, newest: known.upperBound)
     }
 

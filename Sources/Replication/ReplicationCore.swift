@@ -29,7 +29,7 @@ public final class ReplicationCore {
     /// Of groups led here, as they were steered last: who shall have a complete replica and has none.
     public internal(set) var lacking: SyncTable.Lacking = [:]
     /// The cluster's, told by whoever reads the metadata.
-    public var featureLevel: Int16 = 1
+    public var featureLevel = FeatureLevel.first
     let limits: Limits
     let mutant: Mutant?
 

@@ -2,6 +2,7 @@ import ClusterMetadata
 public import Environment
 import KafkaProtocol
 import NIOCore
+import Replication
 import Storage
 
 /// One simulated life of a cluster, from its first start through its faults to the calm after them.

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import KafkaProtocol
+import Replication
 import Testing
 
 /// Moves of partitions, and what the controller does by itself.

@@ -4,6 +4,7 @@ import ClusterMetadata
 import Environment
 import KafkaProtocol
 import Quotas
+import Replication
 
 /// Operations drawn by chance, as clients would ask for them: valid, doubtful and wrong ones.
 struct RandomLife {

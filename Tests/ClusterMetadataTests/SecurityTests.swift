@@ -2,6 +2,7 @@ import Authentication
 import ClusterMetadata
 import Environment
 import KafkaProtocol
+import Replication
 import Testing
 
 /// What a cluster demands of its nodes, given the security settings that they register.

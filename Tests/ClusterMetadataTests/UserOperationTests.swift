@@ -3,6 +3,7 @@ import ClusterMetadata
 import Environment
 import KafkaProtocol
 import Quotas
+import Replication
 import Testing
 
 /// Rules, quotas and tokens: what can be made of them.

@@ -5,6 +5,7 @@ import KafkaMessages
 package import KafkaProtocol
 package import NIOCore
 package import Node
+import Replication
 package import Simulator
 import Synchronization
 

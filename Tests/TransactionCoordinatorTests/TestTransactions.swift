@@ -2,6 +2,7 @@ import Coordination
 import Environment
 import KafkaProtocol
 import NIOCore
+import Replication
 import Testing
 
 @testable import TransactionCoordinator
@@ -26,7 +27,7 @@ final class TestTransactions {
     var wallOrigin: Int64 = 1_700_000_000_000
 
     /// - Parameter level: the cluster's.
-    init(level: Int16 = TransactionRecord.carryingLevels.lowerBound, mutant: Mutant? = nil, bytesMax: Int = .max) {
+    init(level: Int16 = FeatureLevel.carriedParticipants.lowerBound, mutant: Mutant? = nil, bytesMax: Int = .max) {
         logic = Transactions(settings: TransactionSettings(), mutant: mutant, memory: ShardMemory(bytesMax: bytesMax))
         self.level = level
         begin()

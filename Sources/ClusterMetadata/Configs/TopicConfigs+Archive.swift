@@ -1,3 +1,5 @@
+import Replication
+
 extension TopicConfigs {
     /// What is wrong with a topic's settings that concern the archive (KIP-405); nil if nothing is.
     ///

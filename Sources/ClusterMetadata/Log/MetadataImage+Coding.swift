@@ -3,6 +3,7 @@ public import Coordination
 import Environment
 import KafkaProtocol
 public import NIOCore
+import Replication
 
 extension MetadataImage {
     /// 2 added the coordinator shards; 3 the directories that nodes had, and what has moved; 4 feature levels; 5 the coordinators of

@@ -1,4 +1,5 @@
-import Environment
+public import Environment
+public import Replication
 
 extension FeatureLevel {
     /// By which name Kafka's tools know the cluster's feature level.
@@ -10,6 +11,19 @@ extension FeatureLevel {
 }
 
 extension MetadataImage {
+    /// The newest level that every node knows, if that is beyond the cluster's.
+    public var nextFeatureLevel: Int16? {
+        guard let newest = nodes.values.map(\.features.upperBound).min(), newest > featureLevel,
+            nodes.values.allSatisfy({ $0.features.contains(newest) })
+        else { return nil }
+        return newest
+    }
+
+    /// Why a node of some release cannot be part of the cluster; nil if it can.
+    public func objection(to node: NodeID, knowing features: ClosedRange<Int16>) -> String? {
+        featureObjection(to: node, knowing: features.lowerBound, features.upperBound, at: featureLevel)
+    }
+
     /// Decides on an operator's wish for a feature level. The controller raises it by itself, so that there is seldom anything left to do.
     /// - Returns: why it cannot be; nil if it is so, or will be.
     public func updateFeature(_ name: String, to level: Int16) -> MetadataDecision<OperationError?> {

@@ -1,4 +1,5 @@
 public import Environment
+import Replication
 
 // What the controller does by itself, again and again, until nothing is left to do.
 

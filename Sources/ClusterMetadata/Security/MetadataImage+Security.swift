@@ -1,5 +1,6 @@
 public import Environment
 import KafkaProtocol
+import Replication
 
 /// Why a node must serve no client.
 public enum SecurityShortfall: Hashable, Sendable {

@@ -1,6 +1,7 @@
 public import Authentication
 public import Environment
 public import KafkaProtocol
+import Replication
 
 /// A name and password that somebody gives to programs for a while, so that they need not know his own (KIP-48).
 public struct DelegationToken: Sendable {

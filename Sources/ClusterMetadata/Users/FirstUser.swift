@@ -1,4 +1,5 @@
 public import Authentication
+import Replication
 
 /// The SCRAM user that a node creates in a cluster that has none, as `kafka-storage.sh format --add-scram` does.
 public struct FirstUser: Sendable {

@@ -1,5 +1,6 @@
 import KafkaProtocol
 public import Quotas
+import Replication
 
 /// Quotas of one entity as they are to be, by the names that a request has for them; nil: it is to have none.
 public struct QuotaChange: Sendable {

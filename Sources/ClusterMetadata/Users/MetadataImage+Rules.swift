@@ -1,5 +1,6 @@
 public import Authorization
 import KafkaProtocol
+import Replication
 
 /// A rule as a request names it, with its numbers.
 public struct WantedRule: Sendable {

@@ -1,5 +1,6 @@
 import Authentication
 import KafkaProtocol
+import Replication
 
 /// A change to what a user logs in with.
 public struct CredentialChange: Sendable {

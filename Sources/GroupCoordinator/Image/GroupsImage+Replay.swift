@@ -1,4 +1,5 @@
 import Environment
+import Replication
 
 // Total: every record does something sensible to every image, since a follower cannot refuse what is committed. A record that names a group,
 // member or offset that is not there changes nothing about it.
@@ -20,13 +21,13 @@ extension GroupsImage {
             groups[record.group] = nil
             transactional.remove(record.group)
         case .transactionalOffsets(let changes, let transaction, let time):
-            featureLevel = max(featureLevel, GroupRecord.transactionLevel)
+            featureLevel = max(featureLevel, FeatureLevel.transactions)
             transactional.commit(changes, of: record.group, in: transaction, at: time)
         case .latestPendingOffsets(let partitions, let producer):
-            featureLevel = max(featureLevel, GroupRecord.offsetOrderLevel)
+            featureLevel = max(featureLevel, FeatureLevel.offsetOrder)
             transactional.noteLatest(producer, for: partitions, of: record.group)
         case .transactionEnded(let transaction, let commits, let time):
-            featureLevel = max(featureLevel, GroupRecord.transactionLevel)
+            featureLevel = max(featureLevel, FeatureLevel.transactions)
             for (group, offsets) in transactional.end(transaction, commits: commits, at: time) where commits {
                 groups[group, default: GroupImage(madeAt: time)].commit(offsets.changes)
             }

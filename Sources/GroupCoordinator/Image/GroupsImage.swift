@@ -1,11 +1,12 @@
 public import Coordination
 public import KafkaProtocol
+import Replication
 
 /// The consumer groups of one coordinator shard, as they are replicated.
 public struct GroupsImage: CoordinatorImage, Equatable {
     public internal(set) var groups = NameTable<GroupImage>()
     public internal(set) var transactional = TransactionalOffsets()
-    public var featureLevel: Int16 = 1
+    public var featureLevel = FeatureLevel.first
 
     public init() {}
 

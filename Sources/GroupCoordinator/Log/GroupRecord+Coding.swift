@@ -1,5 +1,6 @@
 public import Coordination
 import Environment
+import Replication
 
 extension GroupRecord {
     /// What begins an encoded record. Numbers are never used again.
@@ -19,11 +20,7 @@ extension GroupRecord {
     /// One number for records of all kinds and for the image: they share what they are made of.
     /// 2 added the offsets of transactions to the image.
     /// 3 added their order.
-    static let versions = FormatVersions(since: 1, transactionLevel, offsetOrderLevel)
-    /// The feature level that transactions come with.
-    static let transactionLevel: Int16 = 3
-    /// The feature level from which pending transactional offsets keep the order in which they were written.
-    static let offsetOrderLevel: Int16 = 10
+    static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder)
 
     public func encode(into writer: inout EntryWriter) {
         var packed = PackedWriter(Self.versions.written(at: writer.featureLevel))

@@ -2,6 +2,7 @@ import Coordination
 import Environment
 import KafkaProtocol
 import NIOCore
+import Replication
 
 /// Reads what ``PackedWriter`` wrote. Every length and count is checked against what is left before memory is taken for it.
 ///
@@ -13,7 +14,7 @@ struct PackedReader {
     private var names: Set<Name> = []
     /// Of the record or image that is read: says which fields it has.
     private(set) var version = 0
-    private var featureLevel: Int16 = 1
+    private var featureLevel = FeatureLevel.first
 
     private init(_ source: UnsafeRawBufferPointer) { self.source = source }
 
@@ -23,7 +24,7 @@ struct PackedReader {
     ) throws(EntryCodingError) -> Value {
         var outcome = Result<Value, EntryCodingError>.failure(short)
         var used = 0
-        var level: Int16 = 1
+        var level = FeatureLevel.first
         reader.buffer.withUnsafeReadableBytes { source in
             var packed = PackedReader(source)
             do throws(EntryCodingError) { outcome = .success(try body(&packed)) } catch { outcome = .failure(error) }

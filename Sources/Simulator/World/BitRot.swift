@@ -21,7 +21,7 @@ struct BitRot {
     mutating func strike(in world: SimulatedWorld) {
         guard !world.isCalm, random.chance(0.15), let alive = world.nodes[victim].alive, !world.nodes[victim].disk.isDead,
             let partition = alive.cores.flatMap(\.engine.all).randomElement(using: &random),
-            partition.replica.featureLevel >= PartitionImage.compactionLevel, partition.replica.configuration.voters.count > 2
+            partition.replica.featureLevel >= FeatureLevel.compaction, partition.replica.configuration.voters.count > 2
         else { return }
         let (disk, directory) = (world.nodes[victim].disk, "partitions/\(partition.group)")
         do {

@@ -43,7 +43,8 @@ struct SickDisks {
 
     /// In a calm cluster one disk hangs. Other nodes must lead everything within two seconds, and take writes while it still hangs.
     mutating func verifyWorkGoesOn() throws(SimulationFailure) {
-        guard world.profile.hasSickDisks, world.nodes.count >= 3, world.committed(.metadata).featureLevels.now >= 10 else { return }
+        guard world.profile.hasSickDisks, world.nodes.count >= 3, world.committed(.metadata).featureLevels.now >= FeatureLevel.diskReports
+        else { return }
         try wait(60, "a node still reports a problem") { world.nodes.allSatisfy { $0.alive?.node.problems.all.isEmpty ?? false } }
         try wait(60, "a group still counts on a lost disk") { isEveryVoterPresent }
         // The other nodes hear of a recovery a little later.

@@ -1,4 +1,5 @@
 import Environment
+import Replication
 
 /// What clients do to a simulated cluster besides the first topic's producers and consumers. Drawn from the seed.
 struct Traffic: Sendable {
@@ -49,7 +50,7 @@ struct Traffic: Sendable {
         case never, untilUpgrade, always
 
         /// The feature levels that the last such release knows.
-        static let levels: ClosedRange<Int16> = 1...9
+        static let levels: ClosedRange<Int16> = FeatureLevel.first...FeatureLevel.carriedParticipants.upperBound - 1
     }
 
     /// What is common to all: the fewest bytes that every topic takes in one batch.

@@ -16,7 +16,7 @@ struct ArchiveCompaction {
 }
 
 extension Partition {
-    var mayCompactArchive: Bool { replica.featureLevel >= PartitionImage.compactedArchiveLevel }
+    var mayCompactArchive: Bool { replica.featureLevel >= FeatureLevel.compactedArchive }
 
     public var isCleaningArchive: Bool { archiving.compaction.cleaning != nil }
 

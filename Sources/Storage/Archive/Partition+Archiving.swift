@@ -101,7 +101,7 @@ extension Partition {
     /// How urgent it is to send something; nil if there is nothing to do now.
     public func archivingUrgency(at now: Instant) -> Int64? {
         guard leadership != nil, !isRemoved, !archiving.isBusy, now >= archiving.backoff.pausedUntil,
-            replica.featureLevel >= PartitionImage.archiveLevel
+            replica.featureLevel >= FeatureLevel.archive
         else { return nil }
         if isToBeRestored { return .max }
         if archiving.mustTidy { return 0 }
@@ -188,7 +188,7 @@ extension Partition {
     /// Has the partition begin with what the archive has of it.
     private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
         let (place, now, mutant, level) = (settings.place, environment.clock.wallTime.milliseconds, mutant, replica.featureLevel)
-        let abortedMax = level >= PartitionImage.abortIndexLevel ? limits.recordLog.abortedPerSegment : .max
+        let abortedMax = level >= FeatureLevel.abortIndex ? limits.recordLog.abortedPerSegment : .max
         replica.offCore(on: environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
             do throws(StorageError) {
                 let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, abortedMax: abortedMax, mutant: mutant)

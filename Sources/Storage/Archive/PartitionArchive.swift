@@ -2,6 +2,7 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 public import RecordLog
+import Replication
 
 /// What of a partition stands in the archive: part of its replicated state, so that every replica finds it.
 public struct PartitionArchive: Hashable, Sendable {
@@ -88,7 +89,7 @@ public struct PartitionArchive: Hashable, Sendable {
 extension PartitionArchive {
     private static let segmentBytes = 36
 
-    /// - Parameter compacted: in the form that came with ``PartitionImage/compactedArchiveLevel``.
+    /// - Parameter compacted: in the form that came with `FeatureLevel.compactedArchive`.
     func encode(into buffer: inout ByteBuffer, compacted: Bool) {
         if compacted { buffer.writeInteger(cleanedUpTo) }
         buffer.writeInteger(UInt8(isRestored ? 1 : 0))
@@ -114,7 +115,7 @@ extension PartitionArchive {
 
 extension ArchivedSegment {
     /// The one that a cluster must have to log it.
-    var featureLevel: Int16 { generation > 0 ? PartitionImage.compactedArchiveLevel : PartitionImage.archiveLevel }
+    var featureLevel: Int16 { generation > 0 ? FeatureLevel.compactedArchive : FeatureLevel.archive }
 
     /// Compaction has left one batch of it, without records.
     var isEmpty: Bool { size == RecordBatchHeader.byteCount }

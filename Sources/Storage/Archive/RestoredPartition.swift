@@ -2,6 +2,7 @@ import Environment
 import KafkaRecords
 import NIOCore
 import RecordLog
+import Replication
 
 /// A partition as the archive has it, for a cluster that begins with that: its records stay there, and its log goes on behind them.
 struct RestoredPartition {
@@ -103,7 +104,7 @@ struct RestoredPartition {
     // MARK: - As an entry of the log
 
     var encoded: ByteBuffer {
-        let snapshot = snapshot.encoded(at: PartitionImage.archiveLevel)
+        let snapshot = snapshot.encoded(at: FeatureLevel.archive)
         var buffer = ByteBuffer()
         buffer.writeInteger(UInt32(snapshot.readableBytes))
         buffer.writeImmutableBuffer(snapshot)

@@ -77,7 +77,7 @@ public struct CompactionBudget: Sendable {
 extension Partition {
     /// What there is to clean; nil if the topic is not compacted.
     public func dirt(at now: WallTime) -> PartitionLog.Dirt? {
-        guard let compaction = settings.compaction, replica.featureLevel >= PartitionImage.compactionLevel else { return nil }
+        guard let compaction = settings.compaction, replica.featureLevel >= FeatureLevel.compaction else { return nil }
         // The archive gets every record first. Else it could end between one that was taken away and the one that replaces it, and be restored without that key.
         let archived = settings.archive?.takesRecords ?? false ? archiveEnd : .max
         return log.dirt(
@@ -177,7 +177,7 @@ extension Partition {
     /// Has it logged how far all members are. One that is away holds that up: with an older record of its own, and the tombstone gone elsewhere, a deleted key would
     /// live again.
     func proposeCleaned() {
-        guard let leadership, settings.compaction != nil, replica.featureLevel >= PartitionImage.compactionLevel else { return }
+        guard let leadership, settings.compaction != nil, replica.featureLevel >= FeatureLevel.compaction else { return }
         let configuration = replica.configuration
         let members = configuration.voters + configuration.outgoing + configuration.learners
         var least = members.map { $0.node == replica.node ? log.durablyCleanedUpTo : leadership.cleaned[$0] ?? 0 }.min() ?? 0

@@ -7,7 +7,7 @@ import Replication
 extension Partition {
     /// nil if the first segment holds no deleted records. A cluster at the first feature level cannot store a rewritten segment.
     public var deletedPrefix: DeletedPrefix? {
-        replica.featureLevel >= PartitionImage.compactionLevel ? log.deletedPrefix(below: logStart) : nil
+        replica.featureLevel >= FeatureLevel.compaction ? log.deletedPrefix(below: logStart) : nil
     }
 
     /// Rewrites the first segment without its deleted records, on the compaction thread.

@@ -1,4 +1,5 @@
 import Environment
+import Replication
 
 // Which idempotent producers are forgotten. The leader decides it by its own clock and logs it; the log can say "all whose newest record is older
 // than this", by the times that the records have from their producers.
@@ -30,7 +31,7 @@ extension Partition {
         guard let leadership, image.producers.count > limits.recordLog.producersMax, leadership.commands.isEmpty else { return }
         let idle = image.producers.filter { $0.value.transactionStart == nil }.map { leadership.producers[$0.key] ?? $0.value }
         guard !idle.isEmpty else { return }
-        if replica.featureLevel >= PartitionImage.evictionLevel, mutant != .producersEvictedByTimestamp {
+        if replica.featureLevel >= FeatureLevel.evictionByOffset, mutant != .producersEvictedByTimestamp {
             proposeQuietly(.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
         } else {
             // Older nodes can only expire by timestamp. All producers with the same timestamp go together.

@@ -1,10 +1,12 @@
+import Replication
+
 // How far a partition has come in another system's topic: its leader publishes, and every replica knows where the next leader is to go on.
 
 extension Partition {
     /// Whether this node publishes it now.
     public var isPublishing: Bool {
         leadership != nil && !isRemoved && settings.published != nil && !isToBeRestored
-            && replica.featureLevel >= PartitionImage.archiveLevel
+            && replica.featureLevel >= FeatureLevel.archive
     }
 
     /// The first record that is not known to be stored there.

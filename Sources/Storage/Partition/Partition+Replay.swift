@@ -43,7 +43,7 @@ extension Partition: StateMachine {
         }
         guard flush(&batches, upTo: entries.count, &noted) else { return noted }
         waiters.wake(below: highWatermark, stable: lastStableOffset)
-        if leadership?.rolls.isDue(for: log) == true, replica.featureLevel >= SharedRolls.featureLevel, !replica.members.isEmpty {
+        if leadership?.rolls.isDue(for: log) == true, replica.featureLevel >= FeatureLevel.sharedRolls, !replica.members.isEmpty {
             proposeQuietly(.rollSegment)
         }
         if leadership != nil { abortIndexes.proposeIfDue() }
@@ -168,7 +168,7 @@ extension Partition: StateMachine {
             image.cleanedUpTo = max(image.cleanedUpTo, offset)
             if image.transactions.aborted.first.map({ $0.lastOffset < image.cleanedUpTo }) ?? false { snapshotOnlyThrough = entry.index }
             image.transactions.forgetAborted(below: image.cleanedUpTo)
-            image.featureLevel = max(image.featureLevel, PartitionImage.compactionLevel)
+            image.featureLevel = max(image.featureLevel, FeatureLevel.compaction)
         case .noteArchived(let segment, let aborted):
             // Compaction may have removed the marker too. A consumer would then skip the producer's later records.
             image.transactions.keep(aborted.filter { $0.markerOffset >= image.cleanedUpTo })
@@ -176,10 +176,10 @@ extension Partition: StateMachine {
             image.featureLevel = max(image.featureLevel, segment.featureLevel)
         case .replaceArchived(let segment):
             image.archive.replace(by: segment)
-            image.featureLevel = max(image.featureLevel, PartitionImage.compactedArchiveLevel)
+            image.featureLevel = max(image.featureLevel, FeatureLevel.compactedArchive)
         case .noteArchiveCleaned(let offset):
             image.archive.noteCleaned(upTo: offset)
-            image.featureLevel = max(image.featureLevel, PartitionImage.compactedArchiveLevel)
+            image.featureLevel = max(image.featureLevel, FeatureLevel.compactedArchive)
         case .leaveArchive:
             image.archive.removeAll()
             advanceLogStart(to: log.startOffset)
@@ -189,7 +189,7 @@ extension Partition: StateMachine {
             log.advanceLogStart(to: min(offset, end), epochStart: logStart)
         case .notePublished(let offset):
             image.publishedTo = max(image.publishedTo, offset)
-            image.featureLevel = max(image.featureLevel, PartitionImage.archiveLevel)
+            image.featureLevel = max(image.featureLevel, FeatureLevel.archive)
         case .noteArrival(let time):
             image.arrivals.note(time, at: log.endOffset)
             log.closeUntimed(at: time, arrival: image.arrivals.time(below:))

@@ -14,31 +14,31 @@ public enum PartitionEntry: Equatable, Sendable {
     case expireProducers(before: Int64)
     /// Everything up to here had been written at this time, in milliseconds since the epoch: said of records that have no timestamps.
     case noteArrival(time: Int64)
-    /// See ``PartitionImage/cleanedUpTo``. Since ``PartitionImage/compactionLevel``.
+    /// See ``PartitionImage/cleanedUpTo``. Since `FeatureLevel.compaction`.
     case noteCleaned(upTo: Int64)
-    /// A transaction has ended: its marker, which goes into the log, and the outcome's serial number. Since ``PartitionImage/transactionLevel``.
+    /// A transaction has ended: its marker, which goes into the log, and the outcome's serial number. Since `FeatureLevel.transactions`.
     case endTransaction(serial: UInt64, ByteBuffer)
-    /// A piece of the log stands in the archive. Since ``PartitionImage/archiveLevel``.
-    /// `aborted` are the transactions that continue past its end. They are logged from ``PartitionImage/abortIndexLevel`` on.
+    /// A piece of the log stands in the archive. Since `FeatureLevel.archive`.
+    /// `aborted` are the transactions that continue past its end. They are logged from `FeatureLevel.abortIndex` on.
     case noteArchived(ArchivedSegment, aborted: [AbortedSpan] = [])
-    /// Records below the offset stand in the archive alone. Since ``PartitionImage/archiveLevel``.
+    /// Records below the offset stand in the archive alone. Since `FeatureLevel.archive`.
     case advanceLocalStart(Int64)
-    /// The partition begins with what an earlier cluster has archived of it: a `RestoredPartition`. Since ``PartitionImage/archiveLevel``.
+    /// The partition begins with what an earlier cluster has archived of it: a `RestoredPartition`. Since `FeatureLevel.archive`.
     case restore(ByteBuffer)
-    /// Records below the offset are stored in the topic that this one is published to. Since ``PartitionImage/archiveLevel``.
+    /// Records below the offset are stored in the topic that this one is published to. Since `FeatureLevel.archive`.
     case notePublished(to: Int64)
-    /// Compaction has made this of the archive's segments with its offsets. Since ``PartitionImage/compactedArchiveLevel``.
+    /// Compaction has made this of the archive's segments with its offsets. Since `FeatureLevel.compactedArchive`.
     case replaceArchived(ArchivedSegment)
-    /// No two records in the archive below the offset have the same key. Since ``PartitionImage/compactedArchiveLevel``.
+    /// No two records in the archive below the offset have the same key. Since `FeatureLevel.compactedArchive`.
     case noteArchiveCleaned(upTo: Int64)
-    /// The topic has left the archive: what stands there alone is gone. Since ``PartitionImage/compactedArchiveLevel``.
+    /// The topic has left the archive: what stands there alone is gone. Since `FeatureLevel.compactedArchive`.
     case leaveArchive
-    /// Producers whose last batch or marker is below the offset are evicted. Since ``PartitionImage/evictionLevel``.
+    /// Producers whose last batch or marker is below the offset are evicted. Since `FeatureLevel.evictionByOffset`.
     case evictProducers(below: Int64)
     /// The next batch starts a new segment: see `SharedRolls`. Since feature level 10.
     case rollSegment
     /// The next batch starts a new segment, and the transactions that were aborted before the previous such entry leave the image: see `AbortIndexes`.
-    /// Since ``PartitionImage/abortIndexLevel``.
+    /// Since `FeatureLevel.abortIndex`.
     case indexAborted
 
     private static let version: UInt8 = 1

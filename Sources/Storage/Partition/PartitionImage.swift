@@ -2,6 +2,7 @@ import Environment
 import KafkaProtocol
 import KafkaRecords
 public import NIOCore
+import Replication
 
 /// The replicated state of a partition besides its records: rebuilt from the checkpoint's copy and the entries after it. Record bytes, log start,
 /// log end and epochs stand in the log's own manifest.
@@ -9,7 +10,7 @@ public struct PartitionImage: Hashable, Sendable {
     public internal(set) var producers: [Int64: ProducerState] = [:]
     /// The newest feature level that anything in it came with: it is written in no older version, or a node that has not heard of the cluster's level yet would
     /// lose what is new.
-    var featureLevel: Int16 = 1
+    var featureLevel = FeatureLevel.first
     var arrivals = ArrivalTimes()
     /// Neither the archive nor a member of the group has two records of one key below this offset: tombstones there delete nothing any more, on whichever member.
     public internal(set) var cleanedUpTo: Int64 = 0
@@ -29,7 +30,7 @@ public struct PartitionImage: Hashable, Sendable {
         guard isTransactional, producers[producer]?.transactionStart == nil else { return }
         producers[producer]?.transactionStart = batch.firstOffset
         transactions.begin(at: batch.firstOffset)
-        featureLevel = max(featureLevel, Self.transactionLevel)
+        featureLevel = max(featureLevel, FeatureLevel.transactions)
     }
 
     /// A marker is in the log.
@@ -40,13 +41,13 @@ public struct PartitionImage: Hashable, Sendable {
         }
         producers[id, default: ProducerState(epoch: marker.producerEpoch)].endTransaction(
             serial: serial, epoch: marker.producerEpoch, markerAt: marker.baseOffset, timestamp: marker.maxTimestamp)
-        featureLevel = max(featureLevel, Self.transactionLevel)
+        featureLevel = max(featureLevel, FeatureLevel.transactions)
     }
 
     /// See ``PartitionEntry/indexAborted``.
     mutating func indexAborted(nextAt offset: Int64) {
         transactions.index(nextAt: offset, archive: archive)
-        featureLevel = max(featureLevel, Self.abortIndexLevel)
+        featureLevel = max(featureLevel, FeatureLevel.abortIndex)
     }
 
     /// Forgets the producers whose newest record is older than `timestamp`, but for those with an open transaction: replay of a logged decision.
@@ -63,20 +64,9 @@ public struct PartitionImage: Hashable, Sendable {
 // MARK: - The form in which it stands in a checkpoint
 
 extension PartitionImage {
-    /// The cluster's feature level from which on logs are compacted.
-    public static let compactionLevel: Int16 = 2
-    /// The one from which on partitions take transactions.
-    public static let transactionLevel: Int16 = 3
-    /// The one from which on partitions have a part in the archive, and are published to other systems.
-    public static let archiveLevel: Int16 = 8
-    /// The one from which on that part can be compacted.
-    public static let compactedArchiveLevel: Int16 = 9
-    /// The feature level from which producers are evicted by offset. It adds nothing to the image.
-    static let evictionLevel: Int16 = 10
-    /// The feature level from which older aborted transactions are kept in the segments' indexes.
-    static let abortIndexLevel: Int16 = 10
     private static let versions = FormatVersions(
-        since: 1, compactionLevel, transactionLevel, archiveLevel, compactedArchiveLevel, abortIndexLevel)
+        since: FeatureLevel.first, FeatureLevel.compaction, FeatureLevel.transactions, FeatureLevel.archive, FeatureLevel.compactedArchive,
+        FeatureLevel.abortIndex)
     /// Under this id stand ``arrivals``, each as a batch: nodes of the first release keep it as a producer that never comes back. Clients' ids begin at 0.
     private static let arrivalsID: Int64 = -2
 

@@ -10,7 +10,6 @@ struct SharedRolls {
     /// The base offset of the last segment for which a roll was proposed.
     private var proposedFor: Int64?
 
-    static let featureLevel: Int16 = 10
     /// Smaller segments are cheap to rewrite, and would often be full before the roll is committed.
     private static let segmentBytesMin: Int64 = 8 << 20
 

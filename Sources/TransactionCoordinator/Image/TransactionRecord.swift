@@ -1,5 +1,6 @@
 public import Coordination
 public import Environment
+import Replication
 
 /// A replicated decision on one transactional id.
 public struct TransactionRecord: CoordinatorRecord, Equatable {
@@ -37,11 +38,9 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
         case forgotten = 5
     }
 
-    /// The feature levels at which the participants of a transaction are carried over to the next one. A new coordinator cannot tell whether such a
-    /// transaction has begun, so later levels log every participant again.
-    static let carryingLevels: Range<Int16> = 7..<10
     /// Only version 2 has participants in ``Change/ending(commits:endedAs:producer:former:participants:)``.
-    static let versions = FormatVersions(since: 1, carryingLevels.lowerBound, carryingLevels.upperBound)
+    static let versions = FormatVersions(
+        since: FeatureLevel.first, FeatureLevel.carriedParticipants.lowerBound, FeatureLevel.carriedParticipants.upperBound)
 
     private var kind: Kind {
         switch change {

@@ -1,11 +1,12 @@
 public import Coordination
 import Environment
 public import KafkaProtocol
+import Replication
 
 /// The transactional ids of one coordinator shard, as they are replicated.
 public struct TransactionsImage: CoordinatorImage, Equatable {
     public internal(set) var transactions = NameTable<TransactionImage>()
-    public var featureLevel: Int16 = 1
+    public var featureLevel = FeatureLevel.first
 
     public init() {}
 

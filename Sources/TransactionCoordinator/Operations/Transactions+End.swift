@@ -1,6 +1,7 @@
 public import Coordination
 public import Environment
 import KafkaProtocol
+import Replication
 
 extension Transactions {
     /// EndTxn.
@@ -63,7 +64,7 @@ extension Transactions {
     ) {
         var everybody = image.transactions[name].map { self.participants(of: name, $0) } ?? []
         if mutant == .carriedForgotten { everybody.subtract(self.next[name]?.participants ?? []) }
-        let carries = TransactionRecord.carryingLevels.contains(decision.featureLevel)
+        let carries = FeatureLevel.carriedParticipants.contains(decision.featureLevel)
         // Participants that were carried over before the feature level rose are not in the log yet.
         let unlogged = everybody.subtracting(image.transactions[name]?.participants ?? [])
         if !carries, !unlogged.isEmpty { log(.joined(unlogged.sorted()), of: name, in: &decision) }

@@ -1,6 +1,7 @@
 public import Coordination
 public import Environment
 public import KafkaProtocol
+import Replication
 
 /// What a partition must know of the transaction that it gets records of.
 public struct OpenTransaction: Equatable, Sendable {
@@ -26,7 +27,7 @@ extension Transactions {
         case .success(let found): known = found
         }
         let present = known.phase == .ongoing ? known.participants : []
-        let carries = decision.featureLevel < TransactionRecord.carryingLevels.upperBound
+        let carries = decision.featureLevel < FeatureLevel.carriedParticipants.upperBound
         let carried = carries ? participants.subtracting(present).intersection(known.carried) : []
         let new = participants.subtracting(present).subtracting(carried)
         guard known.endedAs == nil || new.isEmpty && !carried.isEmpty else {

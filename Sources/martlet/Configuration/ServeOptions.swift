@@ -5,6 +5,7 @@ import Environment
 import Gateway
 import Node
 import Platform
+import Replication
 
 /// What `martlet serve` was told, checked and complete.
 struct ServeOptions {

@@ -4,6 +4,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 import NodeFixtures
+import Replication
 import Testing
 
 @Suite struct CoordinatorTests {

@@ -2,6 +2,7 @@ import Coordination
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import Replication
 import Testing
 
 @testable import GroupCoordinator
@@ -133,6 +134,6 @@ import Testing
         host.featureLevel = 9
         _ = try commit(5, in: 1, by: 8)
         _ = try commit(10, in: 1, by: 7)
-        #expect(host.log.count == 2 && host.committed.featureLevel == GroupRecord.transactionLevel)
+        #expect(host.log.count == 2 && host.committed.featureLevel == FeatureLevel.transactions)
     }
 }

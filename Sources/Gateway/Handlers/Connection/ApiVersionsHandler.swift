@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import Replication
 
 /// ApiVersions, v0-v4.
 ///

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import KafkaProtocol
+import Replication
 
 extension MetadataImage {
     /// What a client with a transactional id is told while the cluster has no coordinators for it; nil: it has.

@@ -2,6 +2,7 @@ public import Coordination
 import Environment
 public import KafkaMessages
 import KafkaProtocol
+import Replication
 
 /// Offsets that came before the outcome of their producer's last transaction.
 struct EarlyOffsets {
@@ -63,7 +64,7 @@ extension ConsumerGroups {
             log(.transactionalOffsets(changes, in: transaction, at: decision.wallTime), of: request.groupId, in: &decision)
             memory.addPendingOffsets(growth, to: request.groupId, by: transaction.producerID)
             let overlapping = image.transactional.overlapping(changes, in: request.groupId)
-            if !overlapping.isEmpty, decision.featureLevel >= GroupRecord.offsetOrderLevel, mutant != .offsetsAppliedInMarkerOrder {
+            if !overlapping.isEmpty, decision.featureLevel >= FeatureLevel.offsetOrder, mutant != .offsetsAppliedInMarkerOrder {
                 log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
             }
         }

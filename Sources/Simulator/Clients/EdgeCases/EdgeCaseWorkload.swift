@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import KafkaProtocol
+import Replication
 
 /// A scenario that random faults and ordinary clients hardly ever reach.
 enum EdgeCase: CaseIterable, Sendable {
@@ -20,7 +21,7 @@ enum EdgeCase: CaseIterable, Sendable {
 final class EdgeCaseWorkload: SimulatedClient {
     /// Every new producer id starts here, so it rotates after a few transactions.
     static let firstProducerEpoch = Int16.max - 5
-    private static let featureLevel: Int16 = 10
+    private static let featureLevel = FeatureLevel.offsetOrder
     private static let transactors = 4
 
     private let index: Int

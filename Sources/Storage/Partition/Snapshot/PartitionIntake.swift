@@ -105,7 +105,7 @@ final class PartitionIntake: SnapshotIntake {
     }
 
     /// Whether the log that the records come from may have been compacted.
-    private var mayHaveHoles: Bool { partition.replica.featureLevel >= PartitionImage.compactionLevel }
+    private var mayHaveHoles: Bool { partition.replica.featureLevel >= FeatureLevel.compaction }
 
     private func parse(_ records: ByteBuffer, _ needs: Range<Int64>) throws(SnapshotRefused) -> [LogBatch] {
         var batches: [LogBatch] = []

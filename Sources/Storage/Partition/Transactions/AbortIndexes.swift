@@ -26,7 +26,7 @@ final class AbortIndexes {
     /// Called on the leader after it has applied entries.
     func proposeIfDue() {
         guard partition.image.transactions.isDueForIndexing(perSegment: partition.limits.recordLog.abortedPerSegment), holds == 0,
-            partition.replica.featureLevel >= PartitionImage.abortIndexLevel
+            partition.replica.featureLevel >= FeatureLevel.abortIndex
         else { return }
         holds += 1
         partition.proposeQuietly(.indexAborted) { [self] in holds -= 1 }
