@@ -101,7 +101,7 @@ let package = Package(
                 "CChecksums", bytes, hashTrees, deque,
             ]),
         module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque]),
-        module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Coordination", bytes]),
+        module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
         module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque]),
 
         // The node, its clients and the program

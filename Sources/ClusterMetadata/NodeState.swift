@@ -8,13 +8,11 @@ public enum NodeState: String, CaseIterable, Sendable {
     /// Its replicas move to other nodes, and it gets no new ones.
     case leaving
 
-    public static let setting = "node.state"
+    public static let setting = BrokerConfigs.nodeState.name
 }
 
 extension MetadataImage {
-    public func state(of node: NodeID) -> NodeState {
-        brokerConfigs[node]?[NodeState.setting].flatMap { NodeState(rawValue: $0) } ?? .active
-    }
+    public func state(of node: NodeID) -> NodeState { BrokerConfigs.nodeState.value(in: brokerConfigs[node] ?? [:]) }
 
     /// Nodes that may get new replicas, in order.
     public var nodesForReplicas: [NodeRecord] { nodesInOrder.filter { state(of: $0.id) != .leaving } }

@@ -1,17 +1,24 @@
-import Environment
-
-/// What decisions on groups depend on, as the node's settings (Kafka's names) give it. Never read by replay.
+/// The broker settings that decisions on groups depend on. `BrokerConfigs` has their defaults. Replay never reads them.
 public struct GroupSettings: Equatable, Sendable {
     /// `group.min.session.timeout.ms`, `group.max.session.timeout.ms`.
-    public var sessionTimeoutMilliseconds: ClosedRange<Int32> = 6000...1_800_000
+    public var sessionTimeoutMilliseconds: ClosedRange<Int32>
     /// `group.max.size`.
-    public var membersMax: Int32 = .max
+    public var membersMax: Int32
     /// `offset.metadata.max.bytes`: characters, as Kafka counts them.
-    public var offsetMetadataMax = 4096
+    public var offsetMetadataMax: Int
     /// `offsets.retention.minutes`, as milliseconds.
-    public var offsetsRetentionMilliseconds: Int64 = 7 * 24 * 3600 * 1000
+    public var offsetsRetentionMilliseconds: Int64
     /// `offsets.retention.check.interval.ms`.
-    public var expiryInterval: Duration = .seconds(600)
+    public var expiryInterval: Duration
 
-    public init() {}
+    public init(
+        sessionTimeoutMilliseconds: ClosedRange<Int32>, membersMax: Int32, offsetMetadataMax: Int, offsetsRetentionMilliseconds: Int64,
+        expiryInterval: Duration
+    ) {
+        self.sessionTimeoutMilliseconds = sessionTimeoutMilliseconds
+        self.membersMax = membersMax
+        self.offsetMetadataMax = offsetMetadataMax
+        self.offsetsRetentionMilliseconds = offsetsRetentionMilliseconds
+        self.expiryInterval = expiryInterval
+    }
 }

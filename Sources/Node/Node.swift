@@ -58,7 +58,7 @@ public final class Node: Sendable {
         _ configuration: NodeConfiguration, environment: any NodeEnvironment, peers: any PeerLinks = NoPeers()
     ) throws(StartError) {
         var configuration = configuration
-        configuration.limits.adopt { configuration.settings[$0] }
+        configuration.limits.adopt(BrokerSettings(staticConfigs: configuration.settings))
         configuration.limits.fitMemory()
         coordinatorBudget = CoordinatorBudget(recordBytesMax: configuration.limits.memory.bytesMax)
         // Some objects at a time are in memory, on their way to the archive or from there.

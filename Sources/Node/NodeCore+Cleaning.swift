@@ -16,15 +16,13 @@ struct CleaningSchedule {
 extension NodeCore {
     func cleanLogs(at now: Instant) {
         guard !cleaning.isBusy, now >= cleaning.next else { return }
-        func value(_ name: String) -> String? {
-            gateway.metadata.brokerValue(name, node: node.configuration.id, staticConfigs: node.configuration.settings)
-        }
-        let pause = Duration.milliseconds(value("log.cleaner.backoff.ms").flatMap { Int64($0) } ?? 15_000)
+        let settings = node.configuration.brokerSettings(in: gateway.metadata)
+        let pause = settings[BrokerConfigs.logCleanerBackoff]
         cleaning.next = now + pause
         let compacted = engine.compacted
         guard !compacted.isEmpty else { return }
         tellCleaned(compacted)
-        guard value("log.cleaner.enable") != "false" else { return }
+        guard settings[BrokerConfigs.logCleanerEnable] else { return }
         let wall = node.environment.clock.wallTime
         func mostUrgent(by urgency: (Partition) -> Double?) -> Partition? {
             compacted.compactMap { partition in urgency(partition).map { (partition, $0) } }.max {
@@ -32,7 +30,7 @@ extension NodeCore {
             }?.0
         }
         let means = CompactionBudget(
-            keyBytesMax: value("log.cleaner.dedupe.buffer.size").flatMap { Int($0) } ?? 128 << 20,
+            keyBytesMax: Int(settings[BrokerConfigs.logCleanerDedupeBufferSize]),
             freeBytesMin: 2 * node.configuration.limits.journal.freeBytesReserve)
         // One archive at a time, too: each has a table of keys in memory.
         if !compacted.contains(where: \.isCleaningArchive) {

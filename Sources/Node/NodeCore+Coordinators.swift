@@ -119,24 +119,6 @@ extension NodeCore {
     }
 
     private func groupSettings(_ image: MetadataImage) -> GroupSettings {
-        let configuration = node.configuration
-        return GroupSettings { name in
-            image.brokerValue(name, node: configuration.id, staticConfigs: configuration.settings)
-        }
-    }
-}
-
-extension GroupSettings {
-    /// - Parameter value: the node's setting of that name.
-    init(_ value: (String) -> String?) {
-        self.init()
-        func number<T: FixedWidthInteger>(_ name: String, _ otherwise: T) -> T { value(name).flatMap { T($0) } ?? otherwise }
-        let least = number("group.min.session.timeout.ms", sessionTimeoutMilliseconds.lowerBound)
-        sessionTimeoutMilliseconds = least...max(least, number("group.max.session.timeout.ms", sessionTimeoutMilliseconds.upperBound))
-        membersMax = number("group.max.size", membersMax)
-        offsetMetadataMax = number("offset.metadata.max.bytes", offsetMetadataMax)
-        // At most Int32.max minutes: no overflow.
-        offsetsRetentionMilliseconds = Int64(number("offsets.retention.minutes", Int32(10080))) * 60_000
-        expiryInterval = .milliseconds(number("offsets.retention.check.interval.ms", Int64(600_000)))
+        GroupSettings(node.configuration.brokerSettings(in: image))
     }
 }

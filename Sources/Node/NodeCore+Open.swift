@@ -147,7 +147,7 @@ extension NodeCore {
         if partition.hasArchive { archiving.isNeeded = true }
         if partition.settings.published != nil { publishing.isNeeded = true }
         let comes = image.moves[group].map { !$0.contains(node.configuration.id) } ?? false
-        let origin = topic.configs["archive.origin"].flatMap { ArchiveOrigin($0) }
+        let origin = ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: topic.configs))
         let replica = try add(
             group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
             firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)

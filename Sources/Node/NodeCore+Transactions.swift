@@ -41,13 +41,7 @@ extension NodeCore {
     }
 
     func transactionSettings(_ image: MetadataImage) -> TransactionSettings {
-        let configuration = node.configuration
-        func value(_ name: String) -> String? { image.brokerValue(name, node: configuration.id, staticConfigs: configuration.settings) }
-        var settings = TransactionSettings()
-        settings.firstEpoch = configuration.firstProducerEpoch
-        settings.timeoutMillisecondsMax = value("transaction.max.timeout.ms").flatMap { Int32($0) } ?? settings.timeoutMillisecondsMax
-        settings.expirationMilliseconds = value("transactional.id.expiration.ms").flatMap { Int64($0) } ?? settings.expirationMilliseconds
-        return settings
+        TransactionSettings(node.configuration.brokerSettings(in: image), firstEpoch: node.configuration.firstProducerEpoch)
     }
 
     /// Has every participant write an outcome. One that does not answer is told again by the coordinator.

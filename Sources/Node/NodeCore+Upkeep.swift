@@ -67,9 +67,6 @@ extension NodeCore {
     }
 
     private var producerExpiration: Duration {
-        let milliseconds = gateway.metadata.brokerValue(
-            "producer.id.expiration.ms", node: node.configuration.id, staticConfigs: node.configuration.settings
-        ).flatMap { Int64($0) }
-        return .milliseconds(milliseconds ?? 86_400_000)
+        node.configuration.brokerSettings(in: gateway.metadata)[BrokerConfigs.producerIDExpiration]
     }
 }

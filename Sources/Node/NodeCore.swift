@@ -178,7 +178,7 @@ public final class NodeCore: CoreBody {
     private func limitConnections(_ image: MetadataImage) {
         guard isHome else { return }
         var limits = node.configuration.limits
-        limits.adopt { image.setBrokerValue($0, node: node.configuration.id, staticConfigs: node.configuration.settings) }
+        limits.adopt(node.configuration.brokerSettings(in: image))
         node.gateway.connections.adopt(limits.connections)
     }
 

@@ -5,15 +5,19 @@ import KafkaProtocol
 /// What decisions on transactions depend on, as the node's settings give it. Never read by replay.
 public struct TransactionSettings: Equatable, Sendable {
     /// `transaction.max.timeout.ms`.
-    public var timeoutMillisecondsMax: Int32 = 900_000
+    public var timeoutMillisecondsMax: Int32
     /// `transactional.id.expiration.ms`.
-    public var expirationMilliseconds: Int64 = 7 * 24 * 3600 * 1000
+    public var expirationMilliseconds: Int64
     /// `transaction.remove.expired.transaction.cleanup.interval.ms`.
-    public var expiryInterval: Duration = .seconds(3600)
+    public var expiryInterval: Duration
     /// The first epoch of a new producer id. Only simulations raise it, to reach the last epoch quickly.
     public var firstEpoch: Int16 = 0
 
-    public init() {}
+    public init(timeoutMillisecondsMax: Int32, expirationMilliseconds: Int64, expiryInterval: Duration) {
+        self.timeoutMillisecondsMax = timeoutMillisecondsMax
+        self.expirationMilliseconds = expirationMilliseconds
+        self.expiryInterval = expiryInterval
+    }
 }
 
 /// Transactions by their outcome.

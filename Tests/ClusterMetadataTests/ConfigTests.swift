@@ -65,30 +65,47 @@ struct ConfigTests {
     func precedence() {
         var image = MetadataImage()
         let statics = ["num.partitions": "2"]
-        func value() -> String? { image.brokerValue("num.partitions", node: NodeID(1), staticConfigs: statics) }
-        #expect(image.brokerValue("num.partitions", node: NodeID(1), staticConfigs: [:]) == "1")
-        #expect(value() == "2")
+        func value(on node: Int32 = 1) -> Int32 {
+            BrokerSettings(of: NodeID(node), in: image, staticConfigs: statics)[BrokerConfigs.numPartitions]
+        }
+        #expect(BrokerSettings(staticConfigs: [:])[BrokerConfigs.numPartitions] == 1)
+        #expect(value() == 2)
         image.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: "num.partitions", value: "3")]))
-        #expect(value() == "3")
+        #expect(value() == 3)
         image.replay(.setBrokerConfigs(node: NodeID(1), [ConfigUpdate(name: "num.partitions", value: "4")]))
-        #expect(value() == "4")
-        #expect(image.brokerValue("num.partitions", node: NodeID(2), staticConfigs: statics) == "3")
+        #expect(value() == 4)
+        #expect(value(on: 2) == 3)
         image.replay(.setBrokerConfigs(node: NodeID(1), [ConfigUpdate(name: "num.partitions", value: nil)]))
-        #expect(value() == "3")
+        #expect(value() == 3)
     }
 
     @Test("retention may be given in hours and minutes; the finer unit counts")
     func coarserUnits() throws {
-        let image = MetadataImage()
         let retention = try #require(TopicConfigs.definition("retention.ms"))
         func value(_ statics: [String: String]) -> String? {
-            image.topicDefault(retention, node: NodeID(1), staticConfigs: statics)
+            BrokerSettings(staticConfigs: statics).topicDefault(retention)
         }
         #expect(value([:]) == "604800000")
         #expect(value(["log.retention.hours": "2"]) == "7200000")
         #expect(value(["log.retention.hours": "2", "log.retention.minutes": "1"]) == "60000")
         #expect(value(["log.retention.hours": "2", "log.retention.ms": "5"]) == "5")
         #expect(value(["log.retention.hours": "-1"]) == "-1")
+    }
+
+    @Test("a default that is reported in hours equals the topic's default in milliseconds")
+    func coarserDefaults() {
+        #expect(Int64(BrokerConfigs.logRetentionHours.defaultValue) * 3_600_000 == TopicConfigs.retentionMilliseconds.defaultValue)
+        #expect(Int64(BrokerConfigs.logRollHours.defaultValue) * 3_600_000 == TopicConfigs.segmentMilliseconds.defaultValue)
+    }
+
+    @Test("a key converts its unit, and falls back to its default")
+    func keys() {
+        #expect(BrokerConfigs.offsetsRetention.value(of: "2") == .seconds(120))
+        #expect(BrokerConfigs.quotaWindowSize.value(of: "2") == .seconds(2))
+        #expect(BrokerConfigs.logCleanerBackoff.value(of: "2") == .milliseconds(2))
+        #expect(BrokerConfigs.logCleanerBackoff.value(of: "soon") == .seconds(15))
+        #expect(BrokerConfigs.defaultReplicationFactor.value(of: nil) == nil)
+        #expect(BrokerConfigs.defaultReplicationFactor.value(of: "2") == 2)
     }
 
     @Test("what a topic resolves to is what its log is told")

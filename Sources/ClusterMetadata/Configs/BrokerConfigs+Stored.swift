@@ -22,6 +22,9 @@ extension BrokerConfigs {
     private static let storage: [ConfigDefinition] = [
         start("process.roles", .list, "broker,controller", .any, "Every Martlet node is both broker and controller."),
         start(
+            "broker.session.timeout.ms", .int, "9000", .any,
+            "In Kafka, how long a broker may miss heartbeats before it is fenced. Martlet uses limits.metadata.absence-max-ms instead."),
+        start(
             "log.roll.jitter.hours", .int, "0", .atLeast(0),
             "The maximum random jitter subtracted from log.roll.hours. Applies if log.roll.jitter.ms is not set."),
         start(

@@ -14,11 +14,6 @@ public enum BrokerConfigs {
 
     public static func definition(_ name: String) -> ConfigDefinition? { byName[name] }
 
-    /// A number that stands in a node's static settings, or else its default.
-    public static func number(_ name: String, in settings: [String: String]) -> Int64? {
-        (settings[name] ?? byName[name]?.defaultValue).flatMap { Int64($0) }
-    }
-
     /// What is wrong with a value for a node's setting, in words that name key, value and what is allowed; nil if nothing is.
     public static func validate(key: String, value: String) -> ConfigProblem? {
         do throws(ConfigProblem) {
@@ -31,15 +26,13 @@ public enum BrokerConfigs {
 
     /// What is wrong with settings taken together; nil if nothing is. Each alone is valid.
     public static func problem(together configs: [String: String]) -> ConfigProblem? {
-        let (perAddress, overrides) = ("max.connections.per.ip", "max.connections.per.ip.overrides")
-        if configs[perAddress] == "0", ConfigKind.list(configs[overrides] ?? "").isEmpty {
-            return ConfigProblem(perAddress, "0", allowed: "0 only together with \(overrides): otherwise no client could connect")
+        let (perAddress, overrides) = (maxConnectionsPerIP, maxConnectionsPerIPOverrides)
+        if perAddress.value(in: configs) == 0, ConfigKind.list(overrides.value(in: configs)).isEmpty {
+            return ConfigProblem(perAddress.name, "0", allowed: "0 only together with \(overrides.name): otherwise no client could connect")
         }
-        let (low, high) = ("group.min.session.timeout.ms", "group.max.session.timeout.ms")
-        guard let least = configs[low].flatMap({ Int64($0) }), let most = configs[high].flatMap({ Int64($0) }), least > most else {
-            return nil
-        }
-        return ConfigProblem(low, String(least), allowed: "at most \(high) (\(most))")
+        let (low, high) = (groupMinSessionTimeoutMilliseconds, groupMaxSessionTimeoutMilliseconds)
+        guard let least = low.parse(configs[low.name]), let most = high.parse(configs[high.name]), least > most else { return nil }
+        return ConfigProblem(low.name, String(least), allowed: "at most \(high.name) (\(most))")
     }
 
     /// The value in its plain form.

@@ -8,7 +8,7 @@ public enum ConfigUnit: String, Sendable, CustomStringConvertible {
     init?(settingNamed name: String) {
         switch name.split(separator: ".").last {
         // Kafka counts characters there.
-        case "bytes" where name != "offset.metadata.max.bytes": self = .bytes
+        case "bytes" where name != BrokerConfigs.offsetMetadataMaxBytes.name: self = .bytes
         case "ms": self = .milliseconds
         case "minutes": self = .minutes
         case "hours": self = .hours

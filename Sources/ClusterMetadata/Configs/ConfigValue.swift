@@ -25,7 +25,8 @@ public struct ConfigValue: Sendable {
 extension MetadataImage {
     /// The settings of a topic in order of name, as one node sees them. `own` are the topic's.
     public func describe(topicConfigs own: [String: String], node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
-        TopicConfigs.all.filter { !$0.config.isToldOnlyWhenSet || own[$0.config.name] != nil }.map { definition in
+        let settings = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
+        return TopicConfigs.all.filter { !$0.config.isToldOnlyWhenSet || own[$0.config.name] != nil }.map { definition in
             let name = definition.config.name
             var synonyms: [ConfigValue.Synonym] = []
             if let value = own[name] { synonyms.append(ConfigValue.Synonym(name: name, value: value, source: .topic)) }
@@ -36,16 +37,15 @@ extension MetadataImage {
                 synonyms += self.synonyms(ofBroker: broker, node: node, staticConfigs: staticConfigs)
             }
             return ConfigValue(
-                definition: definition.config, value: own[name] ?? topicDefault(definition, node: node, staticConfigs: staticConfigs),
+                definition: definition.config, value: own[name] ?? settings.topicDefault(definition),
                 source: synonyms.first?.source ?? coarser ?? .default, synonyms: synonyms)
         }
     }
 
     /// The settings of a node in order of name.
     public func describe(brokerConfigsOf node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
-        let told = BrokerConfigs.all.filter {
-            !$0.isToldOnlyWhenSet || setBrokerValue($0.name, node: node, staticConfigs: staticConfigs) != nil
-        }
+        let settings = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
+        let told = BrokerConfigs.all.filter { !$0.isToldOnlyWhenSet || settings.explicitText($0.name) != nil }
         return told.map { definition in
             let synonyms = self.synonyms(ofBroker: definition.name, node: node, staticConfigs: staticConfigs)
             return ConfigValue(

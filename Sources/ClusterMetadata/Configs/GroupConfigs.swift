@@ -35,7 +35,8 @@ public enum GroupConfigs {
         _ entry: Entry, _ image: MetadataImage, _ node: NodeID, _ staticConfigs: [String: String]
     ) -> ConfigDefinition {
         guard let broker = entry.broker else { return entry.config }
-        func number(_ name: String) -> Int64? { image.brokerValue(name, node: node, staticConfigs: staticConfigs).flatMap { Int64($0) } }
+        let settings = BrokerSettings(of: node, in: image, staticConfigs: staticConfigs)
+        func number(_ name: String) -> Int64? { settings.text(name).flatMap { Int64($0) } }
         var config = entry.config
         if let value = number(broker.value) { config.defaultValue = String(value) }
         if let low = number(broker.low), let high = number(broker.high), low <= high { config.rule = .within(low, high) }
@@ -43,8 +44,8 @@ public enum GroupConfigs {
     }
 
     private static let entries: [Entry] = [
-        consumer("heartbeat.interval.ms", "5000", "The heartbeat interval of this consumer group's members."),
-        consumer("session.timeout.ms", "45000", "The session timeout of this consumer group's members."),
+        consumer("heartbeat.interval.ms", "The heartbeat interval of this consumer group's members."),
+        consumer("session.timeout.ms", "The session timeout of this consumer group's members."),
         stored("share.auto.offset.reset", .string, "latest", .any, "The offset at which a new share group starts."),
         stored("share.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this share group's members."),
         stored(
@@ -61,9 +62,9 @@ public enum GroupConfigs {
         stored("streams.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this streams group's members."),
     ]
 
-    private static func consumer(_ name: String, _ value: String, _ documentation: String) -> Entry {
+    private static func consumer(_ name: String, _ documentation: String) -> Entry {
         Entry(
-            config: ConfigDefinition("consumer.\(name)", .int, value, .atLeast(1), .stored, .dynamic, documentation),
+            config: ConfigDefinition("consumer.\(name)", .int, nil, .atLeast(1), .stored, .dynamic, documentation),
             broker: ("group.consumer.\(name)", "group.consumer.min.\(name)", "group.consumer.max.\(name)"))
     }
 

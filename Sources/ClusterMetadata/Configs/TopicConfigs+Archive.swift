@@ -11,17 +11,17 @@ extension TopicConfigs {
     static func archiveProblem(
         _ configs: [String: String], after former: [String: String]? = nil, hasArchive: Bool, level: Int16, fallback: (String) -> String?
     ) -> ConfigProblem? {
-        func value(_ name: String) -> String? { configs[name] ?? fallback(name) }
-        let origin = configs["archive.origin"] ?? ""
-        if let former, former["archive.origin"] ?? "" != origin {
+        func value<Value>(_ key: TopicKey<Value>) -> Value { key.value(of: configs[key.name] ?? fallback(key.name)) }
+        let (origin, isEnabled) = (archiveOrigin.value(in: configs), remoteStorageEnable.value(in: configs))
+        if let former, archiveOrigin.value(in: former) != origin {
             return ConfigProblem("archive.origin can be set only when a topic is created, and cannot be changed")
         }
-        guard origin.isEmpty || former != nil || ArchiveOrigin(origin) != nil && configs["remote.storage.enable"] == "true" else {
+        guard origin.isEmpty || former != nil || ArchiveOrigin(origin) != nil && isEnabled else {
             return ConfigProblem(
-                "archive.origin", origin, allowed: "TOPIC-ID:EPOCH, with remote.storage.enable=true: see martlet archive restore")
+                archiveOrigin.name, origin, allowed: "TOPIC-ID:EPOCH, with remote.storage.enable=true: see martlet archive restore")
         }
-        guard configs["remote.storage.enable"] == "true" else {
-            guard former?["remote.storage.enable"] == "true", value("remote.log.delete.on.disable") != "true" else { return nil }
+        guard isEnabled else {
+            guard let former, remoteStorageEnable.value(in: former), !value(remoteLogDeleteOnDisable) else { return nil }
             return ConfigProblem(
                 "It is invalid to disable remote storage without deleting remote data. To keep the data and upload nothing more, "
                     + "set remote.storage.enable=true,remote.log.copy.disable=true; to delete it, set "
@@ -32,24 +32,21 @@ extension TopicConfigs {
                 "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage: set `archive` "
                     + "on every node first, with the same release on all.")
         }
-        let policy = value("cleanup.policy") ?? ""
-        guard ["delete", ""].contains(policy) || level >= FeatureLevel.compactedArchive else {
+        let policy = value(cleanupPolicy)
+        guard policy.isEmpty || policy == ["delete"] || level >= FeatureLevel.compactedArchive else {
             return ConfigProblem(
                 "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list, until the "
                     + "cluster has feature level \(FeatureLevel.compactedArchive).")
         }
         // It has no retention by which the local one could be measured.
-        if policy == "compact" { return nil }
-        for unit in ["bytes", "ms"] {
-            let (local, total) = ("local.retention.\(unit)", "retention.\(unit)")
-            guard let kept = value(local).flatMap({ Int64($0) }), let most = value(total).flatMap({ Int64($0) }), kept != -2, most != -1
-            else {
-                continue
-            }
+        if policy == ["compact"] { return nil }
+        for (localKey, totalKey) in [(localRetentionBytes, retentionBytes), (localRetentionMilliseconds, retentionMilliseconds)] {
+            let (local, total, kept, most) = (localKey.name, totalKey.name, value(localKey), value(totalKey))
+            guard kept != -2, most != -1 else { continue }
             if kept == -1 || kept > most {
                 return ConfigProblem(local, "\(kept)", allowed: "-2, or a value that is not more than \(total) property value: \(most)")
             }
-            if value("remote.log.copy.disable") == "true", kept != most {
+            if value(remoteLogCopyDisable), kept != most {
                 return ConfigProblem(
                     "When `remote.log.copy.disable` is set to true, the `\(local)` and `\(total)` must be set to the identical value because "
                         + "there will be no more logs copied to the remote storage.")
@@ -60,7 +57,7 @@ extension TopicConfigs {
 
     /// The settings that ``archiveProblem(_:after:hasArchive:level:fallback:)`` looks at.
     static let ofArchive = [
-        "cleanup.policy", "local.retention.bytes", "local.retention.ms", "remote.log.copy.disable", "remote.log.delete.on.disable",
-        "retention.bytes", "retention.ms",
+        cleanupPolicy.name, localRetentionBytes.name, localRetentionMilliseconds.name, remoteLogCopyDisable.name,
+        remoteLogDeleteOnDisable.name, retentionBytes.name, retentionMilliseconds.name,
     ]
 }

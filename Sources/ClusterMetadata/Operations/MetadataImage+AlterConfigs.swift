@@ -51,9 +51,7 @@ extension MetadataImage {
         case .topic(let name):
             guard !name.isEmpty else { throw OperationError(.invalidRequest, "Default topic resources are not allowed: specify a topic") }
             guard let topic = topics[name] else { throw OperationError(.unknownTopic, "The topic '\(name)' does not exist") }
-            let fallback = { (name: String) in
-                TopicConfigs.definition(name).flatMap { topicDefault($0, node: node, staticConfigs: staticConfigs) }
-            }
+            let fallback = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs).topicDefault(named:)
             return ConfigTable(
                 kind: "topic", current: topic.configs, definition: { TopicConfigs.definition($0)?.config }, fallback: fallback,
                 problemTogether: { configs in
@@ -86,7 +84,7 @@ extension MetadataImage {
         ConfigTable(
             kind: "broker", isForAll: target == Self.clusterDefaults, current: brokerConfigs[target] ?? [:],
             definition: { BrokerConfigs.definition($0) },
-            fallback: { name in brokerValue(name, node: node, staticConfigs: staticConfigs) },
+            fallback: BrokerSettings(of: node, in: self, staticConfigs: staticConfigs).text,
             problemTogether: BrokerConfigs.problem(together:),
             command: { .setBrokerConfigs(node: target, $0) })
     }

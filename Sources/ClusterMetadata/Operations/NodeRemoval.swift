@@ -3,7 +3,7 @@ public import Environment
 /// Whether a node can be decommissioned, and what that costs. The controller and `martlet cluster remove-node` both decide with it.
 public struct NodeRemoval: Sendable {
     /// The per-node setting with which an operator accepts that the removal lowers fault tolerance.
-    public static let consentSetting = "node.allow.lower.fault.tolerance"
+    public static let consentSetting = BrokerConfigs.nodeAllowLowerFaultTolerance.name
 
     private let node: NodeID
     private let remaining: Int
@@ -64,23 +64,26 @@ extension MetadataImage {
             topics: topics.values.map { ($0.name, $0.partitions.map(\.replicas.count).max() ?? 0) })
     }
 
-    func allowsLowerFaultTolerance(_ node: NodeID) -> Bool { brokerConfigs[node]?[NodeRemoval.consentSetting] == "true" }
+    func allowsLowerFaultTolerance(_ node: NodeID) -> Bool {
+        BrokerConfigs.nodeAllowLowerFaultTolerance.value(in: brokerConfigs[node] ?? [:])
+    }
 
     /// Checks a node's new dynamic settings. An operator's consent applies to one removal, so it ends when the node no longer leaves.
     func checkRemoval(of node: NodeID, _ configs: inout [String: String]) throws(OperationError) {
-        if configs[NodeState.setting] == NodeState.drained.rawValue, state(of: node) == .leaving {
+        let wanted = BrokerConfigs.nodeState.value(in: configs)
+        if wanted == .drained, state(of: node) == .leaving {
             let reason =
                 wasRemoved(node)
                 ? "node \(node) is not part of the cluster"
                 : "node \(node) is being decommissioned; `martlet cluster activate \(node)` cancels that"
             throw OperationError(.invalidRequest, reason)
         }
-        guard configs[NodeState.setting] == NodeState.leaving.rawValue else {
+        guard wanted == .leaving else {
             configs[NodeRemoval.consentSetting] = nil
             return
         }
         guard state(of: node) != .leaving, nodes[node] != nil,
-            let refusal = removal(of: node).refusal(hasConsent: configs[NodeRemoval.consentSetting] == "true")
+            let refusal = removal(of: node).refusal(hasConsent: BrokerConfigs.nodeAllowLowerFaultTolerance.value(in: configs))
         else { return }
         throw OperationError(.invalidRequest, refusal)
     }

@@ -12,7 +12,7 @@ import KafkaProtocol
 /// - ACL enforcement, authentication and the protection of a listener end only with ``downgradeSetting``, or when the cluster's only node restarts without them.
 public struct ClusterSecurity: Hashable, Sendable {
     /// The dynamic setting that lets weaker nodes serve during a rolling restart.
-    public static let downgradeSetting = "security.downgrade.enable"
+    public static let downgradeSetting = BrokerConfigs.securityDowngradeEnable.name
 
     public internal(set) var nodes: [NodeID: NodeSecurity] = [:]
     /// Whether the first demands have been set.

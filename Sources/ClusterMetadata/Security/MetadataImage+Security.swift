@@ -30,7 +30,7 @@ public enum SecurityShortfall: Hashable, Sendable {
 
 extension MetadataImage {
     /// Whether an operator lets nodes serve that are weaker than the cluster.
-    public var allowsSecurityDowngrade: Bool { brokerConfigs[Self.clusterDefaults]?[ClusterSecurity.downgradeSetting] == "true" }
+    public var allowsSecurityDowngrade: Bool { BrokerConfigs.securityDowngradeEnable.value(in: brokerConfigs[Self.clusterDefaults] ?? [:]) }
 
     /// Why a node with these settings must serve no client; nil if it may.
     public func shortfall(of settings: NodeSecurity) -> SecurityShortfall? {
@@ -87,7 +87,7 @@ extension MetadataImage {
     /// Refuses cluster defaults that end a downgrade when no node would serve clients afterwards: none could accept the setting again.
     func checkDowngrade(in defaults: [String: String]) throws(OperationError) {
         let setting = ClusterSecurity.downgradeSetting
-        guard allowsSecurityDowngrade, defaults[setting] != "true", !security.nodes.isEmpty,
+        guard allowsSecurityDowngrade, !BrokerConfigs.securityDowngradeEnable.value(in: defaults), !security.nodes.isEmpty,
             security.nodes.values.allSatisfy({ security.shortfall(of: $0) != nil })
         else { return }
         throw OperationError(

@@ -99,11 +99,8 @@ extension Access {
     /// Whether offsets may be committed for a group. Who is no member moves them from outside, and the cluster's owner may ask more of him.
     /// - Parameter generation: that the client names; below 0: none.
     func allowsCommit(for group: String, in generation: Int32) -> Bool {
-        let shared = core.shared
-        let needed =
-            generation < 0
-            ? core.metadata.brokerValue("group.reset.operation", node: shared.node, staticConfigs: shared.staticConfigs) : nil
-        return allows(needed.flatMap(AccessOperation.init(name:)) ?? .read, on: .group, group)
+        let needed = generation < 0 ? core.shared.settings(in: core.metadata)[BrokerConfigs.groupResetOperation] : .read
+        return allows(needed, on: .group, group)
     }
 
     /// nil: it is not refused.

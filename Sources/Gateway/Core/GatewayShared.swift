@@ -79,12 +79,11 @@ public final class GatewayShared: Sendable {
 
     /// The time over which Kafka looks at what a client has used: all of its pieces but the newest, which has just begun.
     private static func quotaWindow(_ settings: [String: String]) -> Duration {
-        let (count, seconds) = ("quota.window.num", "quota.window.size.seconds")
-        guard let count = BrokerConfigs.number(count, in: settings), let seconds = BrokerConfigs.number(seconds, in: settings) else {
-            violated("both quota window settings must have defaults")
-        }
-        return .seconds(max(1, count - 1) * seconds)
+        BrokerConfigs.quotaWindowSize.value(in: settings) * max(1, BrokerConfigs.quotaWindowNum.value(in: settings) - 1)
     }
+
+    /// The broker settings that are in force on this node.
+    func settings(in image: MetadataImage) -> BrokerSettings { BrokerSettings(of: node, in: image, staticConfigs: staticConfigs) }
 
     /// The metadata has a leader that this node hears.
     public func noteMetadata(heardAt now: Instant) { metadataHeard.withLock { $0 = now } }
@@ -96,7 +95,9 @@ public final class GatewayShared: Sendable {
     }
 
     /// Where the node keeps its data: its one log directory.
-    var logDirectory: String { staticConfigs["log.dirs"] ?? staticConfigs["log.dir"] ?? "" }
+    var logDirectory: String {
+        BrokerConfigs.logDirs.parse(staticConfigs[BrokerConfigs.logDirs.name]) ?? BrokerConfigs.logDir.value(in: staticConfigs)
+    }
 
     /// The core that drives a group. Groups are numbered as they are made, so the partitions of a topic spread evenly.
     public func owner(of group: RaftGroupID) -> Int { Self.owner(of: group, cores: inboxes.count) }

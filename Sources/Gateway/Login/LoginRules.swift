@@ -1,4 +1,5 @@
 public import Authentication
+import ClusterMetadata
 
 /// How clients of a listener say who they are (SASL).
 public struct LoginRules: Sendable {
@@ -11,9 +12,9 @@ public struct LoginRules: Sendable {
     /// How long a login holds (Kafka: `connections.max.reauth.ms`); nil: as long as the connection.
     public var sessionMax: Duration?
     /// What a client waits for the answer to a failed login, so that guessing is slow (Kafka: `connection.failed.authentication.delay.ms`).
-    public var refusalDelay: Duration = .milliseconds(100)
+    public var refusalDelay = BrokerConfigs.connectionFailedAuthenticationDelay.defaultValue
     /// Bytes of a frame before the login (Kafka: `sasl.server.max.receive.size`).
-    public var frameBytesMax = 524_288
+    public var frameBytesMax = BrokerConfigs.saslServerMaxReceiveSize.defaultValue
 
     public init(_ mechanisms: [LoginMechanism]) { self.mechanisms = mechanisms }
 }

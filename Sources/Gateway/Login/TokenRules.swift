@@ -13,11 +13,11 @@ struct TokenRules: Sendable {
 
     /// - Returns: nil if there are none without a secret.
     init?(_ settings: [String: String]) {
-        guard let key = settings["delegation.token.secret.key"], !key.isEmpty,
-            let lifetimeMax = BrokerConfigs.number("delegation.token.max.lifetime.ms", in: settings),
-            let expiry = BrokerConfigs.number("delegation.token.expiry.time.ms", in: settings)
-        else { return nil }
-        (secret, self.lifetimeMax, self.expiry) = (TokenSecret(key), lifetimeMax, expiry)
+        let key = BrokerConfigs.delegationTokenSecretKey.value(in: settings)
+        guard !key.isEmpty else { return nil }
+        secret = TokenSecret(key)
+        lifetimeMax = BrokerConfigs.delegationTokenMaxLifetimeMilliseconds.value(in: settings)
+        expiry = BrokerConfigs.delegationTokenExpiryTimeMilliseconds.value(in: settings)
     }
 
     /// When a token ends that is to last for so long; nothing and less mean as long as may be.

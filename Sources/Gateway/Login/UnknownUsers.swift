@@ -15,7 +15,8 @@ struct UnknownUsers: Sendable {
         let first = metadata.directories.values.compactMap(\.first)
         let earliest = first.map(\.since).min()
         let ids = first.filter { $0.since == earliest }.map(\.directory).sorted()
-        secret = "\(metadata.clusterID) \(ids.map { String($0) }.joined(separator: ",")) \(settings["delegation.token.secret.key"] ?? "")"
+        let key = BrokerConfigs.delegationTokenSecretKey.value(in: settings)
+        secret = "\(metadata.clusterID) \(ids.map { String($0) }.joined(separator: ",")) \(key)"
     }
 
     func credential(of user: String, _ mechanism: ScramMechanism) -> ScramCredential { .ofNobody(user, mechanism, secret: secret) }

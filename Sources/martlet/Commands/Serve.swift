@@ -31,7 +31,7 @@ struct Serve: AsyncParsableCommand {
         completion: .file())
     var config: String?
 
-    @Option(help: .about(BrokerConfigs.definition("node.id"), valueName: "id")) var nodeId: String?
+    @Option(help: .about(BrokerConfigs.nodeID.definition, valueName: "id")) var nodeId: String?
 
     @Option(help: .about(.dataDir), completion: .directory) var dataDir: String?
     @Option(help: .about(.listen)) var listen: String?
@@ -84,7 +84,7 @@ struct Serve: AsyncParsableCommand {
         ]
         return own.compactMap { key, value in
             value.map { Setting(key: key.rawValue, value: $0, source: .flag(key.flagName)) }
-        } + (nodeId.map { [Setting(key: "node.id", value: $0, source: .flag("--node-id"))] } ?? [])
+        } + (nodeId.map { [Setting(key: BrokerConfigs.nodeID.name, value: $0, source: .flag("--node-id"))] } ?? [])
             + settings.map { Setting(key: $0.key, value: $0.value, source: .flag("--set")) }
     }
 }

@@ -1,4 +1,5 @@
 import Authorization
+import ClusterMetadata
 import Foundation
 import KafkaProtocol
 
@@ -13,19 +14,20 @@ extension Authorizer.Settings {
     /// - Returns: nil: there are no rules to go by.
     /// - Throws: if something would be less guarded than its owner believes.
     static func read(_ settings: [String: Setting], warnings: inout [String]) throws(ConfigurationError) -> Authorizer.Settings? {
-        guard let authorizer = settings["authorizer.class.name"], !authorizer.value.isEmpty else {
-            guard let idle = settings["super.users"] ?? settings["authorizer.trial"] else { return nil }
+        guard let authorizer = settings[BrokerConfigs.authorizerClassName.name], !authorizer.value.isEmpty else {
+            guard let idle = settings[BrokerConfigs.superUsers.name] ?? settings[BrokerConfigs.authorizerTrial.name] else { return nil }
             warnings.append("\(idle.key) has no effect without authorizer.class.name: all operations are allowed to everyone")
             return nil
         }
         guard known.contains(authorizer.value) else {
             throw ConfigurationError(authorizer, "\(authorizer.value) is not supported: set \(known[0]), which enforces Kafka's ACLs")
         }
+        func value<Value>(_ key: BrokerKey<Value>) -> Value { key.value(of: settings[key.name]?.value) }
         var read = Authorizer.Settings()
-        read.sharesUnruled = settings["allow.everyone.if.no.acl.found"]?.value.lowercased() == "true"
-        read.isTrial = settings["authorizer.trial"]?.value.lowercased() == "true"
-        if let users = settings["super.users"] { read.superUsers = try principals(users) }
-        for principal in Self.principals(in: settings["super.users"]?.value ?? "") where !principal.utf8.starts(with: "User:".utf8) {
+        read.sharesUnruled = value(BrokerConfigs.allowEveryoneIfNoACLFound)
+        read.isTrial = value(BrokerConfigs.authorizerTrial)
+        if let users = settings[BrokerConfigs.superUsers.name] { read.superUsers = try principals(users) }
+        for principal in Self.principals(in: value(BrokerConfigs.superUsers)) where !principal.utf8.starts(with: "User:".utf8) {
             warnings.append("\(principal) in super.users matches no client: write User:NAME, with exactly this capitalization")
         }
         if read.superUsers.isEmpty {

@@ -54,7 +54,6 @@ enum KafkaOnly {
         """
         add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms
         auto.leader.rebalance.enable broker.heartbeat.interval.ms broker.id.generation.enable
-        broker.session.timeout.ms
         control.plane.listener.name controlled.shutdown.enable controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms
         controller.listener.names controller.quorum.append.linger.ms controller.quorum.auto.join.enable
         controller.quorum.election.backoff.max.ms controller.quorum.election.timeout.ms controller.quorum.fetch.timeout.ms

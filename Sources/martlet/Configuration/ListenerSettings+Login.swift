@@ -8,8 +8,9 @@ extension ListenerSettings {
     private static let plainUsers = "plain.sasl.jaas.config"
     /// What a listener on which clients log in may have for itself.
     static let ofLogin: Set<String> = ofTokens.union([
-        plainUsers, "sasl.enabled.mechanisms", "connections.max.reauth.ms", "scram-sha-256.sasl.jaas.config",
-        "scram-sha-512.sasl.jaas.config", "sasl.server.max.receive.size", "connection.failed.authentication.delay.ms",
+        plainUsers, BrokerConfigs.saslEnabledMechanisms.name, BrokerConfigs.connectionsMaxReauth.name, "scram-sha-256.sasl.jaas.config",
+        "scram-sha-512.sasl.jaas.config", BrokerConfigs.saslServerMaxReceiveSize.name,
+        BrokerConfigs.connectionFailedAuthenticationDelay.name,
     ])
 
     /// How clients log in on a listener that speaks SASL.
@@ -31,23 +32,21 @@ extension ListenerSettings {
         }
         let tokenKeys = mechanisms.contains(.oauthBearer) ? try tokenKeys(of: listener, setting ?? listen) : nil
         rules.tokens = tokenKeys?.tokens
-        let sessionMax = try number("connections.max.reauth.ms", of: listener)
-        if sessionMax > 0 { rules.sessionMax = .milliseconds(sessionMax) }
-        rules.refusalDelay = .milliseconds(try number("connection.failed.authentication.delay.ms", of: listener))
-        rules.frameBytesMax = Int(try number("sasl.server.max.receive.size", of: listener))
+        let sessionMax = try read(BrokerConfigs.connectionsMaxReauth, of: listener)
+        if sessionMax > .zero { rules.sessionMax = sessionMax }
+        rules.refusalDelay = try read(BrokerConfigs.connectionFailedAuthenticationDelay, of: listener)
+        rules.frameBytesMax = try read(BrokerConfigs.saslServerMaxReceiveSize, of: listener)
         return (rules, tokenKeys)
     }
 
-    /// A number that the listener has for itself or all have, or else its default.
-    func number(_ key: String, of listener: String) throws(ConfigurationError) -> Int64 {
-        let text = try value(key, of: listener)?.value ?? BrokerConfigs.definition(key)?.defaultValue
-        guard let number = text.flatMap({ Int64($0) }) else { violated("\(key) is a number with a default") }
-        return number
+    /// The listener's own value of a setting, or else the value for all listeners, or else the default.
+    func read<Value>(_ key: BrokerKey<Value>, of listener: String) throws(ConfigurationError) -> Value {
+        key.value(of: try value(key.name, of: listener)?.value)
     }
 
     private mutating func mechanisms(of listener: String) throws(ConfigurationError) -> ([LoginMechanism], Setting?) {
-        guard let (list, setting) = try value("sasl.enabled.mechanisms", of: listener) else {
-            return ([.scram(.sha512), .scram(.sha256)], nil)
+        guard let (list, setting) = try value(BrokerConfigs.saslEnabledMechanisms.name, of: listener) else {
+            return (BrokerConfigs.saslEnabledMechanisms.defaultValue.compactMap { LoginMechanism(name: $0) }, nil)
         }
         let names = ConfigKind.list(list)
         let mechanisms = names.compactMap { LoginMechanism(name: $0) }

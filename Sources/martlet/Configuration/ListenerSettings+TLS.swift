@@ -63,9 +63,9 @@ extension ListenerSettings {
         let key = setting(OwnKey.tlsKey.rawValue, of: listener)?.value ?? certificate.value
         var options = TLSOptions(
             files: TLSFiles(
-                certificate: certificate.value, key: key, keyPassword: setting("ssl.key.password", of: listener)?.value,
+                certificate: certificate.value, key: key, keyPassword: setting(BrokerConfigs.sslKeyPassword.name, of: listener)?.value,
                 authorities: setting(OwnKey.tlsCA.rawValue, of: listener)?.value))
-        for type in ["ssl.keystore.type", "ssl.truststore.type"] {
+        for type in [BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslTruststoreType.name] {
             do throws(ConfigurationError) {
                 _ = try value(type, of: listener)
             } catch {
@@ -75,7 +75,9 @@ extension ListenerSettings {
             }
         }
         options.policy = try policy(of: listener)
-        if options.policy.peerCertificate != .none, options.files.authorities == nil, let asked = setting("ssl.client.auth", of: listener) {
+        if options.policy.peerCertificate != .none, options.files.authorities == nil,
+            let asked = setting(BrokerConfigs.sslClientAuth.name, of: listener)
+        {
             throw ConfigurationError(
                 asked, "\(asked.key)=\(asked.value) needs the CAs that issue clients' certificates: set tls.ca to a PEM file")
         }
@@ -85,7 +87,7 @@ extension ListenerSettings {
             }
             options.clientName = known
         }
-        if let (rules, setting) = try value("ssl.principal.mapping.rules", of: listener) {
+        if let (rules, setting) = try value(BrokerConfigs.sslPrincipalMappingRules.name, of: listener) {
             do throws(PrincipalRules.Problem) {
                 _ = try PrincipalRules(rules)
             } catch {
@@ -98,7 +100,7 @@ extension ListenerSettings {
 
     private func policy(of listener: String) throws(ConfigurationError) -> TLSPolicy {
         var policy = TLSPolicy()
-        if let (versions, setting) = try value("ssl.enabled.protocols", of: listener) {
+        if let (versions, setting) = try value(BrokerConfigs.sslEnabledProtocols.name, of: listener) {
             switch Set(ConfigKind.list(versions)) {
             case ["TLSv1.2"]: policy.versions = .tls12 ... .tls12
             case ["TLSv1.3"]: policy.versions = .tls13 ... .tls13
@@ -106,11 +108,11 @@ extension ListenerSettings {
             default: break
             }
         }
-        if let (suites, setting) = try value("ssl.cipher.suites", of: listener), !suites.isEmpty {
+        if let (suites, setting) = try value(BrokerConfigs.sslCipherSuites.name, of: listener), !suites.isEmpty {
             try choose(ConfigKind.list(suites), setting, &policy)
         }
         policy.peerCertificate =
-            switch try value("ssl.client.auth", of: listener)?.value {
+            switch try read(BrokerConfigs.sslClientAuth, of: listener) {
             case "required": .required
             case "requested": .requested
             default: .none

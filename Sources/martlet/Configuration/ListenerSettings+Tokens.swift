@@ -6,7 +6,7 @@ import KafkaProtocol
 extension ListenerSettings {
     private static let module = "oauthbearer.sasl.jaas.config"
     private static let validator = "oauthbearer.sasl.server.callback.handler.class"
-    static let bearerTokenFile = "sasl.oauthbearer.jwks.endpoint.token.file"
+    static let bearerTokenFile = BrokerConfigs.saslOAuthBearerJWKSEndpointTokenFile.name
     /// What a listener may have for itself where clients log in by tokens.
     static let ofTokens = Set(BrokerConfigs.all.map(\.name).filter { $0.hasPrefix("sasl.oauthbearer.") } + [module, validator])
 
@@ -20,7 +20,7 @@ extension ListenerSettings {
             throw ConfigurationError(
                 handler, "\(handler.value) is not supported: remove the setting, and set sasl.oauthbearer.jwks.endpoint.url")
         }
-        guard let (address, setting) = try value("sasl.oauthbearer.jwks.endpoint.url", of: listener), !address.isEmpty else {
+        guard let (address, setting) = try value(BrokerConfigs.saslOAuthBearerJWKSEndpointURL.name, of: listener), !address.isEmpty else {
             throw ConfigurationError(
                 asked,
                 "OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url for listener \(listener): the URL where the identity provider publishes its keys"
@@ -32,14 +32,14 @@ extension ListenerSettings {
         if case .server(let server, _, isSecure: false) = place, !server.host.isLoopbackHost {
             warnings.append("\(setting.key)=\(address): anyone who can tamper with that connection can authenticate as any user; use https")
         }
-        let least = try number("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", of: listener)
-        let most = try number("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", of: listener)
+        let least = try read(BrokerConfigs.saslOAuthBearerJWKSEndpointRetryBackoff, of: listener)
+        let most = try read(BrokerConfigs.saslOAuthBearerJWKSEndpointRetryBackoffMax, of: listener)
         return TokenKeyOptions(
             tokens: ProviderTokens(try tokenRules(of: listener)), place: place, address: address,
             authorities: try settings["\(own)\(Self.module)"].flatMap { module throws(ConfigurationError) in try Self.authorities(module) },
             bearerTokenFile: try bearerTokenFile(of: listener, for: place),
-            refresh: .milliseconds(try number("sasl.oauthbearer.jwks.endpoint.refresh.ms", of: listener)),
-            backoff: .milliseconds(least) ... .milliseconds(max(least, most)))
+            refresh: try read(BrokerConfigs.saslOAuthBearerJWKSEndpointRefresh, of: listener),
+            backoff: least...max(least, most))
     }
 
     private func bearerTokenFile(of listener: String, for place: TokenKeyOptions.Place) throws(ConfigurationError) -> String? {
@@ -53,16 +53,14 @@ extension ListenerSettings {
     }
 
     private func tokenRules(of listener: String) throws(ConfigurationError) -> ProviderTokens.Rules {
-        func text(_ name: String) throws(ConfigurationError) -> String? {
-            try value("sasl.oauthbearer.\(name)", of: listener).flatMap { $0.value.isEmpty ? nil : $0.value }
-        }
         var rules = ProviderTokens.Rules()
-        rules.issuer = try text("expected.issuer")
-        rules.audiences = ConfigKind.list(try text("expected.audience") ?? "")
-        rules.scopes = (try text("expected.scope") ?? "").split(separator: " ").map(String.init)
-        if let name = try text("sub.claim.name") { rules.subjectClaim = name }
-        if let name = try text("scope.claim.name") { rules.scopeClaim = name }
-        rules.clockSkew = .seconds(try number("sasl.oauthbearer.clock.skew.seconds", of: listener))
+        let issuer = try read(BrokerConfigs.saslOAuthBearerExpectedIssuer, of: listener)
+        rules.issuer = issuer.isEmpty ? nil : issuer
+        rules.audiences = try read(BrokerConfigs.saslOAuthBearerExpectedAudience, of: listener)
+        rules.scopes = try read(BrokerConfigs.saslOAuthBearerExpectedScope, of: listener).split(separator: " ").map(String.init)
+        rules.subjectClaim = try read(BrokerConfigs.saslOAuthBearerSubClaimName, of: listener)
+        rules.scopeClaim = try read(BrokerConfigs.saslOAuthBearerScopeClaimName, of: listener)
+        rules.clockSkew = try read(BrokerConfigs.saslOAuthBearerClockSkew, of: listener)
         return rules
     }
 
@@ -72,8 +70,8 @@ extension ListenerSettings {
         if let unsigned = options.names.first(where: { $0.hasPrefix("unsecured") }) {
             throw ConfigurationError(setting, "\(setting.key): \(unsigned) is for unsigned tokens, which are not accepted")
         }
-        guard let file = options["ssl.truststore.location"] else { return nil }
-        guard options["ssl.truststore.type"]?.uppercased() ?? "PEM" == "PEM" else {
+        guard let file = options[BrokerConfigs.sslTruststoreLocation.name] else { return nil }
+        guard options[BrokerConfigs.sslTruststoreType.name]?.uppercased() ?? "PEM" == "PEM" else {
             throw ConfigurationError(
                 setting, "\(setting.key): ssl.truststore.type must be PEM, and ssl.truststore.location must be a PEM file")
         }

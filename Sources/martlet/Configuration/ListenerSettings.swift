@@ -6,8 +6,10 @@ struct ListenerSettings {
     static let ownPrefix = "listener.name."
     /// What a listener may have for itself.
     static let ofTLS: Set<String> = [
-        "tls.certificate", "tls.key", "tls.ca", "tls.principal", "ssl.cipher.suites", "ssl.client.auth", "ssl.enabled.protocols",
-        "ssl.key.password", "ssl.keystore.type", "ssl.principal.mapping.rules", "ssl.truststore.type",
+        "tls.certificate", "tls.key", "tls.ca", "tls.principal", BrokerConfigs.sslCipherSuites.name, BrokerConfigs.sslClientAuth.name,
+        BrokerConfigs.sslEnabledProtocols.name,
+        BrokerConfigs.sslKeyPassword.name, BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslPrincipalMappingRules.name,
+        BrokerConfigs.sslTruststoreType.name,
     ]
 
     /// By ``canonical(_:)`` key.
@@ -34,7 +36,9 @@ struct ListenerSettings {
 
     /// One name for keys that mean the same.
     static func canonical(_ key: String) -> String {
-        guard let (listener, rest) = split(key) else { return key == "broker.id" ? "node.id" : OwnKey(kafka: key)?.rawValue ?? key }
+        guard let (listener, rest) = split(key) else {
+            return key == BrokerConfigs.brokerID.name ? BrokerConfigs.nodeID.name : OwnKey(kafka: key)?.rawValue ?? key
+        }
         return "\(ownPrefix)\(listener).\(OwnKey(kafka: rest)?.rawValue ?? rest)"
     }
 
@@ -102,7 +106,7 @@ struct ListenerSettings {
         by name: String, _ listen: Setting
     ) throws(ConfigurationError) -> (speaksTLS: Bool, asksForLogin: Bool) {
         var spoken = Dictionary(uniqueKeysWithValues: ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"].map { ($0, $0) })
-        if let map = settings["listener.security.protocol.map"] {
+        if let map = settings[BrokerConfigs.listenerSecurityProtocolMap.name] {
             for entry in ConfigKind.list(map.value) {
                 let parts = entry.split(separator: ":", omittingEmptySubsequences: false)
                 guard parts.count == 2, !parts[0].isEmpty else {
@@ -193,7 +197,9 @@ struct ListenerSettings {
 
     /// Whether a listener's name is that of a security protocol, or is mapped to one.
     private func isDeclared(_ listener: String) -> Bool {
-        let mapped = ConfigKind.list(settings["listener.security.protocol.map"]?.value ?? "").map { $0.prefix { $0 != ":" }.lowercased() }
+        let mapped = ConfigKind.list(settings[BrokerConfigs.listenerSecurityProtocolMap.name]?.value ?? "").map {
+            $0.prefix { $0 != ":" }.lowercased()
+        }
         return (mapped + ["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"]).contains(listener)
     }
 }

@@ -1,3 +1,5 @@
+import ClusterMetadata
+
 /// Martlet's own settings, by their names in the file; as flags they have two dashes before them and no dots, as environment variables they are upper
 /// case with `MARTLET_` before them.
 enum OwnKey: String, CaseIterable {
@@ -38,12 +40,12 @@ enum OwnKey: String, CaseIterable {
     /// Names of Kafka's that say the same.
     var kafkaNames: [String] {
         switch self {
-        case .dataDir: ["log.dirs", "log.dir"]
-        case .listen: ["listeners"]
-        case .advertised: ["advertised.listeners"]
+        case .dataDir: [BrokerConfigs.logDirs.name, BrokerConfigs.logDir.name]
+        case .listen: [BrokerConfigs.listeners.name]
+        case .advertised: [BrokerConfigs.advertisedListeners.name]
         case .peers: ["controller.quorum.voters"]
-        case .tlsCertificate: ["ssl.keystore.location"]
-        case .tlsCA: ["ssl.truststore.location"]
+        case .tlsCertificate: [BrokerConfigs.sslKeystoreLocation.name]
+        case .tlsCA: [BrokerConfigs.sslTruststoreLocation.name]
         default: []
         }
     }

@@ -5,33 +5,40 @@ import Gateway
 import TransportSecurity
 
 extension NodeSecurity {
-    /// The settings under `sasl.oauthbearer.` that decide which tokens a listener accepts.
-    private static let tokenSettings = ["jwks.endpoint.url", "expected.audience", "expected.issuer", "expected.scope", "sub.claim.name"]
+    /// The settings that decide which OAUTHBEARER tokens a listener accepts.
+    private static let tokenSettings = [
+        BrokerConfigs.saslOAuthBearerJWKSEndpointURL.definition, BrokerConfigs.saslOAuthBearerExpectedAudience.definition,
+        BrokerConfigs.saslOAuthBearerExpectedIssuer.definition, BrokerConfigs.saslOAuthBearerExpectedScope.definition,
+        BrokerConfigs.saslOAuthBearerSubClaimName.definition,
+    ]
 
     /// What a node with these options registers.
     init(_ options: ServeOptions, _ settings: ListenerSettings) throws(ConfigurationError) {
         let spansMachines = try options.peerAddresses().map { !$0.advertised.host.isLoopbackHost } ?? false
-        var compared = ["group.reset.operation": options.node.settings["group.reset.operation"] ?? "read"]
-        compared["delegation.token.secret.key"] = (options.node.settings["delegation.token.secret.key"] ?? "").isEmpty ? "unset" : "set"
+        let (reset, secret) = (BrokerConfigs.groupResetOperation.definition, BrokerConfigs.delegationTokenSecretKey)
+        var compared: [String: String] = [:]
+        compared[reset.name] = options.node.settings[reset.name] ?? reset.defaultValue
+        compared[secret.name] = secret.value(in: options.node.settings).isEmpty ? "unset" : "set"
         // A node that enforces ACLs differs from both in more than this setting.
-        if options.node.authorization?.isTrial != false { compared["authorizer.trial"] = "\(options.node.authorization != nil)" }
+        if options.node.authorization?.isTrial != false {
+            compared[BrokerConfigs.authorizerTrial.name] = "\(options.node.authorization != nil)"
+        }
         var listeners: [Listener] = []
         for listener in options.listeners {
             let prefix = "\(ListenerSettings.ownPrefix)\(listener.name.lowercased())."
             var protection: ListenerProtection = []
             if case .tls(let tls) = listener.security {
                 protection = tls.policy.peerCertificate == .required && listener.login == nil ? [.tls, .clientCertificate] : .tls
-                compared[prefix + "ssl.client.auth"] = "\(tls.policy.peerCertificate)"
-                compared[prefix + "ssl.principal.mapping.rules"] = tls.clientRules
+                compared[prefix + BrokerConfigs.sslClientAuth.name] = "\(tls.policy.peerCertificate)"
+                compared[prefix + BrokerConfigs.sslPrincipalMappingRules.name] = tls.clientRules
                 compared[prefix + "tls.principal"] = tls.clientName.rawValue
             }
             if let login = listener.login {
                 protection.insert(.sasl)
-                compared[prefix + "sasl.enabled.mechanisms"] = login.mechanisms.map(\.name).sorted().joined(separator: ",")
+                compared[prefix + BrokerConfigs.saslEnabledMechanisms.name] = login.mechanisms.map(\.name).sorted().joined(separator: ",")
             }
-            for key in listener.tokenKeys == nil ? [] : Self.tokenSettings.map({ "sasl.oauthbearer." + $0 }) {
-                compared[prefix + key] =
-                    try settings.value(key, of: listener.name)?.value ?? BrokerConfigs.definition(key)?.defaultValue ?? ""
+            for key in listener.tokenKeys == nil ? [] : Self.tokenSettings {
+                compared[prefix + key.name] = try settings.value(key.name, of: listener.name)?.value ?? key.defaultValue ?? ""
             }
             let isAdvertisedLocally = (listener.advertised ?? listener.address).host.isLoopbackHost
             let isLoopback = listener.address.host.isLoopbackHost && isAdvertisedLocally

@@ -96,14 +96,14 @@ struct ServeOptions {
         switch key {
         case .dataDir:
             guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.about.allowed) }
-            guard setting.key != "log.dirs" || !value.contains(",") else {
+            guard setting.key != BrokerConfigs.logDirs.name || !value.contains(",") else {
                 throw ConfigurationError(setting, allowed: "one directory: multiple log directories are not supported")
             }
             dataDirectory = value
         case .listen: node.settings["listeners"] = value
-        case .advertised: node.settings["advertised.listeners"] = value
-        case .tlsCertificate: node.settings["ssl.keystore.location"] = value
-        case .tlsCA: node.settings["ssl.truststore.location"] = value
+        case .advertised: node.settings[BrokerConfigs.advertisedListeners.name] = value
+        case .tlsCertificate: node.settings[BrokerConfigs.sslKeystoreLocation.name] = value
+        case .tlsCA: node.settings[BrokerConfigs.sslTruststoreLocation.name] = value
         case .tlsKey, .tlsPrincipal, .peerSecurity: break  // ListenerSettings reads all of these together.
         case .adminListen, .adminToken, .adminTokenFile, .adminSecurity: break  // So does AdminOptions.
         case .consoleListener, .consoleCA: break  // And ConsoleOptions.
@@ -151,11 +151,11 @@ struct ServeOptions {
         let value = try Self.normalized(setting, definition)
         node.settings[setting.key] = value
         switch setting.key {
-        case "node.id", "broker.id":
+        case BrokerConfigs.nodeID.name, BrokerConfigs.brokerID.name:
             // The older name's -1 asks for a number by the cluster: ours is the default's.
             if let number = Int32(value), number >= 0 { node.id = NodeID(number) }
-            node.settings["node.id"] = "\(node.id)"
-        case "broker.rack": node.rack = value.isEmpty ? nil : value
+            node.settings[BrokerConfigs.nodeID.name] = "\(node.id)"
+        case BrokerConfigs.brokerRack.name: node.rack = value.isEmpty ? nil : value
         default: break
         }
     }

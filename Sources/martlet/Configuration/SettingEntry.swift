@@ -59,6 +59,6 @@ extension SettingEntry {
             name: config.name, type: "\(config.kind)", standard: config.defaultValue.flatMap { $0.isEmpty ? nil : $0 },
             allowed: config.allowed,
             changes: change, meaning: config.documentation, environment: EnvironmentSettings.variable(for: config.name),
-            flag: config.name == "node.id" ? "--node-id" : "--set \(config.name)=")
+            flag: config.name == BrokerConfigs.nodeID.name ? "--node-id" : "--set \(config.name)=")
     }
 }

@@ -75,8 +75,8 @@ struct Server {
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         let doors = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = doors.addresses.map(\.endpoint) + (try options.peerEndpoints())
-        if configuration.settings["log.dirs"] == nil {
-            configuration.settings["log.dirs"] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
+        if configuration.settings[BrokerConfigs.logDirs.name] == nil {
+            configuration.settings[BrokerConfigs.logDirs.name] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
         }
         let entry = try await ClusterEntry.make(options, disk: disk, environment: environment, logger: logger)
         configuration.firstVoters = entry.cluster.founders

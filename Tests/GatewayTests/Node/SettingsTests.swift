@@ -2,15 +2,33 @@ import ClusterMetadata
 import Environment
 import GroupCoordinator
 import Testing
+import TransactionCoordinator
 
 @testable import Node
 
 @Suite struct SettingsTests {
     @Test func whatIsToldAsADefaultIsTheDefault() {
         var limits = Limits()
-        limits.adopt { BrokerConfigs.definition($0)?.defaultValue }
+        let defaults = BrokerConfigs.all.compactMap { config in config.defaultValue.map { (config.name, $0) } }
+        limits.adopt(BrokerSettings(staticConfigs: Dictionary(uniqueKeysWithValues: defaults)))
         #expect("\(limits)" == "\(Limits())")
-        #expect(GroupSettings { BrokerConfigs.definition($0)?.defaultValue } == GroupSettings())
+    }
+
+    @Test func groupsHaveKafkasDefaults() {
+        let kafka = GroupSettings(
+            sessionTimeoutMilliseconds: 6000...1_800_000, membersMax: .max, offsetMetadataMax: 4096,
+            offsetsRetentionMilliseconds: 7 * 24 * 3600 * 1000, expiryInterval: .seconds(600))
+        #expect(GroupSettings(BrokerSettings(staticConfigs: [:])) == kafka)
+    }
+
+    @Test func theCleanupIntervalOfTransactionalIDsFollowsItsSetting() {
+        let name = "transaction.remove.expired.transaction.cleanup.interval.ms"
+        func interval(_ configs: [String: String]) -> Duration {
+            TransactionSettings(BrokerSettings(staticConfigs: configs), firstEpoch: 0).expiryInterval
+        }
+        #expect(BrokerConfigs.definition(name)?.effect == .honoured)
+        #expect(interval([:]) == .seconds(3600))
+        #expect(interval([name: "250"]) == .milliseconds(250))
     }
 
     @Test func aLimitThatHasKafkasNameFollowsIt() {
@@ -21,7 +39,7 @@ import Testing
             "max.incremental.fetch.session.cache.slots": "8",
             "max.request.partition.size.limit": "9",
         ]
-        limits.adopt { settings[$0] }
+        limits.adopt(BrokerSettings(staticConfigs: settings))
         #expect(limits.connections.frameBytesMax == 1)
         #expect(limits.connections.idleMax == .milliseconds(2))
         #expect(limits.connections.connectionsMax == 3)
@@ -34,7 +52,7 @@ import Testing
 
     @Test func kafkasWordsForNoLimitAndNobodyAreUnderstood() {
         var limits = Limits()
-        limits.adopt { ["connections.max.idle.ms": "-1", "max.connections.per.ip": "0"][$0] }
+        limits.adopt(BrokerSettings(staticConfigs: ["connections.max.idle.ms": "-1", "max.connections.per.ip": "0"]))
         #expect(limits.connections.idleMax == nil)
         #expect(limits.connections.connectionsPerAddressMax == 0)
     }

@@ -7,7 +7,7 @@ import KafkaProtocol
 /// The client needs AlterConfigs on the cluster, or Write on the topic resource `/seaweedmq/NAMESPACE/NAME`. No Kafka topic can begin with a slash, so a
 /// prefixed ACL for ordinary topics never covers a target by accident.
 struct PublishingTargets {
-    private static let setting = "seaweedmq.topic"
+    private static let setting = TopicConfigs.seaweedmqTopic.name
 
     let access: Access
 

@@ -21,7 +21,9 @@ struct ReaderPlace {
 
     /// The nodes in the client's rack with a replica of a partition, as far as it can reach them; none if this one stands there itself, or sends nobody away.
     func nodes(near partition: PartitionRecord, _ image: MetadataImage, _ node: GatewayShared) -> [NodeID] {
-        guard let rack, node.staticConfigs["replica.selector.class"] == Self.rackSelector, image.nodes[node.node]?.rack != rack else {
+        guard let rack, BrokerConfigs.replicaSelectorClass.value(in: node.staticConfigs) == Self.rackSelector,
+            image.nodes[node.node]?.rack != rack
+        else {
             return []
         }
         return partition.replicas.filter { replica in

@@ -45,7 +45,7 @@ enum DeleteTopicsHandler: RequestHandler {
                 .with { $0.name = name }
             }
         let shared = core.shared
-        guard core.metadata.brokerValue("delete.topic.enable", node: shared.node, staticConfigs: shared.staticConfigs) != "false" else {
+        guard shared.settings(in: core.metadata)[BrokerConfigs.deleteTopicEnable] else {
             let code: ErrorCode = request.version >= 3 ? .topicDeletionDisabled : .invalidRequest
             return respond(asked.map { failure($0, OperationError(.deletionDisabled), code) }, request)
         }

@@ -72,6 +72,6 @@ extension GatewayCore {
 
     /// `auto.create.topics.enable`
     var autoCreatesTopics: Bool {
-        metadata.brokerValue("auto.create.topics.enable", node: shared.node, staticConfigs: shared.staticConfigs) == "true"
+        shared.settings(in: metadata)[BrokerConfigs.autoCreateTopicsEnable]
     }
 }

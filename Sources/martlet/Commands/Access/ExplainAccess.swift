@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authorization
+import ClusterMetadata
 import KafkaClient
 import KafkaProtocol
 
@@ -74,8 +75,8 @@ extension KafkaClient {
         for config in try await nodeConfigs(node) { values[config.name] = config.value }
         var settings = Authorizer.Settings()
         func inForce(_ name: String) -> String { values["cluster.\(name)"] ?? values[name] ?? "" }
-        settings.superUsers = Set(Authorizer.Settings.principals(in: inForce("super.users")).map(Name.init))
-        settings.sharesUnruled = inForce("allow.everyone.if.no.acl.found") == "true"
+        settings.superUsers = Set(Authorizer.Settings.principals(in: inForce(BrokerConfigs.superUsers.name)).map(Name.init))
+        settings.sharesUnruled = inForce(BrokerConfigs.allowEveryoneIfNoACLFound.name) == "true"
         return settings
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterHealth
+import ClusterMetadata
 import Environment
 import KafkaClient
 import KafkaMessages
@@ -32,7 +33,7 @@ struct ArchiveStatus: AsyncParsableCommand {
     /// The topics with tiered storage, among those whose settings this user may read. The nodes report a topic only some time after its
     /// partitions have leaders.
     private static func enabledTopics(_ client: KafkaClient) async throws -> [String] {
-        let setting = "remote.storage.enable"
+        let setting = TopicConfigs.remoteStorageEnable.name
         let names = try await client.cluster(topics: nil).topics.map(\.name)
         var enabled: [String] = []
         for first in stride(from: 0, to: names.count, by: topicsPerRequestMax) {

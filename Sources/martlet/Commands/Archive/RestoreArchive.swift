@@ -1,5 +1,6 @@
 import ArgumentParser
 import struct ClusterMetadata.ArchiveOrigin
+import ClusterMetadata
 import Environment
 import GroupCoordinator
 import KafkaClient
@@ -72,7 +73,7 @@ struct RestoreArchive: AsyncParsableCommand {
             throw isNew ? KafkaClientError.invalid("\(topic.name) was created, but its restore cannot be checked: \(error)") : error
         }
         if !isNew {
-            let origin = try await client.topicConfigs(topic.name).first { $0.name == "archive.origin" }?.value.flatMap {
+            let origin = try await client.topicConfigs(topic.name).first { $0.name == TopicConfigs.archiveOrigin.name }?.value.flatMap {
                 ArchiveOrigin($0)
             }
             guard origin?.topicID ?? "\(made.id)" == topic.id else {
@@ -100,8 +101,9 @@ struct RestoreArchive: AsyncParsableCommand {
                 })
             else { throw KafkaClientError.invalid("the archive has no records of \(topic.name)") }
             var configs = latest.topic.configs
-            configs["remote.storage.enable"] = "true"
-            configs["archive.origin"] = "\(ArchiveOrigin(topicID: topic.id, epoch: max(topic.epoch, labels.map(\.lastEpoch).max() ?? 0)))"
+            configs[TopicConfigs.remoteStorageEnable.name] = "true"
+            configs[TopicConfigs.archiveOrigin.name] =
+                "\(ArchiveOrigin(topicID: topic.id, epoch: max(topic.epoch, labels.map(\.lastEpoch).max() ?? 0)))"
             return NewTopic(
                 name: topic.name, partitions: latest.topic.partitions, replicationFactor: replicationFactor,
                 configs: configs.sorted { $0.key < $1.key }.map { ConfigChange(key: $0.key, value: $0.value) })

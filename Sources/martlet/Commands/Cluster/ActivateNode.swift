@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterMetadata
 import KafkaClient
 
 struct ActivateNode: AsyncParsableCommand {
@@ -17,7 +18,7 @@ struct ActivateNode: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
-            try await client.alterNodeConfigs(node, [ConfigChange(key: "node.state", value: nil)])
+            try await client.alterNodeConfigs(node, [ConfigChange(key: BrokerConfigs.nodeState.name, value: nil)])
             try NodeChange(node: node, state: "active").tell(
                 output, "node \(node) is active again: it gets its leaderships back within seconds")
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterMetadata
 import KafkaClient
 
 struct DrainNode: AsyncParsableCommand {
@@ -43,7 +44,7 @@ struct DrainNode: AsyncParsableCommand {
             } catch KafkaClientError.refused(.clusterAuthorizationFailed, _, _) {
                 Console.note("not checking whether other nodes can take over: that needs Describe on the cluster")
             }
-            try await client.alterNodeConfigs(node, [ConfigChange(key: "node.state", value: "drained")])
+            try await client.alterNodeConfigs(node, [ConfigChange(key: BrokerConfigs.nodeState.name, value: "drained")])
             try await ProgressWait.wait("leaderships on node \(node)", client, timeout: cluster.timeout) { view in
                 view.topics.reduce(0) { $0 + $1.partitions.count { $0.leader == node && $0.replicas != [node] } }
             }

@@ -4,7 +4,8 @@ import ClusterMetadata
 struct NewNodeCommand {
     /// Settings that belong to one node, or that the command derives. The `cluster.` entries are facts, not settings.
     private static let notCopied: Set<String> = [
-        "node.id", "broker.id", "broker.rack", "log.dir", "log.dirs", "listeners", "advertised.listeners", "controller.quorum.voters",
+        BrokerConfigs.nodeID.name, BrokerConfigs.brokerID.name, BrokerConfigs.brokerRack.name, BrokerConfigs.logDir.name,
+        BrokerConfigs.logDirs.name, BrokerConfigs.listeners.name, BrokerConfigs.advertisedListeners.name, "controller.quorum.voters",
         "cluster.feature.level", "cluster.feature.levels", "cluster.super.users", "cluster.allow.everyone.if.no.acl.found",
     ]
 
@@ -69,9 +70,9 @@ struct NewNodeCommand {
             return try ListenAddress.list(Setting(key: key, value: value, source: .flag("the cluster")), portNeeded: portNeeded)
         }
         let ofControllers = ConfigKind.list(settings["controller.listener.names"] ?? "").map { $0.uppercased() }
-        let bound = try addresses("listeners", portNeeded: true).filter { !ofControllers.contains($0.name ?? "") }
+        let bound = try addresses(BrokerConfigs.listeners.name, portNeeded: true).filter { !ofControllers.contains($0.name ?? "") }
         guard !bound.isEmpty else { return ["--listen \(host):9092"] }
-        let given = try addresses("advertised.listeners", portNeeded: false)
+        let given = try addresses(BrokerConfigs.advertisedListeners.name, portNeeded: false)
         var (listen, advertised): ([String], [String]) = ([], [])
         for listener in bound {
             let (name, address) = (listener.name ?? "PLAINTEXT", listener.address)

@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import Foundation
 import KafkaClient
@@ -148,7 +149,7 @@ struct Examination: Sendable {
                 .with {
                     $0.resourceType = 4
                     $0.resourceName = "\(node)"
-                    $0.configurationKeys = ["broker.id"]
+                    $0.configurationKeys = [BrokerConfigs.brokerID.name]
                 }
             ]
         }

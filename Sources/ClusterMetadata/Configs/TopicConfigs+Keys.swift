@@ -1,0 +1,156 @@
+// The table of topic settings: keys for those that have an effect, and plain definitions for those that are only stored.
+
+extension TopicConfigs {
+    /// `.ofNode` keeps it when AlterConfigs replaces all of a topic's settings: such a client does not know this one.
+    public static let archiveOrigin = key(
+        "archive.origin", .string, "", .any, broker: nil, update: .ofNode, isToldOnlyWhenSet: true,
+        "The topic of an earlier cluster whose archived records this topic was restored from. Set by `martlet archive restore`.")
+    public static let cleanupPolicy = key(
+        "cleanup.policy", .list, "delete", .listOf(["compact", "delete"]), broker: "log.cleanup.policy",
+        "What happens to old records: delete removes segments that exceed retention, and compact keeps the newest record of each key. Both may be given. An empty list keeps all records."
+    )
+    public static let compressionGzipLevel = key(
+        "compression.gzip.level", .int, "-1", .either(-1, orWithin: 1, 9), broker: "compression.gzip.level",
+        "The compression level when compression.type is gzip. -1 is the codec's default.")
+    public static let compressionLz4Level = key(
+        "compression.lz4.level", .int, "9", .within(1, 17), broker: "compression.lz4.level",
+        "The compression level when compression.type is lz4.")
+    public static let compressionType = key(
+        "compression.type", .string, "producer", .oneOf(["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]),
+        broker: "compression.type", "How record batches are compressed on disk. The value producer keeps the codec that the producer chose."
+    )
+    public static let compressionZstdLevel = key(
+        "compression.zstd.level", .int, "3", .within(-131_072, 22), broker: "compression.zstd.level",
+        "The compression level when compression.type is zstd.")
+    public static let deleteRetentionMilliseconds = key(
+        "delete.retention.ms", .long, "86400000", .atLeast(0), broker: "log.cleaner.delete.retention.ms",
+        "How long compaction keeps a tombstone (a record without a value, which deletes its key). A consumer must read the topic within this time to see every deletion."
+    )
+    public static let indexIntervalBytes = key(
+        "index.interval.bytes", .int, "4096", .atLeast(0), broker: "log.index.interval.bytes",
+        "Bytes of records between two entries of a segment's offset index.")
+    public static let localRetentionBytes = key(
+        "local.retention.bytes", .long, "-2", .atLeast(-2), broker: "log.local.retention.bytes",
+        "With tiered storage, the bytes of a partition that also stay on the nodes' disks. -2: use retention.bytes.")
+    public static let localRetentionMilliseconds = key(
+        "local.retention.ms", .long, "-2", .atLeast(-2), broker: "log.local.retention.ms",
+        "With tiered storage, how long records also stay on the nodes' disks. -2: use retention.ms.")
+    public static let maxCompactionLagMilliseconds = key(
+        "max.compaction.lag.ms", .long, longest, .atLeast(1), broker: "log.cleaner.max.compaction.lag.ms",
+        "The maximum time that a record may wait for compaction.")
+    public static let maxDecompressedMessageBytes = key(
+        "max.decompressed.message.bytes", .int, "2147483639", .within(0, 2_147_483_639), broker: "max.decompressed.message.bytes",
+        isToldOnlyWhenSet: true,
+        "The maximum size of a record in a compressed batch after decompression, in bytes. A batch with a larger record is rejected (INVALID_RECORD)."
+    )
+    public static let maxMessageBytes = key(
+        "max.message.bytes", .int, "1048588", .atLeast(0), broker: "message.max.bytes",
+        "The maximum size of a produced record batch, in bytes.")
+    public static let messageTimestampAfterMaxMilliseconds = key(
+        "message.timestamp.after.max.ms", .long, "3600000", .atLeast(0), broker: "log.message.timestamp.after.max.ms",
+        "How much later than the node's clock a record's timestamp may be.")
+    public static let messageTimestampBeforeMaxMilliseconds = key(
+        "message.timestamp.before.max.ms", .long, longest, .atLeast(0), broker: "log.message.timestamp.before.max.ms",
+        "How much earlier than the node's clock a record's timestamp may be.")
+    public static let messageTimestampType = key(
+        "message.timestamp.type", .string, "CreateTime", .oneOf(["CreateTime", "LogAppendTime"]), broker: "log.message.timestamp.type",
+        "Whether a record's timestamp is the producer's create time or the log append time.")
+    public static let minCleanableDirtyRatio = key(
+        "min.cleanable.dirty.ratio", .double, "0.5", .fraction, broker: "log.cleaner.min.cleanable.ratio",
+        "The fraction of a log that must be uncompacted before the log is compacted again.")
+    public static let minCompactionLagMilliseconds = key(
+        "min.compaction.lag.ms", .long, "0", .atLeast(0), broker: "log.cleaner.min.compaction.lag.ms",
+        "The minimum time that a record stays uncompacted.")
+    public static let remoteLogCopyDisable = key(
+        "remote.log.copy.disable", .boolean, "false", .any, broker: nil,
+        "Whether uploads of this topic to the archive are stopped. Records that are already archived stay readable.")
+    public static let remoteLogDeleteOnDisable = key(
+        "remote.log.delete.on.disable", .boolean, "false", .any, broker: nil,
+        "Must be true to disable remote.storage.enable. The topic's records that exist only in the archive are then deleted.")
+    public static let remoteStorageEnable = key(
+        "remote.storage.enable", .boolean, "false", .any, broker: nil,
+        "Whether the topic uses tiered storage (KIP-405): its records are copied to the archive, an S3-compatible object store.")
+    public static let retentionBytes = key(
+        "retention.bytes", .long, "-1", .atLeast(-1), broker: "log.retention.bytes",
+        "The size of a partition, in bytes, above which its oldest segments are deleted. -1: no limit.")
+    public static let retentionMilliseconds = key(
+        "retention.ms", .long, "604800000", .atLeast(-1), broker: "log.retention.ms",
+        coarser: [(BrokerConfigs.logRetentionMinutes.name, 60000), (BrokerConfigs.logRetentionHours.name, hour)],
+        "The time after which a segment is deleted, counted from its newest record. -1: never.")
+    public static let seaweedmqTopic = key(
+        "seaweedmq.topic", .string, "", .namespacedName, broker: nil, isToldOnlyWhenSet: true,
+        "The SeaweedMQ topic to which records are also published, as NAMESPACE/NAME.")
+    public static let segmentBytes = key(
+        "segment.bytes", .int, "1073741824", .atLeast(1 << 20), broker: "log.segment.bytes",
+        "The size of a segment file, in bytes. Retention deletes whole segments.")
+    public static let segmentMilliseconds = key(
+        "segment.ms", .long, "604800000", .atLeast(1), broker: "log.roll.ms", coarser: [(BrokerConfigs.logRollHours.name, hour)],
+        "The time after which a new segment is rolled even if the current one is not full.")
+
+    static let honoured: [Definition] = [
+        archiveOrigin.definition, cleanupPolicy.definition, compressionGzipLevel.definition, compressionLz4Level.definition,
+        compressionType.definition, compressionZstdLevel.definition, deleteRetentionMilliseconds.definition, indexIntervalBytes.definition,
+        localRetentionBytes.definition, localRetentionMilliseconds.definition, maxCompactionLagMilliseconds.definition,
+        maxDecompressedMessageBytes.definition, maxMessageBytes.definition, messageTimestampAfterMaxMilliseconds.definition,
+        messageTimestampBeforeMaxMilliseconds.definition, messageTimestampType.definition, minCleanableDirtyRatio.definition,
+        minCompactionLagMilliseconds.definition, remoteLogCopyDisable.definition, remoteLogDeleteOnDisable.definition,
+        remoteStorageEnable.definition, retentionBytes.definition, retentionMilliseconds.definition, seaweedmqTopic.definition,
+        segmentBytes.definition, segmentMilliseconds.definition,
+    ]
+
+    static let withoutEffect: [Definition] = [
+        stored(
+            "file.delete.delay.ms", .long, "60000", .atLeast(0), broker: "log.segment.delete.delay.ms",
+            "In Kafka, how long the file of a deleted segment stays on disk. In Martlet, limits.disk.erasure-max-ms bounds that time."),
+        stored(
+            "flush.messages", .long, longest, .atLeast(1), broker: "log.flush.interval.messages",
+            "In Kafka, the number of records after which a sync is forced. In Martlet, every acknowledged record is already synced."),
+        stored(
+            "flush.ms", .long, longest, .atLeast(0), broker: "log.flush.interval.ms",
+            "In Kafka, the time after which a sync is forced. In Martlet, every acknowledged record is already synced."),
+        stored(
+            "follower.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
+            "The replicas whose replication is throttled on the follower side."),
+        stored(
+            "leader.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
+            "The replicas whose replication is throttled on the leader side."),
+        stored(
+            "min.insync.replicas", .int, "1", .atLeast(1), broker: "min.insync.replicas",
+            "In Kafka, the number of in-sync replicas that an acknowledgement needs. In Martlet, a majority of replicas always has every acknowledged record."
+        ),
+        stored(
+            "preallocate", .boolean, "false", broker: "log.preallocate",
+            "Whether the file of a new segment is preallocated at its full size."),
+        stored(
+            "segment.index.bytes", .int, "10485760", .atLeast(4), broker: "log.index.size.max.bytes",
+            "In Kafka, the maximum size of a segment's offset index, in bytes. In Martlet, indexes grow as needed."),
+        stored(
+            "segment.jitter.ms", .long, "0", .atLeast(0), broker: "log.roll.jitter.ms", coarser: [("log.roll.jitter.hours", hour)],
+            "The maximum random jitter subtracted from segment.ms."),
+        stored(
+            "unclean.leader.election.enable", .boolean, "false", broker: "unclean.leader.election.enable",
+            "In Kafka, whether a replica that lacks records may become the leader. In Martlet it never does automatically: Raft elects only replicas that have all committed records."
+        ),
+    ]
+
+    private static let hour: Int64 = 3_600_000
+    private static let longest = "\(Int64.max)"
+
+    private static func key<Value>(
+        _ name: String, _ type: ConfigType<Value>, _ value: String, _ rule: ConfigRule, broker: String?,
+        coarser: [(name: String, unit: Int64)] = [], update: ConfigDefinition.Update = .dynamic, isToldOnlyWhenSet: Bool = false,
+        _ documentation: String
+    ) -> TopicKey<Value> {
+        var config = ConfigDefinition(name, type.kind, value, rule, .honoured, update, documentation)
+        config.isToldOnlyWhenSet = isToldOnlyWhenSet
+        return TopicKey<Value>(Definition(config: config, brokerName: broker, coarser: coarser), config, type)
+    }
+
+    private static func stored(
+        _ name: String, _ kind: ConfigKind, _ value: String, _ rule: ConfigRule = .any, broker: String?,
+        coarser: [(name: String, unit: Int64)] = [], _ documentation: String
+    ) -> Definition {
+        Definition(
+            config: ConfigDefinition(name, kind, value, rule, .stored, .dynamic, documentation), brokerName: broker, coarser: coarser)
+    }
+}
