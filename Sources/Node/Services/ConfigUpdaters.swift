@@ -40,7 +40,7 @@ final class ConnectionLimitUpdater: CoreService {
 
     func applyLimits(of image: MetadataImage) {
         var limits = node.configuration.limits
-        limits.adopt { image.setBrokerValue($0, node: node.configuration.id, staticConfigs: node.configuration.settings) }
+        limits.adopt(node.configuration.brokerSettings(in: image))
         node.gateway.connections.adopt(limits.connections)
     }
 }

@@ -63,7 +63,8 @@ final class SegmentEraser: CoreService {
             tried.insert(group)
             let freeBytesMin = 2 * node.configuration.limits.journal.freeBytesReserve
             isRewriting =
-                engine.partition(group)?.retention.eraseDeletedPrefix(freeBytesMin: freeBytesMin) { [weak self] in self?.finish(group, $0) } ?? false
+                engine.partition(group)?.retention.eraseDeletedPrefix(freeBytesMin: freeBytesMin) { [weak self] in self?.finish(group, $0) }
+                ?? false
             if isRewriting { return }
         }
     }

@@ -3,21 +3,22 @@ import KafkaRecords
 import NIOCore
 import Raft
 import RecordLog
+import Replication
 
 /// The log entries that change a partition's ``PartitionArchive``.
 enum ArchiveCommand: PartitionCommand {
-    /// An object is uploaded. Since ``PartitionImage/archiveLevel``.
-    /// `aborted` are the transactions that continue past its end. They are logged from ``PartitionImage/abortIndexLevel`` on.
+    /// An object is uploaded. Since `FeatureLevel.archive`.
+    /// `aborted` are the transactions that continue past its end. They are logged from `FeatureLevel.abortIndex` on.
     case noteArchived(ArchivedSegment, aborted: [AbortedSpan] = [])
-    /// The replicas delete their local copies of the records below the offset. Since ``PartitionImage/archiveLevel``.
+    /// The replicas delete their local copies of the records below the offset. Since `FeatureLevel.archive`.
     case advanceLocalStart(Int64)
-    /// The partition begins with what an earlier cluster archived: an encoded ``RestoredPartition``. Since ``PartitionImage/archiveLevel``.
+    /// The partition begins with what an earlier cluster archived: an encoded ``RestoredPartition``. Since `FeatureLevel.archive`.
     case restore(ByteBuffer)
-    /// A compacted object replaces the objects with its offsets. Since ``PartitionImage/compactedArchiveLevel``.
+    /// A compacted object replaces the objects with its offsets. Since `FeatureLevel.compactedArchive`.
     case replaceArchived(ArchivedSegment)
-    /// No two records in the archive below the offset have the same key. Since ``PartitionImage/compactedArchiveLevel``.
+    /// No two records in the archive below the offset have the same key. Since `FeatureLevel.compactedArchive`.
     case noteArchiveCleaned(upTo: Int64)
-    /// The topic has disabled tiered storage, which deletes the records that only the archive has. Since ``PartitionImage/compactedArchiveLevel``.
+    /// The topic has disabled tiered storage, which deletes the records that only the archive has. Since `FeatureLevel.compactedArchive`.
     case leaveArchive
 
     // MARK: - Encoding
@@ -95,10 +96,10 @@ enum ArchiveCommand: PartitionCommand {
             partition.image.requireFeatureLevel(segment.featureLevel)
         case .replaceArchived(let segment):
             partition.image.archive.replace(by: segment)
-            partition.image.requireFeatureLevel(PartitionImage.compactedArchiveLevel)
+            partition.image.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .noteArchiveCleaned(let offset):
             partition.image.archive.noteCleaned(upTo: offset)
-            partition.image.requireFeatureLevel(PartitionImage.compactedArchiveLevel)
+            partition.image.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .leaveArchive:
             partition.image.archive.removeAll()
             PartitionRetention(partition: partition).advanceLogStart(to: log.startOffset)

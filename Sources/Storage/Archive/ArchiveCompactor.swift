@@ -22,7 +22,7 @@ public final class ArchiveCompactor {
     /// How urgent it is to compact the archive; nil if that is not due.
     public func urgency(at now: WallTime) -> Double? {
         guard let compaction = partition.settings.compaction, partition.settings.archive != nil, partition.environment.archive != nil,
-            partition.isLeading, partition.replica.featureLevel >= PartitionImage.compactedArchiveLevel,
+            partition.isLeading, partition.replica.featureLevel >= FeatureLevel.compactedArchive,
             partition.environment.clock.now >= backoff.pausedUntil
         else { return nil }
         if partition.archiveEnd >= pending.end {

@@ -2,6 +2,7 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 public import RecordLog
+import Replication
 
 /// What of a partition stands in the archive: part of its replicated state, so that every replica finds it.
 public struct PartitionArchive: Hashable, Sendable {
@@ -89,8 +90,8 @@ extension PartitionArchive {
     private static let segmentBytes = 36
 
     func encode(into buffer: inout ByteBuffer, at level: Int16) {
-        guard level >= PartitionImage.archiveLevel else { return }
-        let compacted = level >= PartitionImage.compactedArchiveLevel
+        guard level >= FeatureLevel.archive else { return }
+        let compacted = level >= FeatureLevel.compactedArchive
         if compacted { buffer.writeInteger(cleanedUpTo) }
         buffer.writeInteger(UInt8(isRestored ? 1 : 0))
         buffer.writeInteger(startOffset)
@@ -99,8 +100,8 @@ extension PartitionArchive {
     }
 
     init?(reading buffer: inout ByteBuffer, at level: Int16) {
-        guard level >= PartitionImage.archiveLevel else { return }
-        let compacted = level >= PartitionImage.compactedArchiveLevel
+        guard level >= FeatureLevel.archive else { return }
+        let compacted = level >= FeatureLevel.compactedArchive
         guard let cleaned = compacted ? buffer.readInteger(as: Int64.self) : 0, let flag = buffer.readInteger(as: UInt8.self),
             let start = buffer.readInteger(as: Int64.self),
             let count = buffer.readInteger(as: UInt32.self),
@@ -117,7 +118,7 @@ extension PartitionArchive {
 
 extension ArchivedSegment {
     /// The one that a cluster must have to log it.
-    var featureLevel: Int16 { generation > 0 ? PartitionImage.compactedArchiveLevel : PartitionImage.archiveLevel }
+    var featureLevel: Int16 { generation > 0 ? FeatureLevel.compactedArchive : FeatureLevel.archive }
 
     /// Compaction has left one batch of it, without records.
     var isEmpty: Bool { size == RecordBatchHeader.byteCount }

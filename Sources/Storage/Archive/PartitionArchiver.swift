@@ -95,7 +95,7 @@ public final class PartitionArchiver {
     /// How urgent the next job is; nil if none is due.
     public func urgency(at now: Instant) -> Int64? {
         guard let leadership = partition.leadership, !isBusy, now >= backoff.pausedUntil,
-            partition.replica.featureLevel >= PartitionImage.archiveLevel
+            partition.replica.featureLevel >= FeatureLevel.archive
         else { return nil }
         if partition.isToBeRestored { return .max }
         if leadership.mustTidyArchive { return 0 }
@@ -154,7 +154,7 @@ public final class PartitionArchiver {
         let (settings, mutant) = (partition.settings, partition.mutant)
         let (place, topic, isCompacted) = (settings.place, settings.archive?.topic ?? ArchivedTopic(), settings.compaction != nil)
         let copy = partition.log.copy(from: partition.archiveEnd, bytesMax: partition.limits.archive.objectBytesMax)
-        let generation = partition.replica.featureLevel >= PartitionImage.compactedArchiveLevel ? nextGeneration() : nil
+        let generation = partition.replica.featureLevel >= FeatureLevel.compactedArchive ? nextGeneration() : nil
         partition.replica.offCore(on: partition.environment.archivingLane) { () -> (Result<ArchivedSegment, StorageError>, LogCopy) in
             var copy = copy
             do throws(StorageError) {
@@ -231,7 +231,7 @@ public final class PartitionArchiver {
     private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
         let (place, now) = (partition.settings.place, partition.environment.clock.wallTime.milliseconds)
         let (mutant, level) = (partition.mutant, partition.replica.featureLevel)
-        let abortedMax = level >= PartitionImage.abortIndexLevel ? partition.limits.recordLog.abortedPerSegment : .max
+        let abortedMax = level >= FeatureLevel.abortIndex ? partition.limits.recordLog.abortedPerSegment : .max
         partition.replica.offCore(on: partition.environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
             do throws(StorageError) {
                 let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, abortedMax: abortedMax, mutant: mutant)

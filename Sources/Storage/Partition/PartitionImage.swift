@@ -1,6 +1,7 @@
 import Environment
 import KafkaRecords
 public import NIOCore
+import Replication
 
 /// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the epochs.
 ///
@@ -14,7 +15,7 @@ public struct PartitionImage: Hashable, Sendable {
     var arrivals = ArrivalTimes()
     /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the cluster's
     /// level, because that would lose content.
-    private(set) var featureLevel: Int16 = 1
+    private(set) var featureLevel = FeatureLevel.first
 
     public init() {}
 
@@ -31,7 +32,7 @@ public struct PartitionImage: Hashable, Sendable {
         producers.note(batch, producer: producer, epoch: epoch)
         guard isTransactional, producers.beginTransaction(of: producer, at: batch.firstOffset) else { return }
         transactions.begin(at: batch.firstOffset)
-        requireFeatureLevel(Self.transactionLevel)
+        requireFeatureLevel(FeatureLevel.transactions)
     }
 
     /// Records a transaction marker.
@@ -40,33 +41,22 @@ public struct PartitionImage: Hashable, Sendable {
             transactions.end(begunAt: start, by: marker.producerID, commits: commits, markerAt: marker.baseOffset)
         }
         producers.endTransaction(of: marker, serial: serial)
-        requireFeatureLevel(Self.transactionLevel)
+        requireFeatureLevel(FeatureLevel.transactions)
     }
 
     /// See ``AbortIndexCommand/indexAborted``.
     mutating func indexAborted(nextAt offset: Int64) {
         transactions.index(nextAt: offset, archive: archive)
-        requireFeatureLevel(Self.abortIndexLevel)
+        requireFeatureLevel(FeatureLevel.abortIndex)
     }
 }
 
 // MARK: - Encoding for checkpoints and snapshots
 
 extension PartitionImage {
-    /// The feature level from which logs are compacted.
-    public static let compactionLevel: Int16 = 2
-    /// The feature level from which partitions accept transactions.
-    public static let transactionLevel: Int16 = 3
-    /// The feature level from which partitions are archived, and published to other systems.
-    public static let archiveLevel: Int16 = 8
-    /// The feature level from which the archive can be compacted.
-    public static let compactedArchiveLevel: Int16 = 9
-    /// The feature level from which producers are evicted by offset. It adds nothing to the image.
-    static let evictionLevel: Int16 = 10
-    /// The feature level from which older aborted transactions are kept in the segments' indexes.
-    static let abortIndexLevel: Int16 = 10
     private static let versions = FormatVersions(
-        since: 1, compactionLevel, transactionLevel, archiveLevel, compactedArchiveLevel, abortIndexLevel)
+        since: FeatureLevel.first, FeatureLevel.compaction, FeatureLevel.transactions, FeatureLevel.archive, FeatureLevel.compactedArchive,
+        FeatureLevel.abortIndex)
 
     /// Writes the format version, and then each section. The same image always gives the same bytes.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.

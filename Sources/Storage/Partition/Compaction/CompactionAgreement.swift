@@ -45,7 +45,7 @@ public struct CompactionAgreement {
     /// Proposes the offset that all members have reached, if it has advanced.
     func proposeCleanedOffset() {
         guard let leadership = partition.leadership, partition.settings.compaction != nil,
-            partition.replica.featureLevel >= PartitionImage.compactionLevel
+            partition.replica.featureLevel >= FeatureLevel.compaction
         else { return }
         let (configuration, log) = (partition.replica.configuration, partition.log)
         let members = configuration.voters + configuration.outgoing + configuration.learners
@@ -63,7 +63,7 @@ public struct CompactionAgreement {
 
 /// The log entry that advances ``CompactionProgress``.
 enum CompactionCommand: PartitionCommand {
-    /// Since ``PartitionImage/compactionLevel``.
+    /// Since `FeatureLevel.compaction`.
     case noteCleaned(upTo: Int64)
 
     private static let kind: UInt8 = 3
@@ -88,7 +88,7 @@ enum CompactionCommand: PartitionCommand {
         let dropsListed = image.transactions.aborted.first.map { $0.lastOffset < cleanedUpTo } ?? false
         image.compaction.cleanedUpTo = cleanedUpTo
         image.transactions.forgetAborted(below: cleanedUpTo)
-        image.requireFeatureLevel(PartitionImage.compactionLevel)
+        image.requireFeatureLevel(FeatureLevel.compaction)
         return dropsIndexed || dropsListed
     }
 }
@@ -101,12 +101,12 @@ struct CompactionProgress: Hashable, Sendable {
     init() {}
 
     init?(reading bytes: inout ByteBuffer, at level: Int16) {
-        guard level >= PartitionImage.compactionLevel else { return }
+        guard level >= FeatureLevel.compaction else { return }
         guard let offset = bytes.readInteger(as: Int64.self) else { return nil }
         cleanedUpTo = offset
     }
 
     func encode(into buffer: inout ByteBuffer, at level: Int16) {
-        if level >= PartitionImage.compactionLevel { buffer.writeInteger(cleanedUpTo) }
+        if level >= FeatureLevel.compaction { buffer.writeInteger(cleanedUpTo) }
     }
 }

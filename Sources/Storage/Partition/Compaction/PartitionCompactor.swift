@@ -88,7 +88,7 @@ public final class PartitionCompactor {
 
     /// What there is to compact; nil if the topic is not compacted.
     public func dirt(at now: WallTime) -> PartitionLog.Dirt? {
-        guard let compaction = partition.settings.compaction, partition.replica.featureLevel >= PartitionImage.compactionLevel else {
+        guard let compaction = partition.settings.compaction, partition.replica.featureLevel >= FeatureLevel.compaction else {
             return nil
         }
         // Records are archived first. Otherwise the archive could end between a removed record and its successor, and a restore would lose that key.

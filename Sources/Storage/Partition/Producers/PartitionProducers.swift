@@ -79,7 +79,9 @@ public final class PartitionProducers {
     // MARK: - Following a batch
 
     func noteRejected(_ batch: AppendBatch) {
-        guard batch.producerID >= 0, pendingState(of: batch.producerID) == nil, partition.mutant != .refusedBeginningForgotten else { return }
+        guard batch.producerID >= 0, pendingState(of: batch.producerID) == nil, partition.mutant != .refusedBeginningForgotten else {
+            return
+        }
         refusedBeginnings.note(
             producer: batch.producerID, epoch: batch.producerEpoch, sequence: batch.baseSequence, at: partition.environment.clock.now)
     }
@@ -140,9 +142,11 @@ public final class PartitionProducers {
     /// At the limit, evicts the eighth of the producers that wrote least recently. Offsets give that order; record timestamps are the clients' choice.
     func evictIfFull(_ leadership: PartitionLeadership) {
         guard partition.image.producers.count > partition.limits.recordLog.producersMax, leadership.commands.isEmpty else { return }
-        let idle = partition.image.producers.byID.filter { $0.value.transactionStart == nil }.map { leadership.producers[$0.key] ?? $0.value }
+        let idle = partition.image.producers.byID.filter { $0.value.transactionStart == nil }.map {
+            leadership.producers[$0.key] ?? $0.value
+        }
         guard !idle.isEmpty else { return }
-        if partition.replica.featureLevel >= PartitionImage.evictionLevel, partition.mutant != .producersEvictedByTimestamp {
+        if partition.replica.featureLevel >= FeatureLevel.evictionByOffset, partition.mutant != .producersEvictedByTimestamp {
             partition.proposeQuietly(ProducerCommand.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
         } else {
             // Older nodes can only expire by timestamp. All producers with the same timestamp go together.

@@ -1,11 +1,12 @@
 import KafkaRecords
 import NIOCore
+import Replication
 
 /// The log entries that remove producers from the ``ProducerTable``. A producer with an open transaction is never removed.
 enum ProducerCommand: PartitionCommand {
     /// Removes the producers whose newest record has an older timestamp.
     case expireProducers(before: Int64)
-    /// Removes the producers whose last batch or marker is below the offset. Since ``PartitionImage/evictionLevel``.
+    /// Removes the producers whose last batch or marker is below the offset. Since `FeatureLevel.evictionByOffset`.
     case evictProducers(below: Int64)
 
     static let expiryKind: UInt8 = 2
@@ -82,7 +83,7 @@ extension ProducerTable {
             for batch in state.batches {
                 buffer.writeMultipleIntegers(batch.firstSequence, batch.lastSequence, batch.firstOffset, batch.lastOffset, batch.timestamp)
             }
-            if level >= PartitionImage.transactionLevel {
+            if level >= FeatureLevel.transactions {
                 buffer.writeMultipleIntegers(state.transactionStart ?? -1, state.outcomes, state.markerOffset)
             }
         }
@@ -114,7 +115,7 @@ extension ProducerTable {
                     firstSequence: first, lastSequence: lastSequence, firstOffset: firstOffset, lastOffset: lastOffset,
                     timestamp: timestamp))
         }
-        if level >= PartitionImage.transactionLevel {
+        if level >= FeatureLevel.transactions {
             guard let (start, outcomes, marker) = bytes.readMultipleIntegers(as: (Int64, UInt64, Int64).self) else { return nil }
             (state.transactionStart, state.outcomes, state.markerOffset) = (start < 0 ? nil : start, outcomes, marker)
         }

@@ -8,7 +8,7 @@ public struct PartitionPublishing {
     /// Whether this node publishes the partition now.
     public var isActive: Bool {
         partition.isLeading && partition.settings.published != nil && !partition.isToBeRestored
-            && partition.replica.featureLevel >= PartitionImage.archiveLevel
+            && partition.replica.featureLevel >= FeatureLevel.archive
     }
 
     /// The first offset that the other system is not known to have stored.
@@ -25,7 +25,7 @@ public struct PartitionPublishing {
 
 /// The log entry that advances ``PublishingProgress``.
 enum PublishingCommand: PartitionCommand {
-    /// The other system has stored the records below the offset. Since ``PartitionImage/archiveLevel``.
+    /// The other system has stored the records below the offset. Since `FeatureLevel.archive`.
     case notePublished(to: Int64)
 
     private static let kind: UInt8 = 8
@@ -45,7 +45,7 @@ enum PublishingCommand: PartitionCommand {
 
     func replay(on image: inout PartitionImage) {
         image.publishing.publishedTo = max(image.publishing.publishedTo, offset)
-        image.requireFeatureLevel(PartitionImage.archiveLevel)
+        image.requireFeatureLevel(FeatureLevel.archive)
     }
 }
 
@@ -57,12 +57,12 @@ struct PublishingProgress: Hashable, Sendable {
     init() {}
 
     init?(reading bytes: inout ByteBuffer, at level: Int16) {
-        guard level >= PartitionImage.archiveLevel else { return }
+        guard level >= FeatureLevel.archive else { return }
         guard let offset = bytes.readInteger(as: Int64.self) else { return nil }
         publishedTo = offset
     }
 
     func encode(into buffer: inout ByteBuffer, at level: Int16) {
-        if level >= PartitionImage.archiveLevel { buffer.writeInteger(publishedTo) }
+        if level >= FeatureLevel.archive { buffer.writeInteger(publishedTo) }
     }
 }

@@ -8,7 +8,7 @@ enum RetentionCommand: PartitionCommand {
     case advanceLogStart(Int64)
     /// All earlier records had been written at this time, in milliseconds since the epoch. Retention uses it for records without timestamps.
     case noteArrival(time: Int64)
-    /// The next batch starts a new segment: see ``SharedRolls``. Since ``SharedRolls/featureLevel``.
+    /// The next batch starts a new segment: see ``SharedRolls``. Since `FeatureLevel.sharedRolls`.
     case rollSegment
 
     private static let logStartKind: UInt8 = 1
@@ -115,7 +115,7 @@ public struct PartitionRetention {
 
     /// Deletes the records that only the archive has, after the topic has disabled tiered storage (`remote.log.delete.on.disable`).
     private func leaveArchive() {
-        if partition.replica.featureLevel >= PartitionImage.compactedArchiveLevel {
+        if partition.replica.featureLevel >= FeatureLevel.compactedArchive {
             partition.proposeQuietly(ArchiveCommand.leaveArchive)
         } else if partition.logStart < log.startOffset {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(log.startOffset))
@@ -124,7 +124,7 @@ public struct PartitionRetention {
 
     /// See ``SharedRolls``.
     func proposeRollIfDue() {
-        guard partition.leadership?.rolls.isDue(for: log) == true, partition.replica.featureLevel >= SharedRolls.featureLevel,
+        guard partition.leadership?.rolls.isDue(for: log) == true, partition.replica.featureLevel >= FeatureLevel.sharedRolls,
             !partition.replica.members.isEmpty
         else { return }
         partition.proposeQuietly(RetentionCommand.rollSegment)
@@ -159,7 +159,7 @@ public struct PartitionRetention {
     ///
     /// DeleteRecords can move the log start offset into a segment. So can retention, on a replica whose segments end elsewhere than the leader's.
     public var deletedPrefix: DeletedPrefix? {
-        partition.replica.featureLevel >= PartitionImage.compactionLevel ? log.deletedPrefix(below: partition.logStart) : nil
+        partition.replica.featureLevel >= FeatureLevel.compaction ? log.deletedPrefix(below: partition.logStart) : nil
     }
 
     /// Rewrites the first segment without its deleted records, on the compaction thread.

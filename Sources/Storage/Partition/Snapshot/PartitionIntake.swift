@@ -24,7 +24,9 @@ final class PartitionIntake: SnapshotIntake {
     var cleanedUpTo: Int64 { snapshot.image.compaction.cleanedUpTo }
 
     /// - Parameter stageCleanedUpTo: ``cleanedUpTo`` of the snapshot for which `stage` got its records.
-    init(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot, of partition: PartitionState, stage: PartitionLog, stageCleanedUpTo: Int64 = 0) {
+    init(
+        _ mark: SnapshotMark, _ snapshot: PartitionSnapshot, of partition: PartitionState, stage: PartitionLog, stageCleanedUpTo: Int64 = 0
+    ) {
         self.mark = mark
         self.snapshot = snapshot
         self.partition = partition
@@ -107,7 +109,7 @@ final class PartitionIntake: SnapshotIntake {
     }
 
     /// Whether the log that the records come from may have been compacted.
-    private var mayHaveHoles: Bool { partition.replica.featureLevel >= PartitionImage.compactionLevel }
+    private var mayHaveHoles: Bool { partition.replica.featureLevel >= FeatureLevel.compaction }
 
     private func parse(_ records: ByteBuffer, _ needs: Range<Int64>) throws(SnapshotRefused) -> [LogBatch] {
         var batches: [LogBatch] = []

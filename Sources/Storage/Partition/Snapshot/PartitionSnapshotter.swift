@@ -40,8 +40,10 @@ struct PartitionSnapshotter {
 
     /// The snapshot without its records.
     func encodeHead() -> ByteBuffer {
-        PartitionSnapshot(startOffset: partition.log.startOffset, endOffset: partition.log.endOffset, epochs: partition.log.epochs, image: partition.image)
-            .encoded(at: partition.replica.featureLevel)
+        PartitionSnapshot(
+            startOffset: partition.log.startOffset, endOffset: partition.log.endOffset, epochs: partition.log.epochs, image: partition.image
+        )
+        .encoded(at: partition.replica.featureLevel)
     }
 
     /// See ``StateMachine/snapshotRecords(_:bytesMax:)``.
@@ -49,7 +51,9 @@ struct PartitionSnapshotter {
         if range.lowerBound < partition.log.startOffset { return .gone }
         if range.upperBound > partition.log.endOffset { return .behind }
         do throws(RecordLogError) {
-            if let read = try partition.log.readInMemory(from: range.lowerBound, upTo: range.upperBound, maxBytes: bytesMax, minOneBatch: true) {
+            if let read = try partition.log.readInMemory(
+                from: range.lowerBound, upTo: range.upperBound, maxBytes: bytesMax, minOneBatch: true)
+            {
                 return .bytes(try read.bytes())
             }
         } catch {
@@ -76,12 +80,14 @@ struct PartitionSnapshotter {
     func beginIntake(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: PartitionIntake?) -> PartitionIntake? {
         guard let snapshot = PartitionSnapshot(decoding: head) else {
             partition.environment.log(
-                .error, "Raft group \(partition.group): received a snapshot in a format that this version of Martlet does not know; upgrade this node"
+                .error,
+                "Raft group \(partition.group): received a snapshot in a format that this version of Martlet does not know; upgrade this node"
             )
             return nil
         }
         guard snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark else {
-            partition.environment.log(.error, "Raft group \(partition.group): the snapshot at \(mark.position) is older than the data committed on this node")
+            partition.environment.log(
+                .error, "Raft group \(partition.group): the snapshot at \(mark.position) is older than the data committed on this node")
             return nil
         }
         if partition.log.isCleaning, isReplaced(by: snapshot) {
@@ -95,7 +101,8 @@ struct PartitionSnapshotter {
         do throws(RecordLogError) {
             return PartitionIntake(mark, snapshot, of: partition, stage: try openStage().log)
         } catch {
-            partition.environment.log(.warning, "Raft group \(partition.group): the files left by an earlier snapshot are unusable: \(error)")
+            partition.environment.log(
+                .warning, "Raft group \(partition.group): the files left by an earlier snapshot are unusable: \(error)")
             return beginIntakeWithEmptyStage(mark, snapshot)
         }
     }
@@ -144,6 +151,7 @@ struct PartitionSnapshotter {
     func openStage() throws(RecordLogError) -> PartitionLog.Opened {
         var configuration = partition.log.configuration
         configuration.limits.tailBytesMax = 0
-        return try PartitionLog.open(partition.environment.disk, directory: Self.stageDirectory(of: partition.directory), configuration: configuration)
+        return try PartitionLog.open(
+            partition.environment.disk, directory: Self.stageDirectory(of: partition.directory), configuration: configuration)
     }
 }

@@ -5,7 +5,7 @@ import Replication
 /// The log entry that moves aborted transactions out of the image.
 enum AbortIndexCommand: PartitionCommand {
     /// The next batch starts a new segment, and the transactions that were aborted before the previous such entry leave the image.
-    /// Since ``PartitionImage/abortIndexLevel``.
+    /// Since `FeatureLevel.abortIndex`.
     case indexAborted
 
     private static let kind: UInt8 = 14
@@ -33,7 +33,7 @@ final class AbortIndexer {
     }
 
     func proposeIndexing() {
-        guard holds == 0, partition.replica.featureLevel >= PartitionImage.abortIndexLevel else { return }
+        guard holds == 0, partition.replica.featureLevel >= FeatureLevel.abortIndex else { return }
         holds += 1
         partition.proposeQuietly(AbortIndexCommand.indexAborted) { [self] in holds -= 1 }
     }

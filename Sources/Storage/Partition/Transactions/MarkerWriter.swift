@@ -28,7 +28,7 @@ public struct TransactionEnd: Hashable, Sendable {
     }
 }
 
-/// The log entry that commits or aborts a transaction. Since ``PartitionImage/transactionLevel``.
+/// The log entry that commits or aborts a transaction. Since `FeatureLevel.transactions`.
 struct MarkerCommand {
     /// See ``TransactionEnd/serial``.
     var serial: UInt64

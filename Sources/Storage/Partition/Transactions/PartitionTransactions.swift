@@ -1,5 +1,6 @@
 import NIOCore
 import RecordLog
+import Replication
 
 /// A transaction without records for whoever reads committed ones.
 public struct AbortedTransaction: Hashable, Sendable {
@@ -119,8 +120,8 @@ public struct PartitionTransactions: Hashable, Sendable {
 extension PartitionTransactions {
     /// Only the aborted ones: what is open stands with its producer.
     func encode(into buffer: inout ByteBuffer, at level: Int16) {
-        guard level >= PartitionImage.transactionLevel else { return }
-        if level >= PartitionImage.abortIndexLevel { buffer.writeMultipleIntegers(indexedBelow, nextIndexedBelow) }
+        guard level >= FeatureLevel.transactions else { return }
+        if level >= FeatureLevel.abortIndex { buffer.writeMultipleIntegers(indexedBelow, nextIndexedBelow) }
         buffer.writeInteger(UInt32(aborted.count))
         for transaction in aborted {
             buffer.writeMultipleIntegers(
@@ -130,8 +131,8 @@ extension PartitionTransactions {
 
     /// nil if the bytes are none.
     init?(reading bytes: inout ByteBuffer, at level: Int16, open: some Sequence<Int64>) {
-        guard level >= PartitionImage.transactionLevel else { return }
-        let indexed = level >= PartitionImage.abortIndexLevel
+        guard level >= FeatureLevel.transactions else { return }
+        let indexed = level >= FeatureLevel.abortIndex
         guard let limits = indexed ? bytes.readMultipleIntegers(as: (Int64, Int64).self) : (0, 0), limits.0 <= limits.1 else { return nil }
         (indexedBelow, nextIndexedBelow) = limits
         guard let count = bytes.readInteger(as: UInt32.self), Int(count) * 32 <= bytes.readableBytes else { return nil }
