@@ -29,9 +29,8 @@ extension SimulatedWorld {
 
     private var unpublishedGroup: RaftGroupID? {
         for group in topics[0].partitions.map(\.group) {
-            let leader = nodes.lazy.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.engine.partition(group) }.first(
-                where: \.publishing.isActive)
-            guard let leader, leader.publishedTo == leader.highWatermark else { return group }
+            let leader = replicas(of: group).first(where: \.publishing.isActive)
+            guard let leader, leader.publishing.publishedTo == leader.highWatermark else { return group }
         }
         return nil
     }

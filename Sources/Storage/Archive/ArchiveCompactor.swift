@@ -88,14 +88,14 @@ public final class ArchiveCompactor {
         switch step {
         case .goesOn: done()
         case .replaces(let segment):
-            partition.proposeQuietly(ArchiveCommand.replaceArchived(segment)) { [self] in
+            partition.proposeQuietly(ArchivingCommand.replaceArchived(segment)) { [self] in
                 // If the entry was not logged, the old objects still count, and this compaction must not be logged as complete.
                 if !partition.image.archive.has(segment), segment.endOffset > partition.logStart { end() }
                 done()
             }
         case .ended(let offset):
             end()
-            partition.proposeQuietly(ArchiveCommand.noteArchiveCleaned(upTo: offset)) { [self] in
+            partition.proposeQuietly(ArchivingCommand.noteArchiveCleaned(upTo: offset)) { [self] in
                 CompactionAgreement(partition: partition).proposeCleanedOffset()
                 done()
             }

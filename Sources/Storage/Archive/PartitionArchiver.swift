@@ -190,7 +190,7 @@ public final class PartitionArchiver {
                 // After a compaction, the indexes no longer list aborted records that the object still has. It is uploaded again.
                 leadership.mustTidyArchive = true
                 done()
-            case .success(let aborted): partition.proposeQuietly(ArchiveCommand.noteArchived(segment, aborted: aborted), done: done)
+            case .success(let aborted): partition.proposeQuietly(ArchivingCommand.noteArchived(segment, aborted: aborted), done: done)
             case .failure(let error):
                 noteFailure(StorageError(error))
                 done()
@@ -248,7 +248,7 @@ public final class PartitionArchiver {
             switch restored {
             case .success(let encoded):
                 backoff.succeeded()
-                partition.proposeQuietly(ArchiveCommand.restore(encoded)) { [self] in
+                partition.proposeQuietly(ArchivingCommand.restore(encoded)) { [self] in
                     // The partition has accepted no records yet, so none are in flight.
                     partition.leadership?.nextOffset = partition.log.endOffset
                     partition.leadership?.seenByRetention = partition.log.endOffset

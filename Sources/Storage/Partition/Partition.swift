@@ -34,7 +34,7 @@ public final class Partition {
 
     var appender: PartitionAppender { PartitionAppender(partition: state, producers: producers) }
     var markers: MarkerWriter { MarkerWriter(partition: state, producers: producers) }
-    var reader: RecordReader { RecordReader(partition: state, aborts: abortLookup) }
+    var reader: ReplicaReader { ReplicaReader(partition: state, aborts: abortLookup) }
     var offsets: OffsetLookup { OffsetLookup(partition: state) }
     var snapshotter: PartitionSnapshotter { PartitionSnapshotter(partition: state) }
     public var retention: PartitionRetention { PartitionRetention(partition: state) }

@@ -11,7 +11,7 @@ enum PartitionEntry: Equatable, Sendable {
     case abortIndex(AbortIndexCommand)
     case retention(RetentionCommand)
     case compaction(CompactionCommand)
-    case archive(ArchiveCommand)
+    case archive(ArchivingCommand)
     case publishing(PublishingCommand)
 
     /// The batch that the entry appends to the log, if any.
@@ -53,7 +53,7 @@ enum PartitionEntry: Equatable, Sendable {
         if let command = AbortIndexCommand(frame) { return .abortIndex(command) }
         if let command = RetentionCommand(frame) { return .retention(command) }
         if let command = CompactionCommand(frame) { return .compaction(command) }
-        if let command = ArchiveCommand(frame) { return .archive(command) }
+        if let command = ArchivingCommand(frame) { return .archive(command) }
         if let command = PublishingCommand(frame) { return .publishing(command) }
         return nil
     }

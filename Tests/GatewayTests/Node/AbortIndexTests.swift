@@ -212,7 +212,7 @@ import Testing
         #expect(partition.snapshotOnlyThrough > .zero)
         let object = ArchivedSegment(baseOffset: 0, endOffset: 5, size: 100, maxTimestamp: -1, epoch: 0, generation: 0)
         partition.state.proposeQuietly(
-            ArchiveCommand.noteArchived(object, aborted: [AbortedSpan(producerID: 8, firstOffset: 0, markerOffset: 9)]))
+            ArchivingCommand.noteArchived(object, aborted: [AbortedSpan(producerID: 8, firstOffset: 0, markerOffset: 9)]))
         try cluster.run(until: "the object is logged") { partition.state.image.archive.endOffset == 5 }
         #expect(partition.state.image.transactions.aborted.isEmpty)
     }

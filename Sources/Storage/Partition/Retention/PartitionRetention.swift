@@ -110,13 +110,13 @@ public struct PartitionRetention {
         local.endMax = partition.mutant == .unarchivedDropped ? .max : end
         local.bytes = isPressed ? 0 : archive.localBytes
         local.time = archive.localMilliseconds.map { .milliseconds($0) }
-        if let start = log.retentionCandidate(at: now, local) { partition.proposeQuietly(ArchiveCommand.advanceLocalStart(start)) }
+        if let start = log.retentionCandidate(at: now, local) { partition.proposeQuietly(ArchivingCommand.advanceLocalStart(start)) }
     }
 
     /// Deletes the records that only the archive has, after the topic has disabled tiered storage (`remote.log.delete.on.disable`).
     private func leaveArchive() {
         if partition.replica.featureLevel >= FeatureLevel.compactedArchive {
-            partition.proposeQuietly(ArchiveCommand.leaveArchive)
+            partition.proposeQuietly(ArchivingCommand.leaveArchive)
         } else if partition.logStart < log.startOffset {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(log.startOffset))
         }

@@ -6,7 +6,7 @@ import RecordLog
 import Replication
 
 /// The log entries that change a partition's ``PartitionArchive``.
-enum ArchiveCommand: PartitionCommand {
+enum ArchivingCommand: PartitionCommand {
     /// An object is uploaded. Since `FeatureLevel.archive`.
     /// `aborted` are the transactions that continue past its end. They are logged from `FeatureLevel.abortIndex` on.
     case noteArchived(ArchivedSegment, aborted: [AbortedSpan] = [])

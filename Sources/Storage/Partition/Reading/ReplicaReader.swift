@@ -8,7 +8,7 @@ import RecordLog
 ///
 /// A read from a file runs on a worker thread. The partition may lose its leadership or its records meanwhile, so the request is validated again
 /// when the result arrives.
-struct RecordReader {
+struct ReplicaReader {
     typealias Completion = (Result<ReadOutcome, StorageError>) -> Void
 
     /// A read from a file, as it passes through its steps.
