@@ -38,11 +38,11 @@ public final class ClientListener: Sendable {
     /// Opens the socket and accepts from now on.
     /// - Parameters:
     ///   - registry: says whether a connection may come in; one for all listeners of a node.
-    ///   - door: the door of a core; called on that core's loop.
+    ///   - connections: returns the connections of a core; called on that core's loop.
     /// - Throws: ``ListenError``.
     public static func start(
         _ configuration: Configuration, cores: EventLoopCores, environment: any NodeEnvironment, limits: ConnectionLimits,
-        registry: ConnectionRegistry, door: @escaping @Sendable (_ core: Int) -> CoreConnections
+        registry: ConnectionRegistry, connections: @escaping @Sendable (_ core: Int) -> CoreConnections
     ) async throws -> ClientListener {
         let answerBytesMax = limits.answerBytesMax
         let security = configuration.security
@@ -79,7 +79,7 @@ public final class ClientListener: Sendable {
                     let admission = registry.admit(address, filesFull: try OpenFiles.shortage(for: channel))
                     guard let core = cores.core(of: channel.eventLoop) else { violated("a connection must run on a core's event loop") }
                     guard admission == .admitted else {
-                        door(core).note(refused: admission)
+                        connections(core).note(refused: admission)
                         registry.note(rejected: admission, at: environment.clock.now)
                         // The 1st, 2nd, 4th, 8th...: a client that keeps trying must not fill the log.
                         let refusals = registry.refusals
@@ -91,11 +91,11 @@ public final class ClientListener: Sendable {
                     channel.closeFuture.whenComplete { _ in registry.release(address) }
                     func handler(_ principal: Principal) -> ConnectionHandler {
                         ConnectionHandler(
-                            door: door(core), listener: configuration.name, principal: principal, clock: environment.clock, cores: cores)
+                            connections: connections(core), listener: configuration.name, principal: principal, clock: environment.clock, cores: cores)
                     }
                     guard let security else { return try channel.pipeline.syncOperations.addHandler(handler(.anonymous)) }
                     var isSecured = false
-                    channel.closeFuture.assumeIsolated().whenComplete { _ in if !isSecured { door(core).noteUnsecured() } }
+                    channel.closeFuture.assumeIsolated().whenComplete { _ in if !isSecured { connections(core).noteUnsecured() } }
                     try security.secure(channel) { principal in
                         isSecured = true
                         try channel.pipeline.syncOperations.addHandlers([PacedOutput(bytesMax: answerBytesMax), handler(principal)])

@@ -12,7 +12,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
 
     private static let countedBytesMin = 16 << 10
 
-    private let door: CoreConnections
+    private let connections: CoreConnections
     private let listener: ListenerName
     private let principal: Principal
     private let clock: any Environment.Clock
@@ -20,8 +20,8 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     private var context: ChannelHandlerContext?
     private var connection: Connection?
 
-    init(door: CoreConnections, listener: ListenerName, principal: Principal, clock: any Environment.Clock, cores: EventLoopCores) {
-        self.door = door
+    init(connections: CoreConnections, listener: ListenerName, principal: Principal, clock: any Environment.Clock, cores: EventLoopCores) {
+        self.connections = connections
         self.listener = listener
         self.principal = principal
         self.clock = clock
@@ -52,7 +52,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         context.fireChannelReadComplete()
-        cores.hasRead(core: door.core)
+        cores.hasRead(core: connections.core)
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
@@ -79,7 +79,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     private func open(_ context: ChannelHandlerContext) {
         let remote = context.remoteAddress
         let name = remote.flatMap { address in address.ipAddress.map { "\($0):\(address.port ?? 0)" } } ?? "unknown"
-        connection = door.open(remote: name, listener: listener, principal: principal, output: self, at: clock.now)
+        connection = connections.open(remote: name, listener: listener, principal: principal, output: self, at: clock.now)
     }
 
     // MARK: ConnectionOutput
@@ -96,8 +96,8 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     private func counted(_ bytes: Int, _ context: ChannelHandlerContext) -> EventLoopPromise<Void>? {
         guard bytes >= Self.countedBytesMin else { return nil }
         let left = context.eventLoop.makePromise(of: Void.self)
-        door.answerBytes += bytes
-        left.futureResult.assumeIsolated().whenComplete { [door] _ in door.answerBytes -= bytes }
+        connections.answerBytes += bytes
+        left.futureResult.assumeIsolated().whenComplete { [connections] _ in connections.answerBytes -= bytes }
         return left
     }
 
@@ -120,7 +120,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
         let channel = context.channel
         // Behind everything written before. A peer that does not read it is not waited for long.
         let sent = context.eventLoop.makePromise(of: Void.self)
-        let patience = context.eventLoop.scheduleTask(in: .nanoseconds(door.limits.lingerMax.nanosecondsSaturating)) {
+        let patience = context.eventLoop.scheduleTask(in: .nanoseconds(connections.limits.lingerMax.nanosecondsSaturating)) {
             channel.close(promise: nil)
         }
         sent.futureResult.whenComplete { _ in

@@ -114,7 +114,7 @@ public final class NodeCore: CoreBody {
         guard now >= nextMemoryNote else { return }
         nextMemoryNote = now + .seconds(1)
         var bytes: [RecordMemory.Kind: Int] = [
-            .entries: replication.entryMemory.bytes, .answers: gateway.door.answerBytes, .tails: engine.tailByteCount,
+            .entries: replication.entryMemory.bytes, .answers: gateway.connections.answerBytes, .tails: engine.tailByteCount,
         ]
         if isHome {
             bytes[.requests] = node.budget.bytesUsed

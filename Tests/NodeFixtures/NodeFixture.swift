@@ -81,7 +81,7 @@ package final class NodeFixture {
 
     package func connect(core: Int = 0) -> Client {
         let output = ScriptedOutput(highWatermark: limits.connections.answerBytesMax)
-        let connection = cores[core].gateway.door.open(
+        let connection = cores[core].gateway.connections.open(
             remote: "198.51.100.7:4242", listener: ListenerName("PLAINTEXT"), output: output, at: environment.clock.now)
         output.connection = connection
         return (connection, output)

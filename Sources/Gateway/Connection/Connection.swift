@@ -42,7 +42,7 @@ public final class Connection {
     /// False once it is closed, by whichever side. Answers given after that are dropped.
     public private(set) var isOpen = true
 
-    let door: CoreConnections
+    let coreConnections: CoreConnections
     private let output: any ConnectionOutput
     private var splitter = FrameSplitter()
     private var answers = AnswerQueue()
@@ -54,7 +54,7 @@ public final class Connection {
 
     /// Whether something was answered since the last flush.
     private var hasUnflushed = false
-    /// What of this connection's answers stands in the door's count.
+    /// What of this connection's answers stands in the core's count.
     private var answerBytesCounted = 0
     /// Whether the socket takes more; see ``ConnectionOutput/write(_:)``.
     private var isWritable = true
@@ -67,22 +67,22 @@ public final class Connection {
     /// Set by ``finish(_:)``: no further request is started, and the connection closes when all are answered.
     private var finishing: CloseReason?
 
-    // The door's marks: whether this connection stands in one of its lists, and where among all.
+    // The core's marks: whether this connection stands in one of its lists, and where among all.
     var isAwaitingFlush = false
     var isAwaitingResume = false
     var isAwaitingBudget = false
     var isAwaitingHearing = false
     var index = 0
 
-    init(id: ConnectionID, remote: String, listener: ListenerName, door: CoreConnections, output: any ConnectionOutput, at now: Instant) {
+    init(id: ConnectionID, remote: String, listener: ListenerName, coreConnections: CoreConnections, output: any ConnectionOutput, at now: Instant) {
         self.id = id
         self.remote = remote
         self.listener = listener
-        self.door = door
+        self.coreConnections = coreConnections
         self.output = output
         openedAt = now
         lastReceived = now
-        memory = ConnectionMemory(door.budget, id: id, client: .unauthenticated)
+        memory = ConnectionMemory(coreConnections.budget, id: id, client: .unauthenticated)
     }
 
     /// Finds out which client is charged, and forgets what applied to the previous principal.
@@ -108,13 +108,13 @@ public final class Connection {
         guard isOpen, finishing == nil else { return }
         lastReceived = now
         counters.bytesIn &+= UInt64(bytes.readableBytes)
-        door.traffic.bytesIn &+= UInt64(bytes.readableBytes)
+        coreConnections.traffic.bytesIn &+= UInt64(bytes.readableBytes)
         splitter.append(bytes)
         // Paused: they wait, and are cut when there is room.
         guard !isPaused else { return holdLateRead(bytes.readableBytes) }
         guard isNewcomer else { return serveFrames(at: now) }
         // Bytes that wait for a newcomer's turn are not charged yet, so they must stay few.
-        if isAwaitingHearing { setReading(false) } else { door.hearSoon(self) }
+        if isAwaitingHearing { setReading(false) } else { coreConnections.hearSoon(self) }
     }
 
     /// The other side closed the connection, or (with a text) the network broke it.
@@ -191,7 +191,7 @@ public final class Connection {
         }
         // A flush may close the connection, or make room.
         guard isOpen, finishing == nil else { return }
-        if isPaused, !isReadingStopped { door.traffic.throttled += 1 }
+        if isPaused, !isReadingStopped { coreConnections.traffic.throttled += 1 }
         setReading(!isPaused)
     }
 }
@@ -201,7 +201,7 @@ public final class Connection {
 extension Connection {
     /// Starts requests while there are whole ones and room for them.
     private func serveFrames(at now: Instant) {
-        let limits = door.limits
+        let limits = coreConnections.limits
         rates.beginBurst()
         while isOpen, finishing == nil {
             guard hasRoom, !rates.isBurstOver else { return pause() }
@@ -221,19 +221,19 @@ extension Connection {
     private func serve(_ frame: ByteBuffer, bytes: Int, at now: Instant) {
         if login?.takesBareTokens ?? false {
             counters.requests &+= 1
-            return door.server.serve(token: frame, answers.open(bytes: bytes), of: self)
+            return coreConnections.server.serve(token: frame, answers.open(bytes: bytes), of: self)
         }
         do throws(CloseReason) {
-            let head = try RequestHead(frame, for: door.server, known: &clientID)
+            let head = try RequestHead(frame, for: coreConnections.server, known: &clientID)
             counters.requests &+= 1
             let slot = answers.open(bytes: bytes)
             if !head.isServed, login?.hasExpired(at: now) ?? false { return close(.server("the client's SASL session had ended")) }
-            guard head.isServed else { return answer(slot, door.unsupportedApiVersions(correlationID: head.correlationID)) }
-            door.server.serve(
+            guard head.isServed else { return answer(slot, coreConnections.unsupportedApiVersions(correlationID: head.correlationID)) }
+            coreConnections.server.serve(
                 Request(
                     connection: self, slot: slot, apiKey: head.apiKey, version: head.version, correlationID: head.correlationID,
                     clientID: head.clientID, body: head.body, receivedAt: now,
-                    context: RequestContext(principal: principal, listener: listener, limits: door.limits)))
+                    context: RequestContext(principal: principal, listener: listener, limits: coreConnections.limits)))
         } catch {
             close(error)
         }
@@ -252,15 +252,15 @@ extension Connection {
         countAnswers()
     }
 
-    /// Tells the door how much is in memory of answers that wait for others before them.
+    /// Reports to the core how much is in memory of answers that wait for others before them.
     private func countAnswers() {
-        door.answerBytes += answers.heldBytesInMemory - answerBytesCounted
+        coreConnections.answerBytes += answers.heldBytesInMemory - answerBytesCounted
         answerBytesCounted = answers.heldBytesInMemory
     }
 
     private func emit(_ answer: WireOutput) {
         counters.bytesOut &+= UInt64(answer.count)
-        door.traffic.bytesOut &+= UInt64(answer.count)
+        coreConnections.traffic.bytesOut &+= UInt64(answer.count)
         hasUnflushed = true
         for piece in answer.pieces {
             if case .bytes(let bytes) = piece, bytes.readableBytes <= ResponseTail.copiedBytesMax {
@@ -270,7 +270,7 @@ extension Connection {
                 output.write(piece)
             }
         }
-        door.flushSoon(self)
+        coreConnections.flushSoon(self)
     }
 
     private func writeTail() {
@@ -293,7 +293,7 @@ extension Connection {
 
     /// Whether another request may be started.
     private var hasRoom: Bool {
-        let limits = door.limits
+        let limits = coreConnections.limits
         return !isThrottled && !isBeingChecked && isWritable && answers.count < limits.requestsInFlightMax
             && answers.requestBytes < limits.requestBytesInFlightMax && answers.heldBytes < limits.answerBytesMax
             && (backlog?.acceptsMore ?? true) && memory.hasRoom
@@ -301,7 +301,7 @@ extension Connection {
 
     /// Whether its own limits let a paused connection go on: below half of each, so that it does not stop and go with every request.
     private var isRelieved: Bool {
-        let limits = door.limits
+        let limits = coreConnections.limits
         return !isThrottled && !isBeingChecked && isWritable && answers.count <= limits.requestsInFlightMax / 2
             && answers.requestBytes <= limits.requestBytesInFlightMax / 2 && answers.heldBytes <= limits.answerBytesMax / 2
             && (backlog?.acceptsMore ?? true)
@@ -313,13 +313,13 @@ extension Connection {
     /// Serves what a newcomer has sent. Called by the core, see ``CoreConnections/hearSoon(_:)``.
     func hear(at now: Instant) {
         if isOpen, !isPaused, finishing == nil { serveFrames(at: now) }
-        if isReadingStopped { door.flushSoon(self) }
+        if isReadingStopped { coreConnections.flushSoon(self) }
     }
 
     private func pause() {
         isPaused = true
-        door.flushSoon(self)
-        if !memory.hasRoom { door.reportMemory(of: self) }
+        coreConnections.flushSoon(self)
+        if !memory.hasRoom { coreConnections.reportMemory(of: self) }
         // What was answered between the limit and here may be all there is.
         resumeIfRelieved()
     }
@@ -333,10 +333,10 @@ extension Connection {
         guard isPaused, finishing == nil else { return }
         if !memory.isRelieved() {
             // Other cores take and release memory at any time. Register first and look again, so that no release is missed.
-            door.resumeAfterRelief(self)
+            coreConnections.resumeAfterRelief(self)
             guard memory.isRelieved() else { return }
         }
-        if isRelieved { door.resumeSoon(self) }
+        if isRelieved { coreConnections.resumeSoon(self) }
     }
 
     /// Goes on after a pause, if there still is room. Called by the core, never from within an answer.
@@ -347,7 +347,7 @@ extension Connection {
         // The time in which the node did not read is not the client's stall.
         if splitter.isMidFrame { lastReceived = now }
         serveFrames(at: now)
-        door.flushSoon(self)
+        coreConnections.flushSoon(self)
     }
 
     private func setReading(_ reading: Bool) {
@@ -358,7 +358,7 @@ extension Connection {
 
     /// Looks after a connection at which nothing may have happened for a while.
     func inspect(at now: Instant) {
-        let limits = door.limits
+        let limits = coreConnections.limits
         if memory.isQueueMoving() { lastReceived = now }
         let quiet = now - lastReceived
         // Not while it is we who do not read; a client that does not read its answers has only itself to wait for.
@@ -381,6 +381,6 @@ extension Connection {
         countAnswers()
         splitter.clear()
         tail = ResponseTail()
-        door.ended(self, reason)
+        coreConnections.ended(self, reason)
     }
 }

@@ -78,7 +78,7 @@ public final class CoreConnections {
     ) -> Connection {
         let id = ConnectionID(core: core, serial: nextSerial)
         nextSerial += 1
-        let connection = Connection(id: id, remote: remote, listener: listener, door: self, output: output, at: now)
+        let connection = Connection(id: id, remote: remote, listener: listener, coreConnections: self, output: output, at: now)
         connection.principal = principal
         connection.index = all.count
         all.append(connection)

@@ -40,12 +40,12 @@ extension Request {
 
     private func send(_ message: some ResponseMessage) {
         guard connection.isOpen else { return }
-        let door = connection.door
+        let connections = connection.coreConnections
         do {
-            let frame = try message.frame(correlationId: correlationID, version: version, with: &door.writer)
-            door.meter.answered(apiKey, receivedAt: receivedAt, error: door.writer.firstError)
+            let frame = try message.frame(correlationId: correlationID, version: version, with: &connections.writer)
+            connections.meter.answered(apiKey, receivedAt: receivedAt, error: connections.writer.firstError)
             if context.hasRefusedWork {
-                door.report(.oversizedRequests, of: connection, "\(apiKey) names more than limits.connections.request-work-max allows")
+                connections.report(.oversizedRequests, of: connection, "\(apiKey) names more than limits.connections.request-work-max allows")
             }
             connection.answer(slot, frame)
         } catch {
@@ -58,7 +58,19 @@ extension Request {
 
     /// Ends the request without an answer (Produce with acks=0).
     public func respondNothing() {
-        connection.door.meter.answered(apiKey, receivedAt: receivedAt)
+        connection.coreConnections.meter.answered(apiKey, receivedAt: receivedAt)
         connection.noAnswer(slot)
+    }
+}
+
+/// Names a request that waits for its answer, for whoever finds the answer on another core: sent there and back, it is redeemed with
+/// ``CoreConnections/answer(_:_:)`` on ``ConnectionID/core``.
+public struct RequestTicket: Hashable, Sendable {
+    public let connection: ConnectionID
+    public let slot: AnswerSlot
+
+    public init(connection: ConnectionID, slot: AnswerSlot) {
+        self.connection = connection
+        self.slot = slot
     }
 }

@@ -54,14 +54,14 @@ final class RequestBacklog {
         connection.backlog = nil
         connection.resumeIfRelieved()
         if let (share, bytes) = charged.take() {
-            connection.door.budget.give(bytes, for: share)
-            connection.door.budget.leave(share)
+            connection.coreConnections.budget.give(bytes, for: share)
+            connection.coreConnections.budget.leave(share)
         }
     }
 
     /// The connection has released its memory, but these requests still hold theirs.
     func connectionClosed() {
-        let budget = connection.door.budget
+        let budget = connection.coreConnections.budget
         let share = budget.join(connection.memory.share.key)
         let bytes = requests.reduce(blockingBytes ?? 0) { $0 + $1.body.readableBytes }
         budget.take(bytes, for: share)

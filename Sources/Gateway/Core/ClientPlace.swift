@@ -60,7 +60,7 @@ extension GatewayCore {
         let now = now
         guard let longest = clients.map(\.ago).max() else { return [] }
         var latest: [ClientPlace: Duration] = [:]
-        for connection in door.all where now - connection.openedAt <= longest {
+        for connection in connections.all where now - connection.openedAt <= longest {
             let client = ClientPlace(connection)
             latest[client] = min(now - connection.openedAt, latest[client] ?? longest)
         }

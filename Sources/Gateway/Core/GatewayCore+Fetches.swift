@@ -35,7 +35,7 @@ extension GatewayCore {
     /// for its coordinator at once, and every consumer goes on reading where others lead now. Nobody can tell them unasked; but whoever fetches here asks for
     /// metadata when a partition is said to be led elsewhere.
     public func haveClientsAskAnew() {
-        for connection in door.all where connection.hasFetched { connection.isToAskAnew = true }
+        for connection in connections.all where connection.hasFetched { connection.isToAskAnew = true }
         for (_, fetches) in waitingFetches.sorted(by: { $0.key < $1.key }) { for fetch in fetches { fetch.answerNow() } }
     }
 
@@ -45,7 +45,7 @@ extension GatewayCore {
 
     /// Begins to stop: no further requests, long polls are answered, each connection closes when its last answer has left.
     public func drain() {
-        door.drain(.shutdown)
+        connections.drain(.shutdown)
         for shard in coordinators.all { shard.stop() }
         for shard in transactions.all { shard.stop() }
         for (_, fetches) in waitingFetches.sorted(by: { $0.key < $1.key }) { for fetch in fetches { fetch.answerNow() } }

@@ -22,7 +22,7 @@ public final class GatewayCore {
     public let inbox: Inbox<GatewayCore>
     /// The metadata group's machine, on the core that owns it.
     public weak var controller: MetadataMachine?
-    public private(set) var door: CoreConnections!
+    public private(set) var connections: CoreConnections!
 
     private var timers = Timers()
     /// When the next turn comes at the latest; nil in the midst of one, whose end looks at all timers.
@@ -54,7 +54,7 @@ public final class GatewayCore {
         self.cachedImage = shared.metadata.current
         self.decodingLimits = DecodingLimits(requests: shared.limits.connections)
         self.authorizer = shared.authorization.map { Authorizer($0) }
-        self.door = CoreConnections(
+        self.connections = CoreConnections(
             core: index, environment: shared.environment, limits: shared.limits.connections, budget: budget, server: self)
     }
 
@@ -75,7 +75,7 @@ public final class GatewayCore {
     /// Before replication's part of the turn: what other cores sent, and what is due.
     public func beginTurn(at now: Instant) {
         turnBy = nil
-        door.beginTurn()
+        connections.beginTurn()
         allowances.beginTurn()
         inbox.drain(for: self)
         for action in timers.due(at: now) { action() }
@@ -85,7 +85,7 @@ public final class GatewayCore {
     /// - Returns: when the next turn is due at the latest.
     public func endTurn(at now: Instant) -> Instant? {
         checkLeaderWaits()
-        let next = Instant.earliest(door.endTurn(at: now), timers.next)
+        let next = Instant.earliest(connections.endTurn(at: now), timers.next)
         turnBy = next ?? .distantFuture
         return next
     }
@@ -202,7 +202,7 @@ extension GatewayCore: RequestServer {
         }
         guard isAdmitted(request) else { return }
         if let (offence, text) = request.connection.rates.count(request.apiKey, at: request.receivedAt) {
-            door.report(offence, of: request.connection, text)
+            connections.report(offence, of: request.connection, text)
         }
         guard let backlog = request.connection.backlog else { return start(request) }
         beginQuotas(of: request)
@@ -219,7 +219,7 @@ extension GatewayCore: RequestServer {
         Router.serve(request, on: self)
         if let start { endQuotas(of: request, since: start) }
         if let pause = request.context.refusedNames.pause, request.connection.isOpen {
-            door.report(
+            connections.report(
                 .oversizedRequests, of: request.connection,
                 "\(request.apiKey) has \(request.context.refusedNames.count) refused names; the connection pauses for \(pause.milliseconds) ms"
             )

@@ -78,10 +78,10 @@ extension GatewayCore {
     public func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
         logIn(connection, token) { [unowned self] result in
             guard case .success(let answer) = result else { return connection.close(.authentication("authentication failed")) }
-            door.writer.beginFrame()
-            door.writer.raw(ByteBuffer(bytes: answer))
+            connections.writer.beginFrame()
+            connections.writer.raw(ByteBuffer(bytes: answer))
             do {
-                connection.answer(slot, try door.writer.takeFrame())
+                connection.answer(slot, try connections.writer.takeFrame())
             } catch {
                 violated("encoding raw bytes must not fail: \(error)")
             }

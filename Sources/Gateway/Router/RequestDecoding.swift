@@ -24,7 +24,7 @@ extension CloseReason {
         case .invalidLength(let bytes) where bytes > DecodingLimits.kafkaStringBytesMax:
             self = .oversizedRequest("\(name) has a string of \(bytes) bytes; the limit is \(DecodingLimits.kafkaStringBytesMax)")
         case .tooMuchMemory:
-            let limits = DecodingLimits(requests: request.connection.door.limits)
+            let limits = DecodingLimits(requests: request.connection.coreConnections.limits)
             self = .oversizedRequest(
                 """
                 \(name) has too many elements. It may not have more than \(limits.arrayElementsMax) elements in one list, or \

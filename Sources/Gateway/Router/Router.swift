@@ -1,7 +1,7 @@
 import Environment
 import KafkaProtocol
 
-/// Which handler serves which API: the one place that knows all of them. ApiVersions and the check of versions at the door are derived from it.
+/// Which handler serves which API: the one place that knows all of them. ApiVersions and the check of versions in `RequestHead` are derived from it.
 enum Router {
     static func serve(_ request: Request, on core: GatewayCore) {
         guard let handler = handler(for: request.apiKey) else { violated("the connection must reject unsupported APIs") }

@@ -23,7 +23,7 @@ extension NodeCore {
     /// Copies what changes; what is large shares its storage.
     func report() -> CoreReport {
         CoreReport(
-            connections: gateway.door.connectionCount, traffic: gateway.door.traffic, requests: gateway.door.meter,
+            connections: gateway.connections.connectionCount, traffic: gateway.connections.traffic, requests: gateway.connections.meter,
             replication: replication.report(),
             groups: gateway.coordinators.all.filter(\.isLeading).map { $0.logic.report($0.image) },
             transactions: gateway.transactions.all.filter(\.isLeading).map { ($0.logic.shown, $0.logic.tally) },

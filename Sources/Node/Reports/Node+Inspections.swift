@@ -39,8 +39,8 @@ extension Node {
     public func connections(atMost count: Int, _ done: @escaping @Sendable ([ConnectionReport], _ all: Int) -> Void) {
         let share = (count + inboxes.count - 1) / inboxes.count
         ask({ core in
-            let door = core.gateway.door
-            return (door?.report(atMost: share, at: core.node.environment.clock.now) ?? [], door?.connectionCount ?? 0)
+            let connections = core.gateway.connections
+            return (connections?.report(atMost: share, at: core.node.environment.clock.now) ?? [], connections?.connectionCount ?? 0)
         }) { (answers: [([ConnectionReport], Int)]) in
             done(Array(answers.flatMap(\.0).prefix(count)), answers.reduce(0) { $0 + $1.1 })
         }

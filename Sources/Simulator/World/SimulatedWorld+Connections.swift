@@ -49,7 +49,7 @@ extension SimulatedWorld {
         let socket = SimulatedSocket(
             number: number, client: client, core: core, environment: alive.environment, queue: queue, network: network)
         alive.sockets[number] = socket
-        socket.connection = alive.cores[core].gateway.door.open(
+        socket.connection = alive.cores[core].gateway.connections.open(
             remote: "client-\(client)", listener: ListenerName("PLAINTEXT"), output: socket, at: node.clock.now)
         socket.connection?.principal = clients[client].principal
         queue.post(after: network.clientDelay(), .connected(client, connection: number, node.key))

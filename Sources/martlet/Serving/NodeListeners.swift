@@ -72,7 +72,7 @@ final class NodeListeners: CustomStringConvertible {
         for configuration in configurations where listening[configuration.name] == nil {
             guard withLogins || !needLogin.contains(configuration.name) else { continue }
             listening[configuration.name] = try await ClientListener.start(
-                configuration, cores: cores, environment: environment, limits: limits, registry: registry, door: door)
+                configuration, cores: cores, environment: environment, limits: limits, registry: registry, connections: door)
         }
     }
 

@@ -97,7 +97,7 @@ struct Server {
         if entry.mesh != nil { updates.append(Task { await surveyForRecovery(node) }) }
         let door: @Sendable (Int) -> CoreConnections = { core in
             guard let body = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
-            return body.gateway.door
+            return body.gateway.connections
         }
         try await waitUntilReady(node) { lost in
             node.gateway.recovery.restrict(true)
@@ -213,7 +213,7 @@ struct Server {
 
     private func connectionCount(_ cores: EventLoopCores) async -> Int {
         var count = 0
-        for core in 0..<cores.coreCount { count += await onCore(core, of: cores) { $0.gateway.door.connectionCount } }
+        for core in 0..<cores.coreCount { count += await onCore(core, of: cores) { $0.gateway.connections.connectionCount } }
         return count
     }
 

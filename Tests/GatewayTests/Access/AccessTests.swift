@@ -34,7 +34,7 @@ import Testing
             let fixture = GatewayFixture(partitions: 2, authorization: Authorizer.Settings())
             let (connection, _) = fixture.connect()
             try fixture.send(message, version: version, on: connection)
-            let told = Set(fixture.cores[0].door.meter.failures.keys.map(\.error))
+            let told = Set(fixture.cores[0].connections.meter.failures.keys.map(\.error))
             #expect(!told.isEmpty && told.isSubset(of: Self.refusals), "\(api): \(told)")
         }
     }

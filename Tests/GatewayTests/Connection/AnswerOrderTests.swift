@@ -56,11 +56,11 @@ import Testing
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
         let tickets = fixture.server.requests.map(\.ticket)
-        fixture.door.answer(tickets[0], Frames.answer(1))
+        fixture.connections.answer(tickets[0], Frames.answer(1))
         fixture.turn()
         #expect(Frames.correlationIDs(output.sent) == [1])
         connection.closedByPeer()
-        fixture.door.answer(tickets[1], Frames.answer(2))
+        fixture.connections.answer(tickets[1], Frames.answer(2))
         fixture.turn()
         #expect(Frames.correlationIDs(output.sent) == [1])
     }

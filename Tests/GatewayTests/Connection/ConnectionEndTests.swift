@@ -20,7 +20,7 @@ import Testing
         for request in fixture.server.requests { request.respond(frame: Frames.answer(request.correlationID)) }
         fixture.turn()
         #expect(output.writes == 0)
-        #expect(fixture.door.connection(connection.id) == nil)
+        #expect(fixture.connections.connection(connection.id) == nil)
     }
 
     @Test func closingFromWithinARequestStartsNoOther() {
@@ -47,7 +47,7 @@ import Testing
         let (connection, output) = fixture.connect()
         let (idle, idleOutput) = fixture.connect()
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
-        fixture.door.drain(.shutdown)
+        fixture.connections.drain(.shutdown)
         #expect(!idle.isOpen && idleOutput.closes == [true])
         #expect(connection.isOpen && !output.isReading)
         connection.received(Frames.request(3), at: .origin)
@@ -57,17 +57,17 @@ import Testing
         #expect(!connection.isOpen)
         #expect(Frames.correlationIDs(output.sent) == [1, 2])
         #expect(fixture.server.requests.count == 2)
-        // A door that drains lets nobody in.
+        // A core that drains accepts no connection.
         #expect(!fixture.connect().connection.isOpen)
     }
 
     @Test func closingAllClosesAll() {
         let fixture = ConnectionsFixture()
         let connections = (0..<5).map { _ in fixture.connect().connection }
-        fixture.door.closeAll(.shutdown)
+        fixture.connections.closeAll(.shutdown)
         #expect(connections.allSatisfy { !$0.isOpen })
         #expect(fixture.server.closed.count == 5)
-        #expect(fixture.door.connectionCount == 0)
+        #expect(fixture.connections.connectionCount == 0)
     }
 
     @Test func anIdleConnectionIsClosedAndABusyOneIsNot() {
@@ -79,11 +79,11 @@ import Testing
         let lively = fixture.connect().connection
         fixture.server.onServe = { if $0.connection !== waiting { $0.respondNothing() } }
         waiting.received(Frames.request(1), at: fixture.now)
-        var deadline = fixture.door.endTurn(at: fixture.now)
+        var deadline = fixture.connections.endTurn(at: fixture.now)
         while let next = deadline, next < .origin + .seconds(200) {
             fixture.now = next
             lively.received(Frames.request(1), at: next)
-            deadline = fixture.door.endTurn(at: next)
+            deadline = fixture.connections.endTurn(at: next)
         }
         #expect(fixture.server.closed.map(\.id) == [idle.id])
         #expect(fixture.server.closed.map(\.reason) == [.idle])
@@ -97,7 +97,7 @@ import Testing
         let fixture = ConnectionsFixture(limits)
         let idle = fixture.connect().connection
         fixture.now = .origin + .seconds(86400 * 365)
-        _ = fixture.door.endTurn(at: fixture.now)
+        _ = fixture.connections.endTurn(at: fixture.now)
         #expect(idle.isOpen)
     }
 
@@ -119,14 +119,14 @@ import Testing
         #expect(!stalled.isOpen)
     }
 
-    @Test func aDoorWithoutConnectionsWantsNoTurns() {
+    @Test func aCoreWithoutConnectionsWantsNoTurns() {
         let fixture = ConnectionsFixture()
-        #expect(fixture.door.endTurn(at: .origin) == nil)
+        #expect(fixture.connections.endTurn(at: .origin) == nil)
         let connection = fixture.connect().connection
-        #expect(fixture.door.endTurn(at: .origin) != nil)
+        #expect(fixture.connections.endTurn(at: .origin) != nil)
         connection.closedByPeer()
-        var deadline = fixture.door.endTurn(at: .origin)
-        while let next = deadline { deadline = fixture.door.endTurn(at: next) }
-        #expect(fixture.door.connectionCount == 0)
+        var deadline = fixture.connections.endTurn(at: .origin)
+        while let next = deadline { deadline = fixture.connections.endTurn(at: next) }
+        #expect(fixture.connections.connectionCount == 0)
     }
 }

@@ -119,7 +119,7 @@ import Testing
             connection.closedByPeer()
             #expect(fixture.budget.bytesUsed == 0, note)
             #expect(fixture.server.closed.count == 1)
-            #expect(fixture.door.connectionCount == 0)
+            #expect(fixture.connections.connectionCount == 0)
         }
     }
 }

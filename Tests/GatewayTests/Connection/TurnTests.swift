@@ -15,7 +15,7 @@ struct TurnTests {
         let cores = fixture.environment.scriptedCores
         let before = cores.wakes
 
-        fixture.door.beginTurn()
+        fixture.connections.beginTurn()
         fixture.server.requests[0].respond(frame: Frames.answer(1))
         #expect(cores.wakes == before, "the turn's end sends it")
         fixture.turn()

@@ -104,6 +104,6 @@ import Testing
         fixture.settle()
         let answers = try fixture.answers(second.client, version: 3, as: JoinGroupResponse.self)
         #expect(answers.map(\.errorCode) == [.notCoordinator])
-        #expect(fixture.cores.allSatisfy { $0.gateway.door.connectionCount == 0 })
+        #expect(fixture.cores.allSatisfy { $0.gateway.connections.connectionCount == 0 })
     }
 }

@@ -92,7 +92,7 @@ import Testing
     private func pipeline(_ requests: [some RequestMessage], version: Int16) throws -> ScriptedOutput {
         let (member, output) = (try #require(cluster.members[1]), ScriptedOutput(highWatermark: 1 << 20))
         let now = member.environment.clock.now
-        let connection = member.cores[0].gateway.door.open(
+        let connection = member.cores[0].gateway.connections.open(
             remote: "198.51.100.7:4242", listener: ListenerName("PLAINTEXT"), output: output, at: now)
         output.connection = connection
         var writer = WireWriter()

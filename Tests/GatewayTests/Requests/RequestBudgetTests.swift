@@ -16,7 +16,7 @@ import Testing
         return try NodeFixture(limits: limits)
     }
 
-    private func bytesSent(_ fixture: NodeFixture) -> Int { fixture.cores.reduce(0) { $0 + Int($1.gateway.door.traffic.bytesOut) } }
+    private func bytesSent(_ fixture: NodeFixture) -> Int { fixture.cores.reduce(0) { $0 + Int($1.gateway.connections.traffic.bytesOut) } }
 
     @Test func aGroupIsToldAsOftenAsItIsNamedWhileThereIsRoom() throws {
         let fixture = try fixture(answerBytes: 100_000)
@@ -107,17 +107,17 @@ import Testing
             .joinGroup, .syncGroup, .leaveGroup, .listGroups, .listConfigResources, .incrementalAlterConfigs, .listOffsets,
             .listTransactions, .describeTransactions,
         ]
-        let told = fixture.cores[0].gateway.door.meter.failures.keys.filter { $0.apiKey == api }.map(\.error)
+        let told = fixture.cores[0].gateway.connections.meter.failures.keys.filter { $0.apiKey == api }.map(\.error)
         if !others.contains(api) { #expect(told.contains(.policyViolation), "\(api): \(told)") }
     }
 
     @Test func whoAsksIsFixedWhenTheRequestIsAdmitted() throws {
         let fixture = try fixture()
         let server = ScriptedServer()
-        let door = CoreConnections(
+        let connections = CoreConnections(
             core: 0, environment: fixture.environment, limits: ConnectionLimits(),
             budget: NodeBudget(bytesMax: 1 << 20, cores: fixture.environment.cores), server: server)
-        let connection = door.open(
+        let connection = connections.open(
             remote: "198.51.100.7:4242", listener: ListenerName("INSIDE"), principal: Principal(name: "alice"),
             output: ScriptedOutput(highWatermark: 1 << 20), at: .origin)
         connection.received(try fixture.frame(HeartbeatRequest(), version: 4), at: .origin)

@@ -35,10 +35,10 @@ import Testing
     @Test func aStoredGroupWithALongNameOpensListsAndExpires() throws {
         let fixture = try NodeFixture()
         // Past the decoder, as in an earlier release.
-        let door = ConnectionsFixture()
-        door.connect().connection.received(Frames.request(1), at: .origin)
+        let scripted = ConnectionsFixture()
+        scripted.connect().connection.received(Frames.request(1), at: .origin)
         let commit = SimulatedMember(fixture, group: String(repeating: "g", count: 40_000)).commitRequest(5)
-        OffsetCommitHandler.handle(commit, door.server.requests[0], on: fixture.cores[0].gateway)
+        OffsetCommitHandler.handle(commit, scripted.server.requests[0], on: fixture.cores[0].gateway)
         for _ in 0..<10 { fixture.advance(by: .milliseconds(5)) }
         try fixture.restart()
         func listed(_ version: Int16) throws -> [Int] {

@@ -240,6 +240,6 @@ import Testing
         connection.received(ByteBuffer(repeating: 0, count: 1000), at: .origin)
         #expect(!output.isReading)
         fixture.settle()
-        #expect(output.isReading && fixture.cores[0].door.budget.bytesUsed == 1000)
+        #expect(output.isReading && fixture.cores[0].connections.budget.bytesUsed == 1000)
     }
 }

@@ -111,13 +111,13 @@ import Testing
         fixture.settle()
         #expect(sequences(fixture) == Array(0...6) && fixture.engines[0].queries.count == 1)
         #expect(client.connection.requestsInFlight == 0 && client.output.isReading)
-        #expect(fixture.cores[0].door.meter.failures.isEmpty)
+        #expect(fixture.cores[0].connections.meter.failures.isEmpty)
     }
 
     @Test(arguments: [Int16(0), -1])
     func aClosedConnectionsRequestsStayChargedAndAreAppendedIfNoResponseWasExpected(acks: Int16) throws {
         let fixture = GatewayFixture(partitions: 1)
-        let (connection, budget) = (fixture.connect().connection, fixture.cores[0].door.budget)
+        let (connection, budget) = (fixture.connect().connection, fixture.cores[0].connections.budget)
         let large = try (0..<2).map { try Self.batch(bytes: 10 << 20, sequence: $0) }
         try fixture.receive(Self.produce(large, acks: acks), version: 9, on: connection)
         try fixture.receive(Self.produce([Self.batch(bytes: 10, sequence: 2)], acks: acks), version: 9, on: connection)
@@ -166,7 +166,7 @@ import Testing
         fixture.settle()
         #expect(sequences(fixture) == [0, 1], "the request that exceeds the quota is the last one read")
         #expect(client.connection.requestsInFlight == 0 && !client.output.isReading)
-        #expect(fixture.cores[0].door.budget.bytesUsed == 0)
+        #expect(fixture.cores[0].connections.budget.bytesUsed == 0)
     }
 
     @Test func clientsTakeTurnsAtAWorker() {

@@ -139,7 +139,7 @@ final class ClusterFixture {
 
     private func submit(_ request: some RequestMessage, version: Int16) throws -> ScriptedOutput {
         let output = ScriptedOutput(highWatermark: 1 << 20)
-        let connection = try #require(members[1]).cores[0].gateway.door.open(
+        let connection = try #require(members[1]).cores[0].gateway.connections.open(
             remote: "198.51.100.7:4242", listener: ListenerName("PLAINTEXT"), output: output, at: now)
         output.connection = connection
         var writer = WireWriter()

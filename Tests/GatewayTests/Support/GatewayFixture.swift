@@ -48,7 +48,7 @@ final class GatewayFixture {
 
     func connect(through listener: ListenerName = ListenerName("PLAINTEXT")) -> (connection: Connection, output: ScriptedOutput) {
         let output = ScriptedOutput(highWatermark: shared.limits.connections.answerBytesMax)
-        let connection = cores[0].door.open(
+        let connection = cores[0].connections.open(
             remote: "198.51.100.7:4242", listener: listener, output: output, at: environment.clock.now)
         output.connection = connection
         return (connection, output)

@@ -137,7 +137,7 @@ final class PendingFetch {
             offset: offsets[position], bytesMax: bytesMax, atLeastOneBatch: atLeastOneBatch, currentLeaderEpoch: epoch >= 0 ? epoch : nil)
         question.mayFollow = reader.mayFollow
         question.committedOnly = isCommittedOnly
-        question.sparesMemory = core.door.answersAreFull
+        question.sparesMemory = core.connections.answersAreFull
         // Who does not wait at all takes an empty answer for the last word.
         question.waitsForArchive = message.maxWaitMs <= 0
         return question

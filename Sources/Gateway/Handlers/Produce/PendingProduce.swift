@@ -91,7 +91,7 @@ final class PendingProduce {
             append(result, to: targets[position])
         } done: { [self] validatedCount in
             let message =
-                "The request's batches decompress to more than \(core.door.limits.requestDecompressedBytesMax) bytes: send fewer at a time"
+                "The request's batches decompress to more than \(core.connections.limits.requestDecompressedBytesMax) bytes: send fewer at a time"
             for target in targets[validatedCount...] {
                 settle(target.place.0, target.place.1, ErrorCode.messageTooLarge)
                 response.responses[target.place.0].partitionResponses[target.place.1].errorMessage = message

@@ -71,7 +71,7 @@ final class WorkerValidation {
 
     private func runJob(isLarge: Bool) {
         let (batches, version) = (batches[position...].prefix(isLarge ? 1 : Self.jobBatchesMax), request.version)
-        let bytesLeft = core.door.limits.requestDecompressedBytesMax - decompressedBytes
+        let bytesLeft = core.connections.limits.requestDecompressedBytesMax - decompressedBytes
         (isLarge ? core.shared.largeBatchWorker : core.shared.validationWorkers).run(for: request, on: core) {
             var allowance = isLarge ? ValidationAllowance.unlimited : ValidationAllowance(Self.jobWork)
             var progress = Progress()
@@ -96,11 +96,11 @@ final class WorkerValidation {
             position += 1
         }
         let isAbandoned = !request.connection.isOpen && !outlivesConnection
-        let isOverLimit = position < batches.count && decompressedBytes >= core.door.limits.requestDecompressedBytesMax
+        let isOverLimit = position < batches.count && decompressedBytes >= core.connections.limits.requestDecompressedBytesMax
         guard position == batches.count || isAbandoned || isOverLimit else { return runJob(isLarge: progress.results.isEmpty) }
         if isOverLimit || time >= Self.reportedTime {
             let rest = isOverLimit ? "; its further batches exceed limits.connections.request-decompressed-bytes-max" : ""
-            core.door.report(
+            core.connections.report(
                 .decompression, of: request.connection,
                 "a Produce request of \(request.body.readableBytes) bytes decompressed to \(decompressedBytes) bytes in \(time.milliseconds) ms\(rest)"
             )

@@ -1,7 +1,7 @@
 import Environment
 import Synchronization
 
-/// An environment for one door: time stands still until told, wakes are counted, nothing else works.
+/// An environment for one `CoreConnections`: time stands still until told, wakes are counted, nothing else works.
 final class ScriptedEnvironment: NodeEnvironment {
     let scriptedCores = ScriptedCores()
     private let logged = Mutex<[String]>([])

@@ -10,7 +10,7 @@ final class TestCore: CoreBody, RequestServer {
 
     let environment: MachineEnvironment
     private let behaviour: Behaviour
-    private var serverDoor: CoreConnections?
+    private var servedConnections: CoreConnections?
     /// Requests to be answered in the next turn.
     var later: [Request] = []
     private(set) var requestCount = 0
@@ -20,12 +20,12 @@ final class TestCore: CoreBody, RequestServer {
     init(core: Int, environment: MachineEnvironment, limits: ConnectionLimits, budget: NodeBudget, behaviour: @escaping Behaviour) {
         self.environment = environment
         self.behaviour = behaviour
-        serverDoor = CoreConnections(core: core, environment: environment, limits: limits, budget: budget, server: self)
+        servedConnections = CoreConnections(core: core, environment: environment, limits: limits, budget: budget, server: self)
     }
 
-    var door: CoreConnections {
-        guard let serverDoor else { preconditionFailure("set by the initializer") }
-        return serverDoor
+    var connections: CoreConnections {
+        guard let servedConnections else { preconditionFailure("set by the initializer") }
+        return servedConnections
     }
 
     func turn(at now: Instant) -> Instant? {
@@ -34,7 +34,7 @@ final class TestCore: CoreBody, RequestServer {
         later = []
         // Last first: the order of the answers is the connection's affair.
         for request in requests.reversed() { request.respond(frame: Self.echo(request)) }
-        return door.endTurn(at: now)
+        return connections.endTurn(at: now)
     }
 
     func serve(_ request: Request) {

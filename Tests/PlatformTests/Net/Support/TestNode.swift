@@ -5,7 +5,7 @@ import Logging
 import NIOCore
 import Platform
 
-/// Cores, a door on each, and a listener on loopback.
+/// Cores, `CoreConnections` on each, and a listener on loopback.
 final class TestNode: Sendable {
     let cores: EventLoopCores
     let listener: ClientListener
@@ -31,7 +31,7 @@ final class TestNode: Sendable {
             limits: limits, registry: registry
         ) { core in
             guard let body = cores.body(of: core) as? TestCore else { preconditionFailure("started above") }
-            return body.door
+            return body.connections
         }
         self.cores = cores
         self.budget = budget
