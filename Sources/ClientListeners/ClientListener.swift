@@ -91,7 +91,8 @@ public final class ClientListener: Sendable {
                     channel.closeFuture.whenComplete { _ in registry.release(address) }
                     func handler(_ principal: Principal) -> ConnectionHandler {
                         ConnectionHandler(
-                            connections: connections(core), listener: configuration.name, principal: principal, clock: environment.clock, cores: cores)
+                            connections: connections(core), listener: configuration.name, principal: principal, clock: environment.clock,
+                            cores: cores)
                     }
                     guard let security else { return try channel.pipeline.syncOperations.addHandler(handler(.anonymous)) }
                     var isSecured = false

@@ -122,14 +122,16 @@ extension GatewayCore {
     private func rights(of connection: Connection) -> Rights {
         guard authorizer != nil else { return .all }
         let metadata = metadata
-        if let known = connection.rights, known.version == metadata.rulesVersion || shared.mutant == .rightsKept { return known.rights }
+        if let known = connection.authentication.cachedRights, known.version == metadata.rulesVersion || shared.mutant == .rightsKept {
+            return known.rights
+        }
         if authorizerVersion != metadata.rulesVersion {
             (authorizer, authorizerVersion) = (shared.authorization(in: metadata).map { Authorizer($0) }, metadata.rulesVersion)
         }
         // In place: it remembers.
         let rights = authorizer?.rights(
             of: Name("\(connection.principal)"), at: connection.address, by: metadata.rules, version: metadata.rulesVersion)
-        connection.rights = rights.map { (metadata.rulesVersion, $0) }
+        connection.authentication.cachedRights = rights.map { (metadata.rulesVersion, $0) }
         return rights ?? .all
     }
 }

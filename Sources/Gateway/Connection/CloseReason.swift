@@ -75,7 +75,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Whether answers already made are sent before the end.
-    var sendsRest: Bool {
+    var sendsPendingAnswers: Bool {
         switch self {
         case .shutdown, .server, .oversizedRequest, .awaitingRecovery, .authentication: true
         case .slowFrame, .noFrameMemory: false

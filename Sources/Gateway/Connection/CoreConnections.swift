@@ -7,6 +7,16 @@ public import KafkaProtocol
 /// The core calls ``endTurn(at:)`` at the end of each of its turns: then answers leave, connections that paused go on, and those that are
 /// idle are closed.
 public final class CoreConnections {
+    /// The queues in which a connection waits for the end of a turn. It can be in several, but only once in each.
+    struct Queues: OptionSet {
+        let rawValue: UInt8
+
+        static var flush: Queues { Queues(rawValue: 1) }
+        static var resume: Queues { Queues(rawValue: 2) }
+        static var budget: Queues { Queues(rawValue: 4) }
+        static var unauthenticated: Queues { Queues(rawValue: 8) }
+    }
+
     public let core: Int
     public let limits: ConnectionLimits
     public let budget: NodeBudget
@@ -28,10 +38,10 @@ public final class CoreConnections {
     private var awaitingBudget: [Connection] = []
     /// ``NodeBudget/wakes`` when `awaitingBudget` was last looked at.
     private var budgetWakes = 0
-    private var awaitingHearing: Deque<Connection> = []
-    /// Newcomers served since `nextHearing` was set.
-    private var heard = 0
-    private var nextHearing = Instant.origin
+    private var unauthenticated: Deque<Connection> = []
+    /// Unauthenticated connections served in the current interval.
+    private var unauthenticatedServed = 0
+    private var unauthenticatedIntervalEnd = Instant.origin
     private var phase = Phase.idle
     private var nextInspection = Instant.distantFuture
     private var drainReason: CloseReason?
@@ -91,7 +101,7 @@ public final class CoreConnections {
         }
         server.connectionOpened(connection)
         // The server has now decided whether the client must authenticate.
-        connection.identify()
+        connection.identifyClient()
         if let drainReason { connection.finish(drainReason) }
         return connection
     }
@@ -113,14 +123,14 @@ public final class CoreConnections {
     public func endTurn(at now: Instant) -> Instant? {
         phase = .beforeResuming
         if !awaitingBudget.isEmpty, budget.wakes != budgetWakes { resumeRelieved() }
-        hearNewcomers(at: now)
+        serveUnauthenticated(at: now)
         phase = .beforeFlushing
         resumeAll(at: now)
         flushAll()
         phase = .idle
         meter.turnEnds(at: now)
         if now >= nextInspection { inspectAll(at: now) }
-        let next = awaitingHearing.isEmpty ? nextInspection : min(nextInspection, nextHearing)
+        let next = unauthenticated.isEmpty ? nextInspection : min(nextInspection, unauthenticatedIntervalEnd)
         return next == .distantFuture ? nil : next
     }
 
@@ -140,30 +150,26 @@ public final class CoreConnections {
 
 extension CoreConnections {
     func flushSoon(_ connection: Connection) {
-        guard !connection.isAwaitingFlush else { return }
-        connection.isAwaitingFlush = true
+        guard connection.queues.insert(.flush).inserted else { return }
         awaitingFlush.append(connection)
         if awaitingFlush.count == 1, phase == .idle { environment.cores.wake(core: core) }
     }
 
     func resumeSoon(_ connection: Connection) {
-        guard !connection.isAwaitingResume else { return }
-        connection.isAwaitingResume = true
+        guard connection.queues.insert(.resume).inserted else { return }
         awaitingResume.append(connection)
         if awaitingResume.count == 1, phase != .beforeResuming { environment.cores.wake(core: core) }
     }
 
-    /// Has a newcomer wait for its turn: clients that log in are served a few at a time, so that a thousand of them delay nobody who is there already.
-    func hearSoon(_ connection: Connection) {
-        guard !connection.isAwaitingHearing else { return }
-        connection.isAwaitingHearing = true
-        awaitingHearing.append(connection)
-        if awaitingHearing.count == 1, phase != .beforeResuming { environment.cores.wake(core: core) }
+    /// Queues a connection that has yet to authenticate. These are served a few at a time, so that a thousand do not delay other clients.
+    func serveUnauthenticatedSoon(_ connection: Connection) {
+        guard connection.queues.insert(.unauthenticated).inserted else { return }
+        unauthenticated.append(connection)
+        if unauthenticated.count == 1, phase != .beforeResuming { environment.cores.wake(core: core) }
     }
 
     func resumeAfterRelief(_ connection: Connection) {
-        guard !connection.isAwaitingBudget else { return }
-        connection.isAwaitingBudget = true
+        guard connection.queues.insert(.budget).inserted else { return }
         awaitingBudget.append(connection)
         if awaitingBudget.count == 1 { budgetWakes = budget.wakes }
         budget.awaitRelief()
@@ -225,23 +231,25 @@ extension CoreConnections {
         let relieved = awaitingBudget
         awaitingBudget.removeAll(keepingCapacity: true)
         for connection in relieved {
-            connection.isAwaitingBudget = false
+            connection.queues.remove(.budget)
             if connection.isOpen { connection.resumeIfRelieved() }
         }
     }
 
-    /// How many are served in a while, which takes them some 300 us of the core...
-    private static var newcomersMax: Int { 4 }
-    /// ...and how long that while is. The rest of the core is for those who are there.
-    private static var hearingInterval: Duration { .milliseconds(1) }
+    /// Unauthenticated connections served in one interval. They take about 300 us of the core.
+    private static var unauthenticatedMax: Int { 4 }
+    /// The rest of each interval is left to authenticated clients.
+    private static var unauthenticatedInterval: Duration { .milliseconds(1) }
 
-    private func hearNewcomers(at now: Instant) {
-        guard !awaitingHearing.isEmpty else { return }
-        if now >= nextHearing { (heard, nextHearing) = (0, now + Self.hearingInterval) }
-        while heard < Self.newcomersMax, let connection = awaitingHearing.popFirst() {
-            heard += 1
-            connection.isAwaitingHearing = false
-            connection.hear(at: now)
+    private func serveUnauthenticated(at now: Instant) {
+        guard !unauthenticated.isEmpty else { return }
+        if now >= unauthenticatedIntervalEnd {
+            (unauthenticatedServed, unauthenticatedIntervalEnd) = (0, now + Self.unauthenticatedInterval)
+        }
+        while unauthenticatedServed < Self.unauthenticatedMax, let connection = unauthenticated.popFirst() {
+            unauthenticatedServed += 1
+            connection.queues.remove(.unauthenticated)
+            connection.serveUnauthenticated(at: now)
         }
     }
 
@@ -251,7 +259,7 @@ extension CoreConnections {
         var resuming: [Connection] = []
         swap(&resuming, &awaitingResume)
         for connection in resuming {
-            connection.isAwaitingResume = false
+            connection.queues.remove(.resume)
             connection.resume(at: now)
         }
     }
@@ -261,7 +269,7 @@ extension CoreConnections {
         var next = 0
         while next < awaitingFlush.count {
             let connection = awaitingFlush[next]
-            connection.isAwaitingFlush = false
+            connection.queues.remove(.flush)
             connection.flush()
             next += 1
         }

@@ -45,7 +45,8 @@ extension Request {
             let frame = try message.frame(correlationId: correlationID, version: version, with: &connections.writer)
             connections.meter.answered(apiKey, receivedAt: receivedAt, error: connections.writer.firstError)
             if context.hasRefusedWork {
-                connections.report(.oversizedRequests, of: connection, "\(apiKey) names more than limits.connections.request-work-max allows")
+                connections.report(
+                    .oversizedRequests, of: connection, "\(apiKey) names more than limits.connections.request-work-max allows")
             }
             connection.answer(slot, frame)
         } catch {

@@ -25,9 +25,9 @@ final class RequestBacklog {
 
     /// Makes the later requests of the connection wait until ``unblock()``.
     static func block(after request: Request, on core: GatewayCore) -> RequestBacklog {
-        let backlog = request.connection.backlog ?? RequestBacklog(request.connection, on: core)
+        let backlog = request.connection.produces.backlog ?? RequestBacklog(request.connection, on: core)
         backlog.blockingBytes = request.body.readableBytes
-        request.connection.backlog = backlog
+        request.connection.produces.backlog = backlog
         return backlog
     }
 
@@ -51,7 +51,7 @@ final class RequestBacklog {
             if connection.isOpen || request.apiKey == .produce { core.start(request, isCharged: true) }
         }
         guard blockingBytes == nil else { return }
-        connection.backlog = nil
+        connection.produces.backlog = nil
         connection.resumeIfRelieved()
         if let (share, bytes) = charged.take() {
             connection.coreConnections.budget.give(bytes, for: share)

@@ -60,7 +60,7 @@ extension GatewayCore {
         disconnects.news.append(
             Disconnect(
                 connection: connection.id, members: session.members, client: ClientPlace(connection), closedAt: now,
-                wasForAll: connection.hasFetched))
+                wasForAll: connection.fetches.hasFetched))
         guard !disconnects.isTimerSet else { return }
         disconnects.isTimerSet = true
         _ = setTimer(at: now + Self.disconnectDelay) { [weak self] in self?.tellDisconnects() }

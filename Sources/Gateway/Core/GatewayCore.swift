@@ -35,9 +35,7 @@ public final class GatewayCore {
     let searches = SearchSlots()
     let decodingLimits: DecodingLimits
     let producerIDs = ProducerIDBlock()
-    var fetchesByTicket: [UInt64: PendingFetch] = [:]
-    var nextFetchTicket: UInt64 = 0
-    var waitingFetches: [ConnectionID: [PendingFetch]] = [:]
+    package let fetchWaits = FetchWaits()
     var disconnects = Disconnects()
     var transactionalAppends = TransactionalAppends()
     /// nil: everybody may do everything.
@@ -88,6 +86,14 @@ public final class GatewayCore {
         let next = Instant.earliest(connections.endTurn(at: now), timers.next)
         turnBy = next ?? .distantFuture
         return next
+    }
+
+    /// Begins a graceful shutdown: no further request starts, long polls end, and each connection closes after its last response.
+    public func drain() {
+        connections.drain(.shutdown)
+        for shard in coordinators.all { shard.stop() }
+        for shard in transactions.all { shard.stop() }
+        fetchWaits.endAllLongPolls()
     }
 
     // MARK: - Timers
@@ -204,7 +210,7 @@ extension GatewayCore: RequestServer {
         if let (offence, text) = request.connection.rates.count(request.apiKey, at: request.receivedAt) {
             connections.report(offence, of: request.connection, text)
         }
-        guard let backlog = request.connection.backlog else { return start(request) }
+        guard let backlog = request.connection.produces.backlog else { return start(request) }
         beginQuotas(of: request)
         backlog.add(request)
     }
@@ -213,7 +219,7 @@ extension GatewayCore: RequestServer {
     /// - Parameter isCharged: whether `beginQuotas(of:)` was called for it already.
     func start(_ request: Request, isCharged: Bool = false) {
         releaseHeldHeartbeat(before: request)
-        endLongPolls(before: request)
+        fetchWaits.endLongPolls(before: request)
         if !isCharged { beginQuotas(of: request) }
         let start = request.context.quotas.map { _ in now }
         Router.serve(request, on: self)
@@ -230,12 +236,12 @@ extension GatewayCore: RequestServer {
     public func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { Router.versions(of: apiKey) }
 
     public func connectionOpened(_ connection: Connection) {
-        connection.login = shared.logins[connection.listener].map { Login($0) }
+        connection.authentication.login = shared.logins[connection.listener].map { Login($0) }
         if !takeConnection(connection) { connection.close(.server("the client's address exceeded its connection rate quota")) }
     }
 
     public func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
-        abandonFetches(of: connection)
+        fetchWaits.abandonFetches(of: connection)
         groupConnectionClosed(connection, reason)
     }
 }

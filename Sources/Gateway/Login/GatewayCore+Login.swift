@@ -10,18 +10,18 @@ extension GatewayCore {
     func isAdmitted(_ request: Request) -> Bool {
         let connection = request.connection
         switch request.apiKey {
-        case _ where connection.login == nil, .saslHandshake: return true
-        case _ where connection.login?.hasExpired(at: now) ?? false: break
+        case _ where connection.authentication.login == nil, .saslHandshake: return true
+        case _ where connection.authentication.login?.hasExpired(at: now) ?? false: break
         case .saslAuthenticate: return true
         case .apiVersions:
-            if connection.login?.asksVersions() ?? true { return true }
-            if case .proving = connection.login?.phase {
+            if connection.authentication.login?.asksVersions() ?? true { return true }
+            if case .proving = connection.authentication.login?.phase {
                 request.respond(ApiVersionsResponse.with { $0.errorCode = .illegalSaslState })
             }
         default:
-            if connection.login?.isLoggedIn(at: now) ?? true { return true }
+            if connection.authentication.login?.isLoggedIn(at: now) ?? true { return true }
         }
-        let isLate = connection.login?.hasEnded ?? false
+        let isLate = connection.authentication.login?.hasEnded ?? false
         let when = isLate ? "after the client's SASL session had ended" : "before the client had authenticated"
         connection.close(noteFailedLogin(of: connection, "\(request.apiKey) arrived \(when)"))
         return false
@@ -46,8 +46,8 @@ extension GatewayCore {
     /// Takes a token of a client that logs in. Who fails is told so late, and then cut off.
     /// - Parameter done: gets nil if no mechanism was chosen.
     func logIn(_ connection: Connection, _ token: ByteBuffer, done: @escaping (Result<[UInt8], LoginRefusal>?) -> Void) {
-        guard let login = connection.login else { return done(nil) }
-        connection.isBeingChecked = true
+        guard let login = connection.authentication.login else { return done(nil) }
+        connection.authentication.login?.beginVerifying()
         let (now, wallTime, metadata, settings) = (now, environment.clock.wallTime, metadata, shared.staticConfigs)
         offCore(on: environment.loginLane) { _ in
             var login = login
@@ -55,7 +55,7 @@ extension GatewayCore {
             return (login, step)
         } done: { [unowned self] (checked: (login: Login, step: Result<Login.Step?, LoginRefusal>)) in
             guard connection.isOpen else { return }
-            connection.login = checked.login
+            connection.authentication.login = checked.login
             switch checked.step {
             case .success(nil): done(nil)
             case .success(.answer(let answer)?): done(.success(answer))
@@ -64,15 +64,16 @@ extension GatewayCore {
                 done(.success(answer))
             case .failure(let refusal): refuse(connection, refusal) { done(.failure(refusal)) }
             }
-            connection.isBeingChecked = false
+            connection.resumeIfRelieved()
         }
     }
 
     private func refuse(_ connection: Connection, _ refusal: LoginRefusal, _ done: @escaping () -> Void) {
         // Nothing more of it is heard meanwhile.
-        let user = connection.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
+        let user =
+            connection.authentication.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
         connection.finish(noteFailedLogin(of: connection, "\(refusal.cause)\(user)"))
-        _ = setTimer(at: now + (connection.login?.rules.refusalDelay ?? .zero), done)
+        _ = setTimer(at: now + (connection.authentication.login?.rules.refusalDelay ?? .zero), done)
     }
 
     public func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {

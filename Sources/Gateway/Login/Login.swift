@@ -12,6 +12,8 @@ struct Login: Sendable {
         case asked
         /// - Parameter isBare: it sends its tokens as they are, without requests around them.
         case proving(Proof, isBare: Bool)
+        /// A worker thread verifies a token on a copy of this value. The copy then replaces it.
+        case verifying
         case loggedIn(until: Instant?)
     }
 
@@ -57,6 +59,10 @@ struct Login: Sendable {
         if case .proving(_, isBare: true) = phase { true } else { false }
     }
 
+    var isVerifying: Bool { if case .verifying = phase { true } else { false } }
+
+    mutating func beginVerifying() { phase = .verifying }
+
     /// Nobody needs large requests to log in.
     func frameBytesMax(_ limits: ConnectionLimits) -> Int {
         hasEnded ? limits.frameBytesMax : min(rules.frameBytesMax, limits.frameBytesMax)
@@ -67,7 +73,7 @@ struct Login: Sendable {
     mutating func asksVersions() -> Bool {
         switch phase {
         case .begun: phase = .asked
-        case .asked, .proving: return false
+        case .asked, .proving, .verifying: return false
         case .loggedIn: break
         }
         return true
@@ -87,7 +93,7 @@ struct Login: Sendable {
     /// SaslHandshake.
     mutating func choose(_ name: String, isBare: Bool) -> Choice {
         switch phase {
-        case .proving: return .outOfTurn(ends: true)
+        case .proving, .verifying: return .outOfTurn(ends: true)
         case .loggedIn(until: nil): return .outOfTurn(ends: false)
         case .begun, .asked, .loggedIn: break
         }

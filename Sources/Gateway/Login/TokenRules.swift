@@ -35,7 +35,7 @@ extension WallTime {
 extension GatewayCore {
     /// How tokens are made, for a client that may ask about them: whom nobody knows has none to give, nor has who came by one.
     func tokenRules(for request: Request) -> Result<TokenRules, ErrorCode> {
-        let isByToken = request.connection.login?.token != nil
+        let isByToken = request.connection.authentication.login?.token != nil
         if isByToken || request.context.principal == .anonymous { return .failure(.delegationTokenRequestNotAllowed) }
         return shared.tokens.map { .success($0) } ?? .failure(.delegationTokenAuthDisabled)
     }

@@ -34,21 +34,21 @@ extension GatewayCore {
 
     /// Notes the records that a fetch is to be answered with.
     /// - Returns: whether they may go out. If not, the client is to ask again when it has rested.
-    func takeFetched(_ answers: [PendingFetch.PartitionData], for request: Request) -> Bool {
+    func takeFetched(_ answers: [FetchedPartitions.PartitionData], for request: Request) -> Bool {
         guard let limit = request.context.quotas?[.fetchedBytes] else { return true }
         let bytes = answers.reduce(0) { $0 + ($1.records?.count ?? 0) }
         guard bytes > 0 else { return true }
         let connection = request.connection
         // Without turns, consumers with small batches would use up the quota before enough is saved for a large batch.
-        if connection.quotas?.isNextToFetch == true, connection.restsUntil == nil {
-            connection.quotas?.isNextToFetch = false
+        if connection.quotas.cached?.isNextToFetch == true, !connection.quotas.isThrottled {
+            connection.quotas.cached?.isNextToFetch = false
             _ = shared.quotas.charge(Double(bytes), to: limit, at: now)
             return true
         }
         // A batch larger than all that can be saved goes out, too, and is paid for afterwards.
         let needed = min(limit.time(for: Double(bytes)), shared.quotas.saved)
         guard let wait = shared.quotas.take(Double(bytes), of: limit, ifSaved: needed, at: now) else { return true }
-        connection.quotas?.isNextToFetch = true
+        connection.quotas.cached?.isNextToFetch = true
         throttle(request, for: wait)
         return false
     }
@@ -82,14 +82,14 @@ extension GatewayCore {
         let (metadata, connection) = (metadata, request.connection)
         guard !metadata.quotas.isEmpty else { return nil }
         let clientID = request.clientID ?? ""
-        if let known = connection.quotas, known.version == metadata.quotasVersion || shared.mutant == .quotasKept,
+        if let known = connection.quotas.cached, known.version == metadata.quotasVersion || shared.mutant == .quotasKept,
             known.clientID.hasSameBytes(as: clientID)
         {
             return known.isEmpty ? nil : known
         }
         let quotas = ClientQuotas(
             metadata.quotas, version: metadata.quotasVersion, user: request.context.principal.name, clientID: clientID)
-        connection.quotas = quotas
+        connection.quotas.cached = quotas
         return quotas.isEmpty ? nil : quotas
     }
 
@@ -106,20 +106,20 @@ extension GatewayCore {
     /// - Parameter version: of the quotas that the time was computed by; nil: the current ones.
     func rest(_ connection: Connection, for rest: Duration, version: UInt64? = nil) {
         guard rest > .zero else { return }
-        let isResting = connection.restsUntil != nil
-        connection.rest(until: now + rest)
+        let isResting = connection.quotas.isThrottled
+        connection.quotas.throttle(until: now + rest)
         if !isResting { awaitRest(of: connection, version: version ?? metadata.quotasVersion) }
     }
 
     private func awaitRest(of connection: Connection, version: UInt64) {
-        guard let end = connection.restsUntil else { return }
+        guard let end = connection.quotas.throttledUntil else { return }
         _ = setTimer(at: min(end, now + Self.restCheckInterval)) { [weak connection, unowned self] in
             guard let connection, connection.isOpen else { return }
             let current = metadata.quotasVersion
             // A consumer that waits for its turn owes nothing, and must still wait.
-            let mayBeRefunded = connection.quotas.map { $0[.partitionChanges] != nil && !$0.isNextToFetch } ?? false
-            if current != version || mayBeRefunded { connection.shortenRest(to: now + debt(of: connection)) }
-            connection.endRest(at: now)
+            let mayBeRefunded = connection.quotas.cached.map { $0[.partitionChanges] != nil && !$0.isNextToFetch } ?? false
+            if current != version || mayBeRefunded { connection.quotas.shortenThrottle(to: now + debt(of: connection)) }
+            if connection.quotas.expireThrottle(at: now) { connection.resumeIfRelieved() }
             awaitRest(of: connection, version: current)
         }
     }

@@ -38,7 +38,7 @@ extension NodeCore {
         let news = absent.subtracting(node.nodes.absent)
         node.nodes.note(absent: absent)
         guard !news.isDisjoint(with: silent) else { return }
-        for inbox in node.gateway.inboxes { inbox.post { $0.haveClientsAskAnew() } }
+        for inbox in node.gateway.inboxes { inbox.post { $0.fetchWaits.forceMetadataRefresh(on: $0.connections) } }
     }
 
     /// Every other node that there is, or shall be.

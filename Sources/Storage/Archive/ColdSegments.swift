@@ -3,7 +3,7 @@ import KafkaProtocol
 import NIOCore
 import RecordLog
 
-/// What readers of this core's partitions use of the archive: copies of whole segments on the node's disk, one for all who read the same place.
+/// Downloads archived segments for the readers of one core's partitions, and caches them on the node's disk. Readers share each copy.
 public final class ColdSegments {
     private struct Key: Hashable {
         var group: RaftGroupID
@@ -21,13 +21,13 @@ public final class ColdSegments {
     private var copies: [Key: Copy] = [:]
     private(set) var byteCount: Int64 = 0
     private var uses: UInt64 = 0
-    /// Who waits for those that are on their way.
-    private var awaited: [Key: [(Result<ColdSegment, StorageError>) -> Void]] = [:]
-    /// Those that did not come. Who asks for one in the next moment gets the same answer, so that readers do not hammer a store that is in trouble.
+    /// The running downloads, each with the callbacks of the reads that wait for it.
+    private var downloads: [Key: [(Result<ColdSegment, StorageError>) -> Void]] = [:]
+    /// Failed downloads. Reads get the same error for a moment, so that they do not overload a failing store.
     private var failures: [Key: (error: StorageError, until: Instant)] = [:]
     private static let failurePause: Duration = .seconds(1)
-    /// Why the last one did not come.
-    private var trouble: String?
+    /// Why the latest download failed. A repeated cause is logged once.
+    private var lastFailureCause: String?
 
     /// Below the data directory; a file has its name there for a moment only.
     public static let directory = "cold"
@@ -40,65 +40,76 @@ public final class ColdSegments {
         for name in try disk.list(directory) { try disk.remove("\(directory)/\(name)") }
     }
 
-    /// - Parameter done: called on this core.
-    func find(_ segment: ArchivedSegment, of partition: Partition, done: @escaping (Result<ColdSegment, StorageError>) -> Void) {
+    /// Passes the local copy of a segment to `done`, on this core. Downloads it first if necessary.
+    func findOrDownload(_ segment: ArchivedSegment, of partition: Partition, done: @escaping (Result<ColdSegment, StorageError>) -> Void) {
         let key = Key(group: partition.group, segment: segment)
         if let copy = copies[key] {
             uses += 1
             copies[key]?.usedAt = uses
             return done(.success(copy.segment))
         }
-        if sendFor(segment, of: partition) {
-            awaited[key]?.append(done)
+        if startDownload(segment, of: partition) {
+            downloads[key]?.append(done)
         } else {
             done(.failure(failures[key]?.error ?? .archiveUnavailable(Partition.withoutArchive)))
         }
     }
 
-    func isAwaited(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
-        awaited[Key(group: partition.group, segment: segment)] != nil
+    func isDownloading(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
+        downloads[Key(group: partition.group, segment: segment)] != nil
     }
 
-    /// Has one fetched that is not here. Those who wait for its records are woken when that has ended.
-    /// - Returns: whether it is on its way; if not, ``find(_:of:done:)`` answers at once.
+    /// Starts to download a segment on a worker thread, unless it is cached, is being downloaded, or has just failed.
+    /// - Returns: whether a download is running. If not, ``findOrDownload(_:of:done:)`` calls back at once.
     @discardableResult
-    func sendFor(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
+    func startDownload(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
         let (key, clock) = (Key(group: partition.group, segment: segment), partition.environment.clock)
-        if awaited[key] != nil { return true }
+        if downloads[key] != nil { return true }
         guard copies[key] == nil, clock.now >= failures[key]?.until ?? .origin, let store = partition.environment.archive else {
             return false
         }
-        awaited[key] = []
+        downloads[key] = []
         let (disk, free) = (partition.environment.disk, 2 * partition.limits.journal.freeBytesReserve)
         let place = partition.settings.place
         let path = "\(Self.directory)/\(partition.group)-\(segment.baseOffset)-\(segment.epoch)-\(segment.generation)"
         partition.replica.offCore(on: partition.environment.retrievalLane) { () -> Result<ColdSegment, StorageError> in
             do throws(StorageError) {
-                return .success(try Self.fetch(segment, place, from: store, to: disk, as: path, freeBytesMin: free))
+                return .success(try Self.download(segment, place, from: store, to: disk, as: path, freeBytesMin: free))
             } catch {
                 return .failure(error)
             }
         } done: { [self] found in
-            failures = failures.filter { [now = clock.now] in $0.value.until > now }
-            switch found {
-            case .success(let segment): keep(segment, as: key)
-            case .failure(let error):
-                failures[key] = (error, clock.now + Self.failurePause)
-                if trouble != error.cause, partition.image.archive.has(segment) {
-                    partition.environment.log(.warning, "\(place.name(of: segment)) cannot be read: \(error.cause)")
-                }
-            }
-            if case .failure(let error) = found { trouble = error.cause } else { trouble = nil }
-            for done in awaited.removeValue(forKey: key) ?? [] { done(found) }
-            partition.waiters.wake(below: segment.endOffset, stable: segment.endOffset)
+            finishDownload(key, from: place, of: partition, with: found)
         }
         return true
     }
 
-    /// Fetches one that will probably be read next.
-    func prepare(_ segment: ArchivedSegment, of partition: Partition) {
+    /// Stores the result, and resumes the reads and the fetches that wait for the segment.
+    private func finishDownload(
+        _ key: Key, from place: ArchivePlace, of partition: Partition, with result: Result<ColdSegment, StorageError>
+    ) {
+        let (segment, clock) = (key.segment, partition.environment.clock)
+        failures = failures.filter { [now = clock.now] in $0.value.until > now }
+        switch result {
+        case .success(let copy):
+            keep(copy, as: key)
+            lastFailureCause = nil
+        case .failure(let error):
+            failures[key] = (error, clock.now + Self.failurePause)
+            if lastFailureCause != error.cause, partition.image.archive.has(segment) {
+                partition.environment.log(.warning, "\(place.name(of: segment)) cannot be read: \(error.cause)")
+            }
+            lastFailureCause = error.cause
+        }
+        for resumeRead in downloads.removeValue(forKey: key) ?? [] { resumeRead(result) }
+        // A fetch whose read returned `.downloading` waits in this list, and reads again when it is woken.
+        partition.waiters.wake(below: segment.endOffset, stable: segment.endOffset)
+    }
+
+    /// Downloads a segment that will probably be read next.
+    func prefetch(_ segment: ArchivedSegment, of partition: Partition) {
         guard byteCount + segment.size <= bytesMax || copies.count > 1 else { return }
-        sendFor(segment, of: partition)
+        startDownload(segment, of: partition)
     }
 
     func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
@@ -118,8 +129,8 @@ public final class ColdSegments {
         byteCount += segment.segment.size
     }
 
-    /// Blocks.
-    private static func fetch(
+    /// Copies a segment from the object store to the disk. Blocks.
+    private static func download(
         _ segment: ArchivedSegment, _ place: ArchivePlace, from store: any ObjectStore, to disk: any Disk, as path: String,
         freeBytesMin: Int64
     ) throws(StorageError) -> ColdSegment {
@@ -127,7 +138,7 @@ public final class ColdSegments {
         do throws(RecordLogError) {
             return try ColdSegment(object, on: disk, as: path, freeBytesMin: freeBytesMin)
         } catch {
-            // Who reads needs no space elsewhere.
+            // Report a full disk as "archive unavailable": a fetch must not get a disk-full error.
             throw error.isDiskFull ? .archiveUnavailable("\(error)") : StorageError(error)
         }
     }

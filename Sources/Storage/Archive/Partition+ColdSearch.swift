@@ -64,7 +64,7 @@ extension Partition {
                 done(found.mapError { StorageError($0) })
             }
         case .archived(let segment):
-            cold.find(segment, of: self) { [self] copy in
+            cold.findOrDownload(segment, of: self) { [self] copy in
                 switch copy {
                 case .failure(let error): done(.failure(error))
                 case .success(let copy): run(search(in: copy), look) { done($0.mapError { StorageError($0) }) }

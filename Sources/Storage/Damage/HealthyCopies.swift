@@ -51,7 +51,7 @@ struct HealthyCopies {
         guard !partition.isRemoved, offsets.lowerBound >= archive.startOffset, let segment = archive.segment(holding: offsets.lowerBound)
         else { return done(.noHealthyCopy) }
         guard archive.cleanedUpTo >= cleanedUpTo else { return done(.unavailable) }
-        partition.cold.find(segment, of: partition) { [partition] copy in
+        partition.cold.findOrDownload(segment, of: partition) { [partition] copy in
             guard case .success(let copy) = copy, !partition.isRemoved else { return done(.unavailable) }
             let covered = offsets.clamped(to: offsets.lowerBound..<segment.endOffset)
             partition.readVerified(covered, by: partition.search(in: copy), bytesMax: bytesMax, done: done)

@@ -93,7 +93,7 @@ public struct ReadRequest: Sendable {
     public var committedOnly = false
     /// Nodes with replicas that are nearer to the client than the leader.
     public var nearer: [NodeID] = []
-    /// false: what has to come from the archive first is sent for, and the read ends without it (``ReadOutcome/isOnItsWay``).
+    /// If false, a read of archived records only starts their download, and returns ``ReadOutcome/Availability/downloading``.
     public var waitsForArchive = true
 
     public init(
@@ -121,8 +121,15 @@ public struct ReadOutcome: Sendable {
     public var aborted: [AbortedTransaction] = []
     /// One of ``ReadRequest/nearer`` has what was asked for: the client reads there, and records are empty.
     public var preferredReplica: NodeID?
-    /// What was asked for is being fetched from the archive, and records are empty. Who waits for data at that offset hears when it has come.
-    public var isOnItsWay = false
+    public var availability = Availability.local
+
+    /// Whether the node can read the requested offset yet.
+    public enum Availability: Sendable {
+        case local
+        /// The archived segment with that offset is being downloaded, and `records` is empty. Wait for data at the same offset, and
+        /// read again: `ColdSegments.finishDownload` ends the wait.
+        case downloading
+    }
 
     public init(
         records: RecordData, highWatermark: Int64, lastStableOffset: Int64, logStart: Int64, divergingEpoch: EpochEnd? = nil

@@ -81,12 +81,12 @@ extension Partition {
             let search = log.search(from: request.offset, recentFrom: recentAppends.first(at: environment.clock.now))
             return read(request, by: search, in: nil, mayRepeat: mayRepeat, done)
         }
-        if !request.waitsForArchive, cold.sendFor(segment, of: self) {
+        if !request.waitsForArchive, cold.startDownload(segment, of: self) {
             var outcome = emptyOutcome
-            outcome.isOnItsWay = true
+            outcome.availability = .downloading
             return done(.success(outcome))
         }
-        cold.find(segment, of: self) { [self] copy in
+        cold.findOrDownload(segment, of: self) { [self] copy in
             // Compaction has replaced it meanwhile: it may be gone, and which of its records were aborted may be forgotten.
             guard image.archive.has(segment) else { return read(request, done: done) }
             switch copy {
@@ -97,7 +97,7 @@ extension Partition {
                 if request.offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4, segment.endOffset < log.startOffset,
                     let next = image.archive.segment(after: segment)
                 {
-                    cold.prepare(next, of: self)
+                    cold.prefetch(next, of: self)
                 }
             }
         }
@@ -109,7 +109,7 @@ extension Partition {
     }
 
     /// Whether the record at an offset is on its way from the archive.
-    func awaitsArchive(at offset: Int64) -> Bool { coldSegment(holding: offset).map { cold.isAwaited($0, of: self) } ?? false }
+    func awaitsArchive(at offset: Int64) -> Bool { coldSegment(holding: offset).map { cold.isDownloading($0, of: self) } ?? false }
 
     /// - Parameter copy: the downloaded object that `search` reads; nil for a local segment.
     private func read(

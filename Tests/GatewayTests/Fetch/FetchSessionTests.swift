@@ -32,20 +32,20 @@ struct FetchSessionTests {
     @Test func onlyPartitionsWithNewsAreNamed() {
         let (a, b) = (target(0), target(1))
         var session = session([a, b])
-        #expect(session.note([a.key: answer(highWatermark: 0), b.key: answer(highWatermark: 0)], known: []) == [a.key, b.key])
-        #expect(session.note([a.key: answer(highWatermark: 0), b.key: answer(highWatermark: 0)], known: []).isEmpty)
-        #expect(session.note([a.key: answer(highWatermark: 0), b.key: answer(highWatermark: 1)], known: []) == [b.key])
-        #expect(session.note([a.key: answer(highWatermark: 0, records: 9), b.key: answer(highWatermark: 1)], known: []) == [a.key])
+        #expect(session.noteResponse([a.key: answer(highWatermark: 0), b.key: answer(highWatermark: 0)], known: []) == [a.key, b.key])
+        #expect(session.noteResponse([a.key: answer(highWatermark: 0), b.key: answer(highWatermark: 0)], known: []).isEmpty)
+        #expect(session.noteResponse([a.key: answer(highWatermark: 0), b.key: answer(highWatermark: 1)], known: []) == [b.key])
+        #expect(session.noteResponse([a.key: answer(highWatermark: 0, records: 9), b.key: answer(highWatermark: 1)], known: []) == [a.key])
     }
 
     @Test func anErrorIsToldUntilItIsMendedAndSoIsItsEnd() {
         let a = target(0)
         var session = session([a])
         for _ in 0..<3 {
-            #expect(session.note([a.key: answer(highWatermark: -1, error: .notLeaderOrFollower)], known: []) == [a.key])
+            #expect(session.noteResponse([a.key: answer(highWatermark: -1, error: .notLeaderOrFollower)], known: []) == [a.key])
         }
-        #expect(session.note([a.key: answer(highWatermark: 4)], known: []) == [a.key])
-        #expect(session.note([a.key: answer(highWatermark: 4)], known: []).isEmpty)
+        #expect(session.noteResponse([a.key: answer(highWatermark: 4)], known: []) == [a.key])
+        #expect(session.noteResponse([a.key: answer(highWatermark: 4)], known: []).isEmpty)
     }
 
     @Test func partitionsThatBroughtRecordsAreReadLastNextTime() {
@@ -53,7 +53,7 @@ struct FetchSessionTests {
         var session = session(targets)
         var answers: [FetchTarget.Key: FetchResponse.PartitionData] = [:]
         for (position, target) in targets.enumerated() { answers[target.key] = answer(highWatermark: 5, records: position < 2 ? 9 : 0) }
-        _ = session.note(answers, known: [])
+        _ = session.noteResponse(answers, known: [])
         #expect(session.partitions.map(\.target.key.partition) == [2, 3, 0, 1])
     }
 

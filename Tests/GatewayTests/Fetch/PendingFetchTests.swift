@@ -26,7 +26,7 @@ struct PendingFetchTests {
             #expect(answers.count == 1)
             #expect(answers.first?.recordBytes[Int32(partition)] == 170)
             #expect(fixture.engines.map(\.waiterCount) == [0, 0])
-            #expect(fixture.cores[0].fetchesByTicket.isEmpty && fixture.cores[0].waitingFetches.isEmpty)
+            #expect(fixture.cores[0].fetchWaits.isEmpty)
         }
     }
 
@@ -72,7 +72,7 @@ struct PendingFetchTests {
         let fetch = GatewayFixture.fetch([0: 0, 1: 0])
         #expect(try fixture.ask(fetch, version: 12, on: waiting) == nil)
         _ = try fixture.ask(GatewayFixture.fetch([2: 0]) { $0.maxWaitMs = 0 }, version: 12, on: busy)
-        fixture.cores[0].haveClientsAskAnew()
+        fixture.cores[0].fetchWaits.forceMetadataRefresh(on: fixture.cores[0].connections)
         fixture.settle()
         let told = try fixture.answers(waiting.output, version: 12).flatMap(\.responses).flatMap(\.partitions)
         #expect(told.map(\.errorCode) == [.notLeaderOrFollower, .none] && told.allSatisfy { $0.currentLeader.leaderId == -1 })
@@ -100,7 +100,7 @@ struct PendingFetchTests {
         fixture.settle()
         #expect(try fixture.nextAnswer(client.output, version: 12, as: FetchResponse.self) != nil)
         #expect(try fixture.nextAnswer(client.output, version: 0, as: ApiVersionsResponse.self) != nil)
-        #expect(fixture.cores[0].waitingFetches.isEmpty && fixture.engines.map(\.waiterCount) == [0, 0])
+        #expect(fixture.cores[0].fetchWaits.isEmpty && fixture.engines.map(\.waiterCount) == [0, 0])
         // What comes next may wait as ever.
         #expect(try fixture.ask(fetch, version: 12, on: client) == nil)
     }
@@ -140,7 +140,7 @@ struct PendingFetchTests {
         client.connection.closedByPeer()
         fixture.settle()
         #expect(fixture.engines.map(\.waiterCount) == [0, 0])
-        #expect(fixture.cores[0].fetchesByTicket.isEmpty && fixture.cores[0].waitingFetches.isEmpty)
+        #expect(fixture.cores[0].fetchWaits.isEmpty)
     }
 
     @Test func aConnectionThatEndsWhileItsFetchIsReadLeavesNothingWaiting() throws {
@@ -149,7 +149,7 @@ struct PendingFetchTests {
         fixture.engines[1].onRead = { _ in client.connection.closedByPeer() }
         try fixture.send(GatewayFixture.fetch([0: 0, 1: 0]) { $0.maxWaitMs = .max }, version: 12, on: client.connection)
         #expect(fixture.engines.map(\.waiterCount) == [0, 0])
-        #expect(fixture.cores[0].fetchesByTicket.isEmpty && fixture.cores[0].waitingFetches.isEmpty)
+        #expect(fixture.cores[0].fetchWaits.isEmpty)
     }
 
     @Test func aNodeThatStopsAnswersWhatWaits() throws {

@@ -1,3 +1,4 @@
+import Authentication
 import Environment
 import KafkaProtocol
 import NIOCore
@@ -85,7 +86,7 @@ import Testing
         let fixture = fixture()
         let sender = Sender(fixture, from: "203.0.113.1", id: 5, bytes: 100_000)
         sender.send(atMost: 50_000)
-        sender.connection.rest(until: Instant.origin + .seconds(1200))
+        sender.connection.quotas.throttle(until: Instant.origin + .seconds(1200))
         sender.send()
         fixture.settle()
         #expect(fixture.server.requests.map(\.correlationID) == [5])
@@ -131,16 +132,29 @@ import Testing
         #expect(fixture.server.requests.count == 30 && fixture.server.closed.isEmpty)
     }
 
-    @Test func aRequestThatTheNodeHasPausedIsNotClosedAsSlow() {
+    /// The state of an authenticated client whose next token is being verified.
+    private static func reauthentication() throws -> Login {
+        var rules = LoginRules([.plain])
+        rules.passwords = PlainPasswords(["alice": "secret"])
+        var login = Login(rules)
+        _ = login.choose("PLAIN", isBare: false)
+        _ = try login.take(
+            Array("\0alice\0secret".utf8), at: .origin, WallTime(milliseconds: 0), credential: { _, _ in nil }, delegation: { _ in nil },
+            unknown: { _, _ in preconditionFailure("PLAIN uses no SCRAM credential") })
+        login.beginVerifying()
+        return login
+    }
+
+    @Test func aRequestThatTheNodeHasPausedIsNotClosedAsSlow() throws {
         let fixture = fixture()
         let paused = Sender(fixture, from: "203.0.113.1", bytes: 1 << 20)
         paused.send(atMost: 600_000)
-        paused.connection.isBeingChecked = true
+        paused.connection.authentication.login = try Self.reauthentication()
         paused.send(atMost: 1)
         let large = Sender(fixture, from: "198.51.100.7", id: 5, bytes: 1 << 20)
         large.send()
         advance(fixture, seconds: 25)
-        paused.connection.isBeingChecked = false
+        paused.connection.authentication.login = nil
         paused.connection.resumeIfRelieved()
         fixture.settle()
         paused.send()
@@ -170,9 +184,9 @@ import Testing
     @Test func aPausedConnectionIsNeverForgottenWhileAnotherCoreTakesMemory() async {
         let fixture = fixture()
         let (connection, budget) = (fixture.connect().connection, fixture.budget)
-        connection.isBeingChecked = true
+        connection.writabilityChanged(false)
         connection.received(Frames.request(1), at: .origin)
-        connection.isBeingChecked = false
+        connection.writabilityChanged(true)
         let otherCore = Task.detached {
             let share = budget.join(.address("198.51.100.7"))
             while !Task.isCancelled {
@@ -185,9 +199,9 @@ import Testing
         }
         var forgotten = 0
         for _ in 0..<30_000 {
-            (connection.isAwaitingResume, connection.isAwaitingBudget) = (false, false)
+            connection.queues.subtract([.resume, .budget])
             connection.resumeIfRelieved()
-            if !connection.isAwaitingResume, !connection.isAwaitingBudget { forgotten += 1 }
+            if connection.queues.isDisjoint(with: [.resume, .budget]) { forgotten += 1 }
         }
         otherCore.cancel()
         await otherCore.value

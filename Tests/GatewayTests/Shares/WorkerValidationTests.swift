@@ -50,7 +50,7 @@ import Testing
         let leftTheCore = try [100, 2 << 20, 100, 100].map { bytes in
             try fixture.receive(Self.produce([Self.batch(bytes: bytes)]), version: 9, on: connection)
             defer { fixture.settle() }
-            return connection.backlog != nil
+            return connection.produces.backlog != nil
         }
         #expect(leftTheCore == [false, true, true, false] && sequences(fixture).count == 4)
     }
@@ -158,7 +158,7 @@ import Testing
         }
         let client = fixture.connect()
         try fixture.receive(Self.produce([Self.batch(bytes: 2 << 20)]), version: 9, on: client.connection)
-        #expect(client.connection.backlog != nil)
+        #expect(client.connection.produces.backlog != nil)
         for sequence in 1..<4 as Range<Int32> {
             let batch = try Self.batch(bytes: 100_000, sequence: sequence, codec: .none)
             try fixture.receive(Self.produce([batch]), version: 9, on: client.connection)

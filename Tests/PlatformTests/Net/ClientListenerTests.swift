@@ -170,7 +170,8 @@ import Testing
             try client.send(BlockingClient.request(7))
             var frame = try client.answer()
             var answers = [frame?.readInteger(as: Int32.self)]
-            try node.cores.loop(of: 0).submit { [cores = node.cores] in (cores.body(of: 0) as? TestCore)?.connections.drain(.shutdown) }.wait()
+            try node.cores.loop(of: 0).submit { [cores = node.cores] in (cores.body(of: 0) as? TestCore)?.connections.drain(.shutdown) }
+                .wait()
             frame = try client.answer()
             answers.append(frame?.readInteger(as: Int32.self))
             return answers

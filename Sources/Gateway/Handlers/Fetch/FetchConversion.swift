@@ -21,6 +21,15 @@ enum FetchConversion {
         var leftOutEnd: Int64?
     }
 
+    /// The message format that a version of Fetch returns. Nil from v4 on, which returns batches as they are stored.
+    static func format(ofVersion version: Int16) -> MessageSet.Format? {
+        switch version {
+        case 0...1: .magic0
+        case 2...3: .magic1
+        default: nil
+        }
+    }
+
     /// Records for a client of Fetch v0-v3; later ones read batches as they are stored. Blocks: for a lane.
     ///
     /// - Parameters:

@@ -23,7 +23,7 @@ enum FetchHandler: RequestHandler {
     static func handle(_ message: FetchRequest, _ request: Request, on core: GatewayCore) {
         let named = message.topics.reduce(message.forgottenTopicsData.count) { $0 + 1 + $1.partitions.count }
         guard request.context.take(work: named) else { return refuse(message, request) }
-        request.connection.hasFetched = true
+        request.connection.fetches.noteFetch()
         let sessions = core.shared.fetchSessions
         let usesTopicIDs = request.version >= 13
         switch message.sessionEpoch {
@@ -35,13 +35,14 @@ enum FetchHandler: RequestHandler {
             if message.sessionEpoch == initialEpoch {
                 session = sessions.open(targets, usesTopicIDs: usesTopicIDs, at: core.now)
             }
-            PendingFetch(message, targets, session: session, isFull: true, request, core).start()
+            PendingFetch(message, targets, session: session, isFull: true, request, core).locateAndRead()
         default:
             switch sessions.resume(message, usesTopicIDs: usesTopicIDs, at: core.now) {
             case .failure(let code): request.respond(FetchResponse.with { $0.errorCode = code })
             case .success(let session):
                 let targets = session.partitions.map(\.target)
-                PendingFetch(message, targets, session: targets.isEmpty ? nil : session, isFull: targets.isEmpty, request, core).start()
+                PendingFetch(message, targets, session: targets.isEmpty ? nil : session, isFull: targets.isEmpty, request, core)
+                    .locateAndRead()
             }
         }
     }

@@ -2,7 +2,7 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// What a client fetches again and again, so that it need name only what changes, and is told only of partitions with news (KIP-227).
+/// The partitions that a client fetches repeatedly. Its requests and their responses list only those that have changed (KIP-227).
 struct FetchSession: Sendable {
     struct Partition: Sendable {
         var target: FetchTarget
@@ -53,10 +53,12 @@ struct FetchSession: Sendable {
         }
     }
 
-    /// Notes what the client is being told, and gives back which partitions have news.
+    /// Records a response, and returns the partitions that have changed since the previous one.
     /// - Parameter answers: for each partition in ``partitions``' order; nil where the partition was not read.
-    mutating func note(_ answers: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>) -> Set<FetchTarget.Key> {
-        var news: Set<FetchTarget.Key> = []
+    mutating func noteResponse(_ answers: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>) -> Set<
+        FetchTarget.Key
+    > {
+        var changed: Set<FetchTarget.Key> = []
         var withRecords: [Partition] = []
         var others: [Partition] = []
         for var partition in partitions {
@@ -67,12 +69,12 @@ struct FetchSession: Sendable {
             }
             if known.contains(key) { partition.wasKnown = true }
             let hasRecords = (answer.records?.count ?? 0) > 0
-            let areNews = hasRecords && mutant != .sessionRecordsKeptBack
-            if areNews || !answer.errorCode.isNone || answer.highWatermark != partition.highWatermark
+            let hasNewRecords = hasRecords && mutant != .sessionRecordsKeptBack
+            if hasNewRecords || !answer.errorCode.isNone || answer.highWatermark != partition.highWatermark
                 || answer.logStartOffset != partition.logStart || answer.divergingEpoch.epoch >= 0
                 || answer.preferredReadReplica >= 0
             {
-                news.insert(key)
+                changed.insert(key)
             }
             // An error is told again and again, until it is mended.
             partition.highWatermark = answer.errorCode.isNone ? answer.highWatermark : -1
@@ -80,6 +82,6 @@ struct FetchSession: Sendable {
             if hasRecords { withRecords.append(partition) } else { others.append(partition) }
         }
         partitions = others + withRecords
-        return news
+        return changed
     }
 }

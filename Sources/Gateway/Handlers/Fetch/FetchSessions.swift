@@ -79,15 +79,16 @@ final class FetchSessions: Sendable {
         }
     }
 
-    /// Notes what was answered; gives back the partitions with news. nil if the session is gone.
-    func note(
-        _ id: Int32, _ answers: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>
+    /// Records a response in its session.
+    /// - Returns: the partitions that have changed since the previous response, or nil if the session is gone.
+    func noteResponse(
+        in id: Int32, _ answers: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>
     ) -> Set<FetchTarget.Key>? {
         state.withLock { state in
             // Taken out while it changes: it is not copied then, and its number of partitions stays.
             guard var session = state.sessions.removeValue(forKey: id) else { return nil }
             defer { state.sessions[id] = session }
-            return session.note(answers, known: known)
+            return session.noteResponse(answers, known: known)
         }
     }
 }

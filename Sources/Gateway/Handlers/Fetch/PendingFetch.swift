@@ -3,393 +3,252 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
-import NIOCore
 import Storage
 
-/// A fetch that is being read or waits for data. Reads all its partitions; if that is not enough and nothing speaks for answering at once, waits for data
-/// in any of them, or until its time is up, and reads again. Confined to the connection's core.
+/// Takes a Fetch request from its first read to its response. Confined to the connection's core.
+///
+/// The fetch reads all its partitions. If that yields too little, it waits until a partition changes, and then reads all of them again.
+/// Records that must first be downloaded from the archive are awaited in the same way as records that have yet to be produced.
 final class PendingFetch {
-    typealias PartitionData = FetchResponse.PartitionData
+    private enum State {
+        /// The cores that own the partitions are reading them.
+        case reading(coresLeft: Int)
+        /// One partition did not fit into the response, and is read again with the bytes that are left.
+        case refilling
+        /// Worker threads convert the records for Fetch v0 to v3.
+        case converting
+        /// There are too few records. The fetch waits for new ones or for a download from the archive.
+        case waiting(PartitionWait)
+        /// A worker thread loads the response's file regions into the page cache. A wait that timed out is cancelled afterwards.
+        case loading(expiredWait: PartitionWait?)
+        case done
+    }
 
-    let request: Request
-    let core: GatewayCore
     private let message: FetchRequest
-    let targets: [FetchTarget]
-    let session: FetchSession?
-    /// Whether the answer names every partition, not only those with news.
-    let isFull: Bool
-    private let deadline: Instant
+    private let request: Request
+    private let core: GatewayCore
     private let reader: ReaderPlace
-
-    /// For each target: where it is, or why it cannot be read.
-    private(set) var places: [Result<RaftGroupID, ErrorCode>] = []
-    /// Nodes that the client would rather read from.
-    private var nearer: [RaftGroupID: [NodeID]] = [:]
-    /// For each target: the offset read from. Beyond the one asked where what lies between is nothing that the client's version can be told.
-    var offsets: [Int64]
-    var answers: [PartitionData] = []
-    /// Targets whose records are on their way from the archive. The others do not wait for them.
-    private var onTheirWay: Set<Int> = []
-    private var timer: Timers.ID?
-    /// For each core: what waits there.
-    private var waits: [(owner: Int, registrations: [Registration])] = []
-    /// Partitions are being read, or the lane for reads has their records.
-    var isReading = false
-    /// A partition that did not fit was read again with what was left: once for each round, so that an answer is filled and takes two hops at most.
-    private var isRefilled = false
-    /// News came while the partitions were being read.
-    private var isStale = false
-    /// It is to be answered as soon as it has been read.
-    private var isHurried = false
-    private(set) var isDone = false
-    private var waitTicket: UInt64?
+    private let responseBuilder: FetchResponseBuilder
+    private var partitions: FetchedPartitions
+    private var state = State.reading(coresLeft: 0)
+    private var deadline: Instant
+    /// Set by the first wait, which makes the fetch a long poll.
+    private var deadlineTimer: Timers.ID?
 
     init(
         _ message: FetchRequest, _ targets: [FetchTarget], session: FetchSession?, isFull: Bool, _ request: Request, _ core: GatewayCore
     ) {
         self.message = message
-        self.targets = targets
-        self.session = session
-        self.isFull = isFull
         self.request = request
         self.core = core
         reader = ReaderPlace(message, request)
-        offsets = targets.map(\.offset)
+        responseBuilder = FetchResponseBuilder(session: session, isFull: isFull, sessions: core.shared.fetchSessions)
+        partitions = FetchedPartitions(targets, isolationLevel: message.isolationLevel)
         deadline = core.now + .milliseconds(Int64(max(0, message.maxWaitMs)))
     }
 
-    func start() {
-        locate()
-        read()
+    /// Looks up the partitions and reads them. Metadata and ACLs may change during a wait, so this runs again after each one.
+    func locateAndRead() {
+        partitions.locate(
+            in: core.metadata, usesTopicIDs: request.version >= 13, session: responseBuilder.session, access: core.access(of: request)
+        ) { partition, metadata in
+            reader.mayFollow ? reader.nodes(near: partition, metadata, core.shared) : nil
+        }
+        readPartitions()
     }
+
+    /// Responds with the records that there are: now if the fetch is waiting, or else when its current read ends.
+    func endLongPoll() {
+        deadline = min(deadline, core.now)
+        respondIfWaiting()
+    }
+
+    /// Ends the fetch without a response, because its connection has closed.
+    func abandon() {
+        if !isDone { finish() }
+    }
+
+    private var isDone: Bool { if case .done = state { true } else { false } }
+
+    /// The limit for the records of the whole response: the client's, within the node's.
+    private var bytesMax: Int { min(Int(request.version >= 3 ? max(0, message.maxBytes) : .max), core.fetchBytesMax(for: request)) }
 
     // MARK: - Reading
 
-    private func locate() {
-        let metadata = core.metadata
-        let usesTopicIDs = request.version >= 13
-        var known: Set<FetchTarget.Key> = []
-        for partition in session?.partitions ?? [] where partition.wasKnown { known.insert(partition.target.key) }
-        let access = core.access(of: request)
-        places = targets.map { target in
-            let topic = usesTopicIDs ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic]
-            if let name = usesTopicIDs ? topic?.name : target.key.topic, !access.allows(.read, on: .topic, name) {
-                return .failure(.topicAuthorizationFailed)
-            }
-            guard let topic else {
-                return .failure(usesTopicIDs && !known.contains(target.key) ? .unknownTopicId : .unknownTopicOrPartition)
-            }
-            let index = Int(target.key.partition)
-            guard topic.partitions.indices.contains(index) else { return .failure(.unknownTopicOrPartition) }
-            let partition = topic.partitions[index]
-            nearer[partition.group] = reader.mayFollow ? reader.nodes(near: partition, metadata, core.shared) : nil
-            return .success(partition.group)
+    /// Sends one message to each core that owns partitions. Every partition may return the whole limit, and is trimmed afterwards.
+    private func readPartitions() {
+        partitions.resetData()
+        var readsByCore: [Int: [PartitionRead]] = [:]
+        for index in partitions.targets.indices {
+            guard let group = partitions.readableGroup(at: index) else { continue }
+            let target = partitions.targets[index]
+            var read = makeRead(at: index, from: group, bytesMax: min(Int(target.bytesMax), bytesMax), atLeastOneBatch: true)
+            read.request.lastFetchedEpoch = target.lastFetchedEpoch >= 0 ? target.lastFetchedEpoch : nil
+            read.request.nearer = partitions.nearerReplicas[group] ?? []
+            readsByCore[core.shared.owner(of: group), default: []].append(read)
         }
+        state = .reading(coresLeft: readsByCore.count)
+        guard !readsByCore.isEmpty else { return finishReading(mayRefill: true) }
+        for (owner, reads) in readsByCore.sorted(by: { $0.key < $1.key }) { send(reads, to: owner) }
     }
 
-    private struct Read: Sendable {
-        var position: Int
-        var group: RaftGroupID
-        var request: ReadRequest
+    private func refill(at index: Int, bytesMax: Int) {
+        guard let group = partitions.readableGroup(at: index) else { violated("a partition that returned records must have a Raft group") }
+        state = .refilling
+        send([makeRead(at: index, from: group, bytesMax: bytesMax, atLeastOneBatch: false)], to: core.shared.owner(of: group))
     }
 
-    /// Reads every partition, those of each core together; each gets the whole budget, and ``trim()`` keeps what fits.
-    private func read() {
-        isReading = true
-        isStale = false
-        isRefilled = false
-        onTheirWay = []
-        answers = targets.indices.map { position in
-            .with {
-                $0.partitionIndex = targets[position].key.partition
-                $0.highWatermark = -1
-                $0.records = .empty
-                if case .failure(let code) = places[position] { $0.errorCode = code }
-            }
-        }
-        var byCore: [Int: [Read]] = [:]
-        for (position, target) in targets.enumerated() {
-            guard case .success(let group) = places[position] else { continue }
-            guard target.bytesMax >= 0 else {
-                answers[position].errorCode = .invalidFetchSize
-                continue
-            }
-            var question = question(position, bytesMax: min(Int(target.bytesMax), bytesMax), atLeastOneBatch: true)
-            question.lastFetchedEpoch = target.lastFetchedEpoch >= 0 ? target.lastFetchedEpoch : nil
-            question.nearer = nearer[group] ?? []
-            let read = Read(position: position, group: group, request: question)
-            byCore[core.shared.owner(of: group), default: []].append(read)
-        }
-        var open = byCore.count
-        guard open > 0 else { return finishReading() }
-        for (owner, reads) in byCore.sorted(by: { $0.key < $1.key }) {
-            core.on(owner, { owner, done in Self.readAll(reads, with: owner.engine, done) }) { [self] outcomes in
-                for (read, outcome) in zip(reads, outcomes) { take(outcome, read) }
-                open -= 1
-                if open == 0 { finishReading() }
+    private func makeRead(at index: Int, from group: RaftGroupID, bytesMax: Int, atLeastOneBatch: Bool) -> PartitionRead {
+        let epoch = partitions.targets[index].currentLeaderEpoch
+        var read = ReadRequest(
+            offset: partitions.offsets[index], bytesMax: bytesMax, atLeastOneBatch: atLeastOneBatch,
+            currentLeaderEpoch: epoch >= 0 ? epoch : nil)
+        read.mayFollow = reader.mayFollow
+        read.committedOnly = partitions.isCommittedOnly
+        read.sparesMemory = core.connections.answersAreFull
+        // With max_wait_ms = 0 an empty response reads as the end of the log, so wait for the download.
+        read.waitsForArchive = message.maxWaitMs <= 0
+        return PartitionRead(index: index, group: group, request: read)
+    }
+
+    private func send(_ reads: [PartitionRead], to owner: Int) {
+        core.on(owner, { owner, done in PartitionRead.perform(reads, with: owner.engine, done: done) }) { [self] results in
+            for (read, result) in zip(reads, results) { partitions.store(result, of: read, leaders: core.shared.leaders) }
+            switch state {
+            case .reading(coresLeft: 1): finishReading(mayRefill: true)
+            case .reading(let coresLeft): state = .reading(coresLeft: coresLeft - 1)
+            case .refilling: finishReading(mayRefill: false)
+            case .done: break
+            case .converting, .waiting, .loading: violated("a fetch must get the results of all its reads before it goes on")
             }
         }
     }
 
-    private func question(_ position: Int, bytesMax: Int, atLeastOneBatch: Bool) -> ReadRequest {
-        let epoch = targets[position].currentLeaderEpoch
-        var question = ReadRequest(
-            offset: offsets[position], bytesMax: bytesMax, atLeastOneBatch: atLeastOneBatch, currentLeaderEpoch: epoch >= 0 ? epoch : nil)
-        question.mayFollow = reader.mayFollow
-        question.committedOnly = isCommittedOnly
-        question.sparesMemory = core.connections.answersAreFull
-        // Who does not wait at all takes an empty answer for the last word.
-        question.waitsForArchive = message.maxWaitMs <= 0
-        return question
-    }
-
-    private var isCommittedOnly: Bool { message.isolationLevel == 1 }
-
-    /// Reads one partition again, with what the others left of the answer.
-    private func refill(_ position: Int, bytesMax: Int) {
-        guard case .success(let group) = places[position] else { violated("a partition that returned records must have a Raft group") }
-        isReading = true
-        isRefilled = true
-        answers[position].records = .empty
-        let read = Read(position: position, group: group, request: question(position, bytesMax: bytesMax, atLeastOneBatch: false))
-        core.on(core.shared.owner(of: group), { owner, done in Self.readAll([read], with: owner.engine, done) }) { [self] outcomes in
-            for outcome in outcomes { take(outcome, read) }
-            finishReading()
-        }
-    }
-
-    private static func readAll(
-        _ reads: [Read], with engine: any StorageEngine, _ done: @escaping ([Result<ReadOutcome, StorageError>]) -> Void
-    ) {
-        let results = Collector(count: reads.count, done)
-        for (position, read) in reads.enumerated() {
-            engine.read(read.request, from: read.group) { results.set(position, $0) }
-        }
-    }
-
-    private func take(_ outcome: Result<ReadOutcome, StorageError>, _ read: Read) {
-        let position = read.position
-        // What the log itself answers carries no list of aborted transactions unless it was asked for.
-        answers[position].abortedTransactions = message.isolationLevel == 0 ? nil : []
-        switch outcome {
-        case .failure(let error):
-            answers[position].errorCode = ErrorCode(error, to: request.apiKey)
-            switch error {
-            case .notLeader, .fencedLeaderEpoch: nameLeader(of: read.group, at: position)
-            default: break
-            }
-        case .success(let read):
-            answers[position].highWatermark = read.highWatermark
-            answers[position].lastStableOffset = read.lastStableOffset
-            answers[position].logStartOffset = read.logStart
-            answers[position].records = read.records
-            if read.isOnItsWay { onTheirWay.insert(position) }
-            if !read.aborted.isEmpty {
-                answers[position].abortedTransactions = read.aborted.map { aborted in
-                    .with {
-                        $0.producerId = aborted.producerID
-                        $0.firstOffset = aborted.firstOffset
-                    }
-                }
-            }
-            if let node = read.preferredReplica { answers[position].preferredReadReplica = node.rawValue }
-            if let diverging = read.divergingEpoch {
-                answers[position].divergingEpoch = .with {
-                    $0.epoch = diverging.epoch
-                    $0.endOffset = diverging.endOffset
-                }
-            }
-        }
-    }
-
-    private func nameLeader(of group: RaftGroupID, at position: Int) {
-        guard let leader = core.shared.leaders.leader(of: group) else { return }
-        answers[position].currentLeader = .with {
-            $0.leaderId = leader.node.rawValue
-            $0.leaderEpoch = leader.term.leaderEpoch
-        }
-    }
-
-    /// Bytes of the whole answer: the client's limit, within ours.
-    private var bytesMax: Int { min(Int(request.version >= 3 ? max(0, message.maxBytes) : .max), core.fetchBytesMax(for: request)) }
-
-    // MARK: - Enough?
-
-    private func finishReading() {
-        isReading = false
-        guard !isDone else { return }
+    /// - Parameter mayRefill: false after a refill, so that filling a response takes at most two round trips between cores.
+    private func finishReading(mayRefill: Bool) {
         guard request.connection.isOpen else { return finish() }
-        if let cut = trim() { return refill(cut.position, bytesMax: cut.left) }
+        if let refill = partitions.trim(to: bytesMax, mayRefill: mayRefill) {
+            return self.refill(at: refill.index, bytesMax: refill.bytesMax)
+        }
         convertForOldClients()
     }
 
-    /// All that was read has the form that the client reads.
-    func converted(isBehind: Bool) {
-        if isBehind { return read() }
-        if isEnough || core.now >= deadline || isWaitedFor || isHurried || request.connection.isToAskAnew { return respond() }
-        if isStale { return read() }
-        wait()
-    }
+    // MARK: - Converting
 
-    /// Less is left than any batch has.
-    private static let refillMin = RecordBatchHeader.byteCount
-
-    /// Keeps the answer within its limits: the first partition with data always goes, the others while they fit.
-    /// - Returns: a partition that may go in part, and the bytes left for it.
-    private func trim() -> (position: Int, left: Int)? {
-        var left = bytesMax
-        var isFirst = true
-        for position in answers.indices {
-            let count = answers[position].records?.count ?? 0
-            guard count > 0 else { continue }
-            if isFirst || count <= min(left, Int(targets[position].bytesMax)) {
-                left -= min(left, count)
-            } else {
-                // Within the partition's own limit but for its first batch, which is not owed here.
-                if !isRefilled, left >= Self.refillMin, count <= Int(targets[position].bytesMax) { return (position, left) }
-                answers[position].records = .empty
+    /// Converts the records to the format of the request's version.
+    ///
+    /// Fetch supports zstd from v10. An older request fails if the topic is configured with zstd. If the producers choose the codec, the
+    /// client gets their batches, as it does from Kafka: many clients read zstd although they send an old version.
+    private func convertForOldClients() {
+        guard request.version < 10 else { return respondOrWait() }
+        for index in partitions.targets.indices where partitions.hasRecords(at: index) {
+            if let topic = core.metadata.topics[partitions.targets[index].key.topic], core.policy(of: topic).settings.compression == "zstd"
+            {
+                partitions.fail(at: index, with: .unsupportedCompressionType)
             }
-            isFirst = false
         }
-        return nil
+        guard let format = FetchConversion.format(ofVersion: request.version) else { return respondOrWait() }
+        let indices = partitions.targets.indices.filter { partitions.hasRecords(at: $0) }
+        guard !indices.isEmpty else { return respondOrWait() }
+        state = .converting
+        let results = Collector<Result<FetchConversion.Outcome, FetchConversionError>>(count: indices.count) { [self] results in
+            guard case .converting = state else { return }
+            var mustReadAgain = false
+            for (index, result) in zip(indices, results) { if partitions.storeConverted(result, at: index) { mustReadAgain = true } }
+            if mustReadAgain { readPartitions() } else { respondOrWait() }
+        }
+        // Each partition is a job of its own, so that other clients get their turn in between.
+        for (job, index) in indices.enumerated() {
+            convert(partitions.records(at: index), to: format, from: partitions.targets[index].offset, isLarge: false) {
+                results.set(job, $0)
+            }
+        }
     }
 
-    /// Kafka's rule: enough bytes, an error of a partition that exists, a diverging epoch, a nearer replica, or nothing that could be waited for.
-    private var isEnough: Bool {
-        if message.maxWaitMs <= 0 { return true }
-        var bytes = 0
-        var readable = false
-        for (position, answer) in answers.enumerated() {
-            guard case .success = places[position] else { continue }
-            readable = true
-            if !answer.errorCode.isNone || answer.divergingEpoch.epoch >= 0 || answer.preferredReadReplica >= 0 { return true }
-            bytes += answer.records?.count ?? 0
+    /// Only a batch that is too large for an ordinary job goes to the one thread for large batches.
+    private func convert(
+        _ records: RecordData, to format: MessageSet.Format, from offset: Int64, isLarge: Bool,
+        done: @escaping (Result<FetchConversion.Outcome, FetchConversionError>) -> Void
+    ) {
+        let limit = isLarge ? FetchConversion.decompressedMax : WorkerValidation.jobWork
+        (isLarge ? core.shared.largeBatchWorker : core.shared.validationWorkers).run(for: request, on: core) {
+            FetchConversion.convert(records, to: format, from: offset, limit: limit)
+        } done: { [self] (result: Result<FetchConversion.Outcome, FetchConversionError>, _: Duration) in
+            guard case .failure(let error) = result, error.exceedsLimit, !isLarge, !isDone else { return done(result) }
+            convert(records, to: format, from: offset, isLarge: true, done: done)
         }
-        return !readable || bytes >= min(Int(message.minBytes), bytesMax)
     }
-
-    /// Another request came behind it, perhaps while it was being read.
-    private var isWaitedFor: Bool { request.connection.newestBesideFetches.map { $0 > request.slot } ?? false }
 
     // MARK: - Waiting
 
-    private struct Registration: Sendable {
-        var group: RaftGroupID
-        var id: UInt64
+    private func respondOrWait() {
+        let mustRespond =
+            message.maxWaitMs <= 0 || partitions.isSufficient(bytesMin: min(Int(message.minBytes), bytesMax)) || core.now >= deadline
+            || request.connection.fetches.hasOtherRequest(after: request.slot) || request.connection.fetches.isMetadataRefreshDue
+        if mustRespond { loadAndRespond(expiredWait: nil) } else { waitForRecordsOrDownloads() }
     }
 
-    private func wait() {
-        if timer == nil {
-            timer = core.setTimer(at: deadline) { [weak self] in self?.timeUp() }
-            core.noteWaiting(self, on: request.connection)
+    private func waitForRecordsOrDownloads() {
+        if deadlineTimer == nil {
+            deadlineTimer = core.setTimer(at: deadline) { [weak self] in self?.respondIfWaiting() }
+            core.fetchWaits.addLongPoll(self, on: request.connection.id)
         }
-        let home = core.inbox
-        let ticket = core.fetchTicket(for: self)
-        waitTicket = ticket
-        var byCore: [Int: [(group: RaftGroupID, offset: Int64)]] = [:]
-        for (position, place) in places.enumerated() {
-            guard case .success(let group) = place else { continue }
-            let end = isCommittedOnly ? answers[position].lastStableOffset : answers[position].highWatermark
-            let offset = onTheirWay.contains(position) ? offsets[position] : max(offsets[position], end)
-            byCore[core.shared.owner(of: group), default: []].append((group, offset))
+        var positionsByCore: [Int: [PartitionWait.Position]] = [:]
+        for index in partitions.targets.indices {
+            guard let position = partitions.waitPosition(at: index) else { continue }
+            positionsByCore[core.shared.owner(of: position.group), default: []].append(position)
         }
-        for (owner, items) in byCore.sorted(by: { $0.key < $1.key }) {
-            core.on(owner) { [mayFollow = reader.mayFollow, isCommittedOnly] (owner, done: @escaping ([Registration]?) -> Void) in
-                done(
-                    Self.register(items, mayFollow: mayFollow, committedOnly: isCommittedOnly, with: owner.engine) {
-                        home.post { $0.fetchNews(ticket) }
-                    })
-            } done: { [weak self] registrations in
-                self?.registered(registrations, at: owner, ticket)
-            }
-            // This core's own partitions may have had news at once.
-            guard waitTicket == ticket else { return }
-        }
+        let wait = PartitionWait(for: self, on: core)
+        state = .waiting(wait)
+        wait.start(at: positionsByCore, mayFollow: reader.mayFollow, committedOnly: partitions.isCommittedOnly)
     }
 
-    /// - Returns: nil, with nothing left registered, if one of the partitions has news already.
-    private static func register(
-        _ items: [(group: RaftGroupID, offset: Int64)], mayFollow: Bool, committedOnly: Bool, with engine: any StorageEngine,
-        notify: @escaping @Sendable () -> Void
-    ) -> [Registration]? {
-        var registrations: [Registration] = []
-        for (group, offset) in items {
-            guard let id = engine.wait(forDataAt: offset, in: group, mayFollow: mayFollow, committedOnly: committedOnly, notify: notify)
-            else {
-                for made in registrations { engine.cancelWait(made.id, in: made.group) }
-                return nil
-            }
-            registrations.append(Registration(group: group, id: id))
-        }
-        return registrations
+    /// In the earlier states, ``respondOrWait()`` will notice that the deadline has passed.
+    private func respondIfWaiting() {
+        if case .waiting(let wait) = state { loadAndRespond(expiredWait: wait) }
     }
 
-    private func registered(_ registrations: [Registration]?, at owner: Int, _ ticket: UInt64) {
-        let isCurrent = !isDone && waitTicket == ticket
-        guard let registrations else { return isCurrent ? news() : () }
-        guard isCurrent else { return cancel(registrations, at: owner) }
-        waits.append((owner, registrations))
-    }
+    // MARK: - Responding
 
-    private func cancel(_ registrations: [Registration], at owner: Int) {
-        core.on(owner) { (owner, done: @escaping (Bool) -> Void) in
-            for registration in registrations { owner.engine.cancelWait(registration.id, in: registration.group) }
-            done(true)
-        } done: { _ in
+    /// Records that are sent from files must be in the page cache, or the core would block on the disk while it sends them.
+    private func loadAndRespond(expiredWait: PartitionWait?) {
+        let indices = partitions.targets.indices.filter { partitions.records(at: $0).isOnDisk }
+        guard !indices.isEmpty else { return respond() }
+        let records = indices.map { partitions.records(at: $0) }
+        state = .loading(expiredWait: expiredWait)
+        core.offCore { environment in
+            records.map { $0.isLoaded(environment) }
+        } done: { [self] loaded in
+            guard case .loading = state else { return }
+            for (index, isLoaded) in zip(indices, loaded) where !isLoaded { partitions.fail(at: index, with: .kafkaStorageError) }
+            respond()
         }
     }
 
-    private func endWait() {
-        if let waitTicket { core.dropFetchTicket(waitTicket) }
-        waitTicket = nil
-        let waits = waits
-        self.waits = []
-        for wait in waits { cancel(wait.registrations, at: wait.owner) }
-    }
-
-    /// Something happened in a partition.
-    func news() {
-        guard !isDone else { return }
-        guard !isReading else {
-            isStale = true
-            return
-        }
-        endWait()
-        locate()
-        read()
-    }
-
-    private func timeUp() {
-        guard !isDone else { return }
-        // A read under way answers when it ends: the deadline has passed.
-        if !isReading { respond() }
-    }
-
-    /// It is not waited any longer: what there is goes out now.
-    func answerNow() {
-        isHurried = true
-        timeUp()
-    }
-
-    /// The connection is gone.
-    func abandon() {
-        guard !isDone else { return }
+    private func respond() {
         finish()
+        guard core.takeFetched(partitions.data, for: request) else { return request.respond(responseBuilder.makeThrottledResponse()) }
+        request.respond(responseBuilder.makeResponse(from: partitions, to: request, metadata: core.metadata))
     }
-
-    // MARK: - The answer
 
     private func finish() {
-        isDone = true
-        if let timer {
-            core.cancelTimer(timer)
-            core.noteDone(self, on: request.connection)
+        let previous = state
+        state = .done
+        if let deadlineTimer {
+            core.cancelTimer(deadlineTimer)
+            core.fetchWaits.removeLongPoll(self, on: request.connection.id)
         }
-        endWait()
+        switch previous {
+        case .waiting(let wait), .loading(expiredWait: let wait?): wait.cancel()
+        case .reading, .refilling, .converting, .loading(expiredWait: nil), .done: break
+        }
     }
+}
 
-    func send() {
-        finish()
-        request.respond(core.takeFetched(answers, for: request) ? makeResponse() : makeEmptyResponse())
+extension PendingFetch: PartitionWaiter {
+    func partitionDidChange() {
+        guard case .waiting(let wait) = state else { return }
+        wait.cancel()
+        locateAndRead()
     }
 }

@@ -1,3 +1,4 @@
+import Environment
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
@@ -21,11 +22,12 @@ enum SaslAuthenticateHandler: RequestHandler {
                     $0.errorMessage = why
                 })
         }
-        switch connection.login?.phase {
+        switch connection.authentication.login?.phase {
         case nil, .loggedIn: return refuse(.illegalSaslState, "SaslAuthenticate request received after successful authentication")
         case .begun, .asked:
             return connection.close(
                 core.noteFailedLogin(of: connection, "the client sent SaslAuthenticate without choosing a SASL mechanism"))
+        case .verifying: violated("no request may start while a token is verified")
         case .proving: break
         }
         core.logIn(connection, message.authBytes) { result in
@@ -36,8 +38,8 @@ enum SaslAuthenticateHandler: RequestHandler {
                 request.respond(
                     SaslAuthenticateResponse.with {
                         $0.authBytes = ByteBuffer(bytes: answer)
-                        if case .loggedIn = connection.login?.phase {
-                            $0.sessionLifetimeMs = connection.login?.sessionMax?.milliseconds ?? 0
+                        if case .loggedIn = connection.authentication.login?.phase {
+                            $0.sessionLifetimeMs = connection.authentication.login?.sessionMax?.milliseconds ?? 0
                         }
                     })
             }

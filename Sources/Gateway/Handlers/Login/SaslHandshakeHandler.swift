@@ -21,8 +21,8 @@ enum SaslHandshakeHandler: RequestHandler {
                     $0.mechanisms = mechanisms.map(\.name)
                 })
         }
-        let mechanisms = connection.login?.rules.mechanisms ?? []
-        switch connection.login?.choose(message.mechanism, isBare: request.version == 0) {
+        let mechanisms = connection.authentication.login?.rules.mechanisms ?? []
+        switch connection.authentication.login?.choose(message.mechanism, isBare: request.version == 0) {
         case .taken: answer(.none, mechanisms)
         case .unknown:
             answer(.unsupportedSaslMechanism, mechanisms)

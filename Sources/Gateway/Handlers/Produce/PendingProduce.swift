@@ -76,8 +76,8 @@ final class PendingProduce {
         open = 1
         let access = core.access(of: request)
         let share = request.connection.memory.share
-        allowance = core.allowances.allowance(for: share, expectsLarge: request.connection.producesLargeBatches)
-        request.connection.producesLargeBatches = false
+        allowance = core.allowances.allowance(for: share, expectsLarge: request.connection.produces.expectsLargeBatches)
+        request.connection.produces.expectsLargeBatches = false
         let granted = allowance.left
         for (topicIndex, topic) in topics.enumerated() { append(topic, at: topicIndex, access) }
         core.allowances.charge(granted - allowance.left, to: share)

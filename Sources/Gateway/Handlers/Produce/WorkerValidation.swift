@@ -105,7 +105,7 @@ final class WorkerValidation {
                 "a Produce request of \(request.body.readableBytes) bytes decompressed to \(decompressedBytes) bytes in \(time.milliseconds) ms\(rest)"
             )
         }
-        request.connection.producesLargeBatches = decompressedBytes > TurnAllowances.workPerTurn
+        request.connection.produces.expectsLargeBatches = decompressedBytes > TurnAllowances.workPerTurn
         // Later requests must not be appended after the gap.
         if isAbandoned { backlog.discard() }
         done(position)

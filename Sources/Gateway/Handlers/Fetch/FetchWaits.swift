@@ -1,0 +1,68 @@
+import Environment
+import KafkaProtocol
+
+/// Finds the waiting fetches of one core: by ticket when a partition changes, and by connection when a long poll must end early.
+package final class FetchWaits {
+    /// Identifies a ``PartitionWait`` to other cores, which must not hold the object itself.
+    struct Ticket: Hashable, Sendable {
+        fileprivate var number: UInt64
+    }
+
+    private var waits: [Ticket: PartitionWait] = [:]
+    private var lastTicket = Ticket(number: 0)
+    /// The fetches that have waited at least once and have not responded yet.
+    private var longPolls: [ConnectionID: [PendingFetch]] = [:]
+
+    var isEmpty: Bool { waits.isEmpty && longPolls.isEmpty }
+
+    // MARK: - By ticket
+
+    func issueTicket(for wait: PartitionWait) -> Ticket {
+        lastTicket.number += 1
+        waits[lastTicket] = wait
+        return lastTicket
+    }
+
+    func dropTicket(_ ticket: Ticket) { waits[ticket] = nil }
+
+    /// Handles a partition's notification. The ticket is unknown if its wait was cancelled in the meantime.
+    func wakeWait(with ticket: Ticket) { waits[ticket]?.wakeWaiter() }
+
+    // MARK: - By connection
+
+    func addLongPoll(_ fetch: PendingFetch, on connection: ConnectionID) { longPolls[connection, default: []].append(fetch) }
+
+    func removeLongPoll(_ fetch: PendingFetch, on connection: ConnectionID) {
+        longPolls[connection]?.removeAll { $0 === fetch }
+        if longPolls[connection]?.isEmpty ?? false { longPolls[connection] = nil }
+    }
+
+    /// Ends the long polls that would delay a request, because responses leave in request order.
+    ///
+    /// librdkafka looks up coordinators on a connection that also fetches, and some clients send their heartbeats on it. Another Fetch
+    /// ends no long poll, because some clients pipeline their fetches.
+    func endLongPolls(before request: Request) {
+        guard request.apiKey != .fetch else { return }
+        request.connection.fetches.noteOtherRequest(in: request.slot)
+        guard !longPolls.isEmpty, let fetches = longPolls[request.connection.id] else { return }
+        for fetch in fetches { fetch.endLongPoll() }
+    }
+
+    func endAllLongPolls() {
+        for (_, fetches) in longPolls.sorted(by: { $0.key < $1.key }) { for fetch in fetches { fetch.endLongPoll() } }
+    }
+
+    /// Makes every client that fetches from this core refresh its metadata. Called when another node becomes unresponsive.
+    ///
+    /// The clients of that node would otherwise wait 30 to 60 s for a timeout. The protocol cannot push metadata, but a consumer requests
+    /// it after NOT_LEADER_OR_FOLLOWER. It then moves to the new leaders, and librdkafka also looks up its coordinator again.
+    package func forceMetadataRefresh(on connections: CoreConnections) {
+        for connection in connections.all { connection.fetches.requireMetadataRefresh() }
+        endAllLongPolls()
+    }
+
+    /// Drops the long polls of a closed connection.
+    func abandonFetches(of connection: Connection) {
+        for fetch in longPolls.removeValue(forKey: connection.id) ?? [] { fetch.abandon() }
+    }
+}

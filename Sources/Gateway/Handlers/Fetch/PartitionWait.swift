@@ -1,0 +1,111 @@
+import Environment
+import Storage
+
+/// A request that waits for records.
+protocol PartitionWaiter: AnyObject {
+    /// A partition has new records, has finished a download from the archive, or has changed its leader or its start offset.
+    /// Further calls may follow until the wait is cancelled.
+    func partitionDidChange()
+}
+
+/// One wait for records in any of several partitions, which may belong to different cores. Confined to the waiter's core.
+///
+/// A waiter that has read again and still lacks records starts a new wait.
+final class PartitionWait {
+    /// The offset in a partition at which the waiter expects its next record.
+    struct Position: Sendable {
+        var group: RaftGroupID
+        var offset: Int64
+    }
+
+    /// An entry in a partition's list of waiters.
+    private struct Registration: Sendable {
+        var group: RaftGroupID
+        var id: UInt64
+    }
+
+    private enum State {
+        case idle
+        case active(FetchWaits.Ticket)
+        case cancelled
+    }
+
+    private weak var waiter: (any PartitionWaiter)?
+    private let core: GatewayCore
+    private var state = State.idle
+    /// The registrations that the partitions' cores have confirmed so far.
+    private var confirmed: [(owner: Int, registrations: [Registration])] = []
+
+    init(for waiter: any PartitionWaiter, on core: GatewayCore) {
+        self.waiter = waiter
+        self.core = core
+    }
+
+    /// Registers with each partition. Call once. The waiter may be called before this returns.
+    /// - Parameters:
+    ///   - positions: by the core that owns the partition.
+    ///   - mayFollow: see `ReadRequest.mayFollow`.
+    ///   - committedOnly: see `ReadRequest.committedOnly`.
+    func start(at positions: [Int: [Position]], mayFollow: Bool, committedOnly: Bool) {
+        let (home, ticket) = (core.inbox, core.fetchWaits.issueTicket(for: self))
+        state = .active(ticket)
+        for (owner, positions) in positions.sorted(by: { $0.key < $1.key }) {
+            core.on(owner) { (owner, done: @escaping ([Registration]?) -> Void) in
+                done(
+                    Self.register(positions, mayFollow: mayFollow, committedOnly: committedOnly, with: owner.engine) {
+                        home.post { $0.fetchWaits.wakeWait(with: ticket) }
+                    })
+            } done: { [self] registrations in
+                confirm(registrations, from: owner)
+            }
+            // A partition of this core may have woken the waiter already.
+            guard case .active = state else { return }
+        }
+    }
+
+    func wakeWaiter() {
+        if case .active = state { waiter?.partitionDidChange() }
+    }
+
+    /// Removes the registrations. The waiter is not called again.
+    func cancel() {
+        if case .active(let ticket) = state { core.fetchWaits.dropTicket(ticket) }
+        state = .cancelled
+        for (owner, registrations) in confirmed { unregister(registrations, at: owner) }
+        confirmed = []
+    }
+
+    /// Runs on the core that owns the partitions.
+    /// - Returns: nil, with nothing left registered, if one of the partitions has changed already.
+    private static func register(
+        _ positions: [Position], mayFollow: Bool, committedOnly: Bool, with engine: any StorageEngine,
+        notify: @escaping @Sendable () -> Void
+    ) -> [Registration]? {
+        var registrations: [Registration] = []
+        for position in positions {
+            let id = engine.wait(
+                forDataAt: position.offset, in: position.group, mayFollow: mayFollow, committedOnly: committedOnly, notify: notify)
+            guard let id else {
+                for registration in registrations { engine.cancelWait(registration.id, in: registration.group) }
+                return nil
+            }
+            registrations.append(Registration(group: position.group, id: id))
+        }
+        return registrations
+    }
+
+    private func confirm(_ registrations: [Registration]?, from owner: Int) {
+        guard waiter != nil else { return }
+        guard let registrations else { return wakeWaiter() }
+        guard case .active = state else { return unregister(registrations, at: owner) }
+        confirmed.append((owner, registrations))
+    }
+
+    private func unregister(_ registrations: [Registration], at owner: Int) {
+        core.on(owner) { (owner, done: @escaping (Bool) -> Void) in
+            for registration in registrations { owner.engine.cancelWait(registration.id, in: registration.group) }
+            done(true)
+        } done: { _ in
+        }
+    }
+}
