@@ -10,7 +10,7 @@ import TransactionCoordinator
 
 // The coordinators of transactions that this core owns, and how what they decide gets to the partitions.
 
-extension NodeCore {
+extension CoordinatorHost {
     func openTransactionShard(
         _ group: RaftGroupID, _ first: Configuration, _ settings: TransactionSettings, isNewcomer: Bool
     ) throws(StartError) {
@@ -35,19 +35,13 @@ extension NodeCore {
                 }
             }
         }
-        shard.replica = try add(
+        shard.replica = try opener.add(
             group, shard, checkpoint?.mark ?? .initial(first), in: TransactionShard.directory(of: group), isNewcomer: isNewcomer)
         gateway.transactions.insert(shard)
     }
 
     func transactionSettings(_ image: MetadataImage) -> TransactionSettings {
-        let configuration = node.configuration
-        func value(_ name: String) -> String? { image.brokerValue(name, node: configuration.id, staticConfigs: configuration.settings) }
-        var settings = TransactionSettings()
-        settings.firstEpoch = configuration.firstProducerEpoch
-        settings.timeoutMillisecondsMax = value("transaction.max.timeout.ms").flatMap { Int32($0) } ?? settings.timeoutMillisecondsMax
-        settings.expirationMilliseconds = value("transactional.id.expiration.ms").flatMap { Int64($0) } ?? settings.expirationMilliseconds
-        return settings
+        TransactionSettings(node.configuration.brokerSettings(in: image), firstEpoch: node.configuration.firstProducerEpoch)
     }
 
     /// Has every participant write an outcome. One that does not answer is told again by the coordinator.
