@@ -40,7 +40,9 @@ extension Node {
         let share = (count + inboxes.count - 1) / inboxes.count
         ask({ core in
             let connections = core.gateway.connections
-            return (connections?.report(atMost: share, at: core.context.node.environment.clock.now) ?? [], connections?.connectionCount ?? 0)
+            return (
+                connections?.report(atMost: share, at: core.context.node.environment.clock.now) ?? [], connections?.connectionCount ?? 0
+            )
         }) { (answers: [([ConnectionReport], Int)]) in
             done(Array(answers.flatMap(\.0).prefix(count)), answers.reduce(0) { $0 + $1.1 })
         }
