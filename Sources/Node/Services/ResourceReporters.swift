@@ -14,7 +14,7 @@ final class MemoryReporter: CoreService {
         guard now >= next else { return nil }
         next = now + .seconds(1)
         var bytes: [RecordMemory.Kind: Int] = [
-            .entries: context.replication.entryMemory.bytes, .answers: context.gateway.door.answerBytes,
+            .entries: context.replication.entryMemory.bytes, .answers: context.gateway.connections.answerBytes,
             .tails: context.engine.tailByteCount,
         ]
         if context.isHome {

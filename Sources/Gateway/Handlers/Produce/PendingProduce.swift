@@ -76,8 +76,8 @@ final class PendingProduce {
         open = 1
         let access = core.access(of: request)
         let share = request.connection.memory.share
-        allowance = core.allowances.allowance(for: share, expectsLarge: request.connection.producesLargeBatches)
-        request.connection.producesLargeBatches = false
+        allowance = core.allowances.allowance(for: share, expectsLarge: request.connection.produces.expectsLargeBatches)
+        request.connection.produces.expectsLargeBatches = false
         let granted = allowance.left
         for (topicIndex, topic) in topics.enumerated() { append(topic, at: topicIndex, access) }
         core.allowances.charge(granted - allowance.left, to: share)
@@ -91,7 +91,7 @@ final class PendingProduce {
             append(result, to: targets[position])
         } done: { [self] validatedCount in
             let message =
-                "The request's batches decompress to more than \(core.door.limits.requestDecompressedBytesMax) bytes: send fewer at a time"
+                "The request's batches decompress to more than \(core.connections.limits.requestDecompressedBytesMax) bytes: send fewer at a time"
             for target in targets[validatedCount...] {
                 settle(target.place.0, target.place.1, ErrorCode.messageTooLarge)
                 response.responses[target.place.0].partitionResponses[target.place.1].errorMessage = message

@@ -91,12 +91,12 @@ struct ReplicaReader {
     }
 
     private func readFromArchive(_ request: ReadRequest, _ segment: ArchivedSegment, _ done: @escaping Completion) {
-        if !request.waitsForArchive, partition.cold.sendFor(segment, of: partition) {
+        if !request.waitsForArchive, partition.cold.startDownload(segment, of: partition) {
             var outcome = admission.emptyOutcome
-            outcome.isOnItsWay = true
+            outcome.availability = .downloading
             return done(.success(outcome))
         }
-        partition.cold.find(segment, of: partition) { copy in
+        partition.cold.findOrDownload(segment, of: partition) { copy in
             // A compaction has replaced the object meanwhile. It may be deleted, and its aborted transactions may be forgotten.
             guard partition.image.archive.has(segment) else { return read(request, done: done) }
             switch copy {
@@ -113,7 +113,7 @@ struct ReplicaReader {
         guard offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4, segment.endOffset < log.startOffset,
             let next = partition.image.archive.segment(after: segment)
         else { return }
-        partition.cold.prepare(next, of: partition)
+        partition.cold.prefetch(next, of: partition)
     }
 
     /// - Returns: nil if the record is on this node's own disk.
@@ -123,7 +123,7 @@ struct ReplicaReader {
 
     /// Whether the object with the record at an offset is being downloaded.
     private func isDownloading(_ offset: Int64) -> Bool {
-        archivedSegment(holding: offset).map { partition.cold.isAwaited($0, of: partition) } ?? false
+        archivedSegment(holding: offset).map { partition.cold.isDownloading($0, of: partition) } ?? false
     }
 
     // MARK: - The steps of a read from a file

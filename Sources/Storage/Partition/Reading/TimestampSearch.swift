@@ -69,7 +69,7 @@ struct TimestampSearch {
                 done(found.mapError { StorageError($0) })
             }
         case .archived(let segment):
-            partition.cold.find(segment, of: partition) { copy in
+            partition.cold.findOrDownload(segment, of: partition) { copy in
                 switch copy {
                 case .failure(let error): done(.failure(error))
                 case .success(let copy): partition.runSearch(partition.search(in: copy), look) { done($0.mapError { StorageError($0) }) }
