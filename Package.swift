@@ -104,7 +104,7 @@ let package = Package(
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Coordination", bytes]),
         module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque]),
 
-        // The node, its clients and the program
+        // The node and its clients
         module(
             "Gateway",
             [
@@ -155,13 +155,41 @@ let package = Package(
             ]),
         module("Bench", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
         module("Browsing", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes]),
+
+        // The program
+        module(
+            "NodeConfig",
+            [
+                "Environment", "KafkaProtocol", "Authentication", "Authorization", "ClusterHealth", "ClusterMetadata", "Gateway",
+                "Platform", "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", yaml,
+            ], flags: settingsUnoptimised),
+        module(
+            "ClusterTools",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
+                "TransportSecurity", "KafkaClient", "NodeConfig", bytes, nioPosix,
+            ], flags: settingsUnoptimised),
+        module(
+            "WebConsole",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
+                "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
+                "ClusterTools", bytes, logging,
+            ], flags: settingsUnoptimised),
+        module(
+            "NodeServer",
+            [
+                "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
+                "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
+                "WebConsole", bytes, logging, metrics, nioPosix,
+            ], flags: settingsUnoptimised),
         executable(
             "martlet",
             [
-                "ClusterHealth", "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway",
-                "Node", "Platform", "ClientListeners", "Simulator", "KafkaClient", "KafkaProtocol", "ObjectStorage", "SeaweedMQ",
-                "Browsing", "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
-                "TransportSecurity", logging, bytes, yaml, metrics, argumentParser,
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
+                "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
+                "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
+                argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
         // Tools
@@ -216,8 +244,9 @@ let package = Package(
         tests(
             "MartletTests",
             [
-                "ClusterHealth", "martlet", "AdminAPI", "ClusterMetadata", "Environment", "Gateway", "Journal", "KafkaClient",
-                "KafkaMessages", "KafkaRecords", "Node", "Platform", "TransportSecurity", logging, bytes, argumentParser,
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
+                "Journal", "ClusterMetadata", "Gateway", "Platform", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
+                "ClusterTools", "NodeServer", "martlet", argumentParser, bytes, logging,
             ]),
         tests(
             "SimulatorTests",
@@ -241,7 +270,7 @@ let package = Package(
 // Notes on a module's design are in a README.md beside its code.
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
-    "Replication", "Storage", "TransactionCoordinator", "martlet", "ClusterHealth",
+    "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "NodeConfig", "NodeServer", "martlet",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

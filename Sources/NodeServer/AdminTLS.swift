@@ -1,6 +1,7 @@
 import AdminAPI
 import Environment
 import NIOCore
+import NodeConfig
 import Platform
 import TransportSecurity
 

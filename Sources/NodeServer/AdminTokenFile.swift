@@ -1,4 +1,5 @@
 import Environment
+import NodeConfig
 import Synchronization
 
 /// The token of the admin HTTP as its file has it now: it is replaced as certificates are, while the node runs. Read for each request that needs it, on the

@@ -2,6 +2,7 @@ import ClientListeners
 import Environment
 import Gateway
 import NIOCore
+import NodeConfig
 import Platform
 import TransportSecurity
 

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import Logging
 import Node
+import NodeConfig
 import PeerProtocol
 import Platform
 import Replication

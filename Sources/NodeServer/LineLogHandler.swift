@@ -1,7 +1,9 @@
+import ClusterTools
 import Environment
 import Glibc
 import Logging
 import Metrics
+import NodeConfig
 import Platform
 
 /// Writes each message as one line to standard error, in one call, so that lines of several threads do not mix.
@@ -65,4 +67,25 @@ struct LineLogHandler: LogHandler {
     }
 
     private static func quoted(_ text: String) -> String { "\"" + text.plain(marking: "\"\\") + "\"" }
+}
+
+extension LogLevel {
+    init(_ level: Logger.Level) {
+        self =
+            switch level {
+            case .trace, .debug: .debug
+            case .info, .notice: .info
+            case .warning: .warning
+            case .error, .critical: .error
+            }
+    }
+
+    var loggerLevel: Logger.Level {
+        switch self {
+        case .debug: .debug
+        case .info: .info
+        case .warning: .warning
+        case .error: .error
+        }
+    }
 }

@@ -4,6 +4,7 @@ import Environment
 import Foundation
 import Gateway
 import Node
+import NodeConfig
 import Platform
 import TransportSecurity
 

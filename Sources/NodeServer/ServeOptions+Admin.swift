@@ -1,6 +1,7 @@
 import AdminAPI
 import Environment
 import Foundation
+import NodeConfig
 import Platform
 
 extension ServeOptions {
@@ -9,7 +10,7 @@ extension ServeOptions {
         -> AdminServer.Configuration
     {
         var configuration = AdminServer.Configuration(
-            host: admin.listen.host, port: Int(admin.listen.port), version: Martlet.version, logLevel: logLevel, reported: reported)
+            host: admin.listen.host, port: Int(admin.listen.port), version: Release.version, logLevel: logLevel, reported: reported)
         configuration.access.takesCertificates = admin.tls.map { $0.policy.peerCertificate != .none } ?? false
         if let token = admin.token {
             configuration.access.token = { token }

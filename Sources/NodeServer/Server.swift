@@ -6,13 +6,15 @@ import Gateway
 import Logging
 import Metrics
 import Node
+package import NodeConfig
 import ObjectStorage
 import Platform
 import Replication
 import SeaweedMQ
+import WebConsole
 
 /// A node on this machine, from start to a graceful stop.
-struct Server {
+package struct Server {
     let options: ServeOptions
     private let logger: Logger
     /// For libraries, whose own affairs are of interest only when they fail.
@@ -21,7 +23,7 @@ struct Server {
     private let reported = MetricRegistry()
 
     /// One a process: it takes over swift-metrics.
-    init(_ options: ServeOptions) {
+    package init(_ options: ServeOptions) {
         var options = options
         if !options.given.contains(where: { $0.key == LimitKeys.memory }) {
             options.node.limits.memory.bytesMax = max(Self.recordMemoryMin, ContainerLimits.current().memoryBytes / 4)
@@ -40,7 +42,7 @@ struct Server {
         quietLogger = logger
     }
 
-    func run() async throws {
+    package func run() async throws {
         MemoryTuning.apply()
         signal(SIGPIPE, SIG_IGN)
         let filesMax = OpenFiles.raiseLimit()
@@ -69,7 +71,7 @@ struct Server {
         #endif
         for warning in options.warnings { logger.warning("\(warning)") }
         var configuration = options.node
-        configuration.release = Martlet.version
+        configuration.release = Release.version
         configuration.settings.merge(options.describedSettings) { own, _ in own }
         configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / 2)
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }

@@ -1,6 +1,7 @@
 import AdminAPI
 import Authentication
 import Environment
+import NodeConfig
 import TransportSecurity
 
 /// Keeps the keys by which tokens are checked as their provider has them now.

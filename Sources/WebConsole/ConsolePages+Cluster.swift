@@ -1,6 +1,7 @@
 import Authentication
 import Authorization
 import Browsing
+import ClusterTools
 import Environment
 import KafkaClient
 import KafkaMessages

@@ -1,4 +1,5 @@
 import Browsing
+import ClusterTools
 import KafkaClient
 import KafkaMessages
 import KafkaProtocol

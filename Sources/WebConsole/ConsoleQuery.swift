@@ -1,3 +1,5 @@
+import ClusterTools
+
 /// What stands behind the question mark of a request for a page.
 struct ConsoleQuery: Sendable {
     let values: [String: String]

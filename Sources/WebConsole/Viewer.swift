@@ -1,5 +1,6 @@
 import Browsing
 import ClusterHealth
+import ClusterTools
 import Environment
 import KafkaClient
 import TransportSecurity

@@ -1,4 +1,5 @@
 import AdminAPI
+import ClusterTools
 import Foundation
 import KafkaClient
 import Logging

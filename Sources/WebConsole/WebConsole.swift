@@ -1,4 +1,4 @@
-import AdminAPI
+package import AdminAPI
 import Authentication
 import Authorization
 import ClusterMetadata
@@ -7,12 +7,13 @@ import Foundation
 import Gateway
 import KafkaClient
 import KafkaProtocol
-import Logging
+package import Logging
 import NIOCore
-import Node
+package import Node
+package import NodeConfig
 
 /// Who may use the web console, and as whom. What they then see and do is up to the cluster, which is asked with their own login.
-actor WebConsole {
+package actor WebConsole {
     /// Somebody who is let in.
     struct Guest: Sendable {
         var viewer: Viewer
@@ -72,7 +73,7 @@ actor WebConsole {
     private var sessions: [String: Session] = [:]
     private var requests = 0
 
-    init(_ console: ConsoleOptions, of options: ServeOptions, access: AdminAccess, logger: Logger) {
+    package init(_ console: ConsoleOptions, of options: ServeOptions, access: AdminAccess, logger: Logger) {
         self.access = access
         self.logger = logger
         func advertised(_ listener: ListenerOptions) -> HostPort {
@@ -94,10 +95,10 @@ actor WebConsole {
     }
 
     /// The node lets clients in from now on.
-    func open(_ node: Node) { self.node = node }
+    package func open(_ node: Node) { self.node = node }
 
     /// Ends its connections, which a node that stops would wait for.
-    func close() async {
+    package func close() async {
         node = nil
         await anonymous?.close()
         for session in sessions.values { await session.viewer.close() }
@@ -128,7 +129,7 @@ actor WebConsole {
             asksForToken: access.token != nil && (!isAtPort || mechanisms.isEmpty), mechanisms: mechanisms.map(\.name))
         guard let guest = guest(request, node) else { return welcome }
         (welcome.isAdmitted, welcome.user, welcome.readOnly) = (true, guest.viewer.login?.user, guest.readOnly)
-        (welcome.node, welcome.version) = (node.configuration.id.rawValue, Martlet.version)
+        (welcome.node, welcome.version) = (node.configuration.id.rawValue, Release.version)
         welcome.hasRights = node.configuration.authorization != nil || !node.configuration.logins.isEmpty
         return welcome
     }

@@ -1,10 +1,9 @@
 import ArgumentParser
+import NodeConfig
 
 /// The one binary.
 @main
 struct Martlet: AsyncParsableCommand {
-    static let version = "0.3.0-dev"
-
     /// `packaging/stamp` overwrites the 32 bytes after the colon in the linked program, so that a new commit compiles nothing. They are read
     /// at run time because this target is not optimised.
     private static let stamp: StaticString = "martlet-commit:unknown                         "
@@ -20,7 +19,7 @@ struct Martlet: AsyncParsableCommand {
             Create a topic:        martlet topics create orders --partitions 6
             Any Kafka client can then connect to 127.0.0.1:9092.
             """,
-        version: "\(version) (commit \(commit))",
+        version: "\(Release.version) (commit \(commit))",
         subcommands: [
             Serve.self, Settings.self, Health.self, Doctor.self, Cluster.self, Topics.self, Groups.self, TransactionsCommand.self,
             UsersCommand.self, AclsCommand.self, QuotasCommand.self, ArchiveCommand.self,

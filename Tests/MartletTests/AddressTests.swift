@@ -5,7 +5,8 @@ import Node
 import Testing
 import TransportSecurity
 
-@testable import martlet
+@testable import ClusterTools
+@testable import NodeServer
 
 /// Whether clients reach a node where it tells them to connect, as another node finds it.
 struct AddressTests {

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import martlet
+@testable import NodeConfig
 
 struct AdminOptionsTests {
     private func admin(_ text: String) throws -> AdminOptions {

@@ -5,7 +5,7 @@ import KafkaProtocol
 import Testing
 
 @testable import KafkaClient
-@testable import martlet
+@testable import ClusterTools
 
 struct ClusterReportTests {
     private let now = WallTime(milliseconds: 1_800_000_000_000)

@@ -5,6 +5,7 @@ import Gateway
 import Node
 import Testing
 
+@testable import NodeConfig
 @testable import martlet
 
 /// What a node registers of its settings, and the command that `add-node` builds from them.

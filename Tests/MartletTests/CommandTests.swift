@@ -6,6 +6,7 @@ import NIOCore
 import Testing
 import TransportSecurity
 
+@testable import ClusterTools
 @testable import martlet
 
 struct CommandTests {
@@ -59,11 +60,11 @@ struct CommandTests {
     }
 
     @Test func columnsAreAsWideAsTheirWidestCell() {
-        #expect(Console.lines(["A", "B"], [["long", "1"], ["x", "22"]]) == ["A     B", "long  1", "x     22"])
+        #expect(TextLayout.table(["A", "B"], [["long", "1"], ["x", "22"]]) == ["A     B", "long  1", "x     22"])
     }
 
     @Test func namesDoNotSteerTheTerminal() {
         #expect(
-            Console.lines(["A", "B"], [["\u{1B}[31m", "1"], ["x\r\n", "2"]]) == ["A           B", "\\u001b[31m  1", "x\\r\\n       2"])
+            TextLayout.table(["A", "B"], [["\u{1B}[31m", "1"], ["x\r\n", "2"]]) == ["A           B", "\\u001b[31m  1", "x\\r\\n       2"])
     }
 }

@@ -2,7 +2,7 @@ import Environment
 import Foundation
 import Testing
 
-@testable import martlet
+@testable import NodeConfig
 
 /// Files of settings as people have them.
 struct ConfigFileTests {

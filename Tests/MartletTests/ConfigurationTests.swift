@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import Testing
 
+@testable import NodeConfig
 @testable import martlet
 
 struct ConfigurationTests {

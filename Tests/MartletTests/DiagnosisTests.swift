@@ -5,7 +5,7 @@ import Testing
 import TransportSecurity
 
 @testable import KafkaClient
-@testable import martlet
+@testable import ClusterTools
 
 /// What facts mean, without a network.
 struct DiagnosisTests {

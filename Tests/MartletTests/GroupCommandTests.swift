@@ -3,6 +3,7 @@ import KafkaMessages
 import Testing
 
 @testable import KafkaClient
+@testable import ClusterTools
 @testable import martlet
 
 struct GroupCommandTests {

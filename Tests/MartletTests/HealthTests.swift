@@ -3,7 +3,7 @@ import Logging
 import Platform
 import Testing
 
-@testable import martlet
+@testable import NodeConfig
 
 struct HealthTests {
     @Test func whoListensOnAllAddressesIsFoundOnThisMachine() {

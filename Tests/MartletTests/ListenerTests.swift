@@ -3,7 +3,7 @@ import Gateway
 import Testing
 import TransportSecurity
 
-@testable import martlet
+@testable import NodeConfig
 
 struct ListenerTests {
     private func options(_ text: String) throws -> ServeOptions { try ServeOptions(places: [try ConfigFile.parse(text, path: "m.yaml")]) }

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import martlet
+@testable import ClusterTools
+@testable import NodeServer
 
 struct LogTests {
     @Test(arguments: [

@@ -1,6 +1,7 @@
 import Environment
 import Testing
 
+@testable import NodeConfig
 @testable import martlet
 
 /// Files of offsets as people's programs save them.

@@ -3,6 +3,7 @@ import KafkaProtocol
 import Testing
 
 @testable import KafkaClient
+@testable import ClusterTools
 @testable import martlet
 
 /// What the commands that move replicas plan and refuse, without a network.

@@ -1,7 +1,7 @@
 import KafkaMessages
 import Testing
 
-@testable import martlet
+@testable import ClusterTools
 
 struct RebalanceStoryTests {
     private func rebalance(_ kinds: [Int8]) -> DescribeGroupsResponse.Rebalance {

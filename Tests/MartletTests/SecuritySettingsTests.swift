@@ -3,6 +3,7 @@ import Authorization
 import Gateway
 import Testing
 
+@testable import NodeConfig
 @testable import martlet
 
 struct SecuritySettingsTests {

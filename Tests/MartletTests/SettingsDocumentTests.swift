@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import martlet
+@testable import NodeConfig
 
 /// What is made from the tables of settings. `MARTLET_RECORD=1` writes it anew.
 struct SettingsDocumentTests {
@@ -23,9 +23,9 @@ struct SettingsDocumentTests {
     @Test func theProgramSaysOfLimitsWhatTheirCommentsSay() throws {
         guard Self.isRecording else {
             return #expect(
-                LimitKeys.texts == comments.texts, "write Sources/martlet/Configuration/LimitKeys+Texts.swift anew with MARTLET_RECORD=1")
+                LimitKeys.texts == comments.texts, "write Sources/NodeConfig/Keys/LimitKeys+Texts.swift anew with MARTLET_RECORD=1")
         }
-        let file = Self.root.appendingPathComponent("Sources/martlet/Configuration/LimitKeys+Texts.swift")
+        let file = Self.root.appendingPathComponent("Sources/NodeConfig/Keys/LimitKeys+Texts.swift")
         let entries = comments.texts.sorted { $0.key < $1.key }.map { name, text in
             "        \"\(name)\": \"\"\"\n        \(Self.wrapped(text).joined(separator: " \\\n        "))\n        \"\"\",\n"
         }

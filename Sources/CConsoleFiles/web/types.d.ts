@@ -1,4 +1,4 @@
-// What the node sends, as Sources/martlet/WebConsole makes it. Only the check of types reads this file.
+// What the node sends, as Sources/WebConsole makes it. Only the check of types reads this file.
 
 type Query = Record<string, string | number | undefined>;
 type Fields = Record<string, string>;

@@ -30,7 +30,7 @@ extension Diagnosis {
 
 extension Examination {
     /// Asks the given addresses that accept connections, unless the cluster has a controller.
-    func lostMajority(_ facts: DoctorFacts) async -> RecoveryProbe? {
+    package func lostMajority(_ facts: DoctorFacts) async -> RecoveryProbe? {
         guard facts.view?.controller == nil else { return nil }
         var options = options
         // A node that waits for the recovery responds at once, and one that hangs has already been waited for.

@@ -1,6 +1,7 @@
 import ClusterHealth
 import Environment
 import KafkaClient
+import NodeConfig
 
 // What only a client can find out about a node: why its advertised address fails, and how its clock differs.
 

@@ -1,10 +1,11 @@
-import Environment
-import KafkaClient
+package import Environment
+package import KafkaClient
 import TransportSecurity
 
 extension Diagnosis {
     /// What a visit that came to nothing means; nil if it did not.
-    static func trouble(_ visit: Visit, at address: BrokerAddress, _ now: WallTime) -> (Finding.Kind, what: String, advice: String)? {
+    package static func trouble(_ visit: Visit, at address: BrokerAddress, _ now: WallTime) -> (Finding.Kind, what: String, advice: String)?
+    {
         switch visit {
         case .answered(let answer):
             guard !answer.lacks.isEmpty else { return nil }

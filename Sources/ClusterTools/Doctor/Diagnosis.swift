@@ -3,8 +3,8 @@ import Environment
 import KafkaClient
 
 /// The health verdict, together with what only a client can find. It uses no network, clock or disk.
-struct Diagnosis: Encodable, Equatable {
-    struct Node: Encodable, Equatable {
+package struct Diagnosis: Encodable, Equatable {
+    package struct Node: Encodable, Equatable {
         var id: Int32
         /// Where clients are told to find it.
         var address: String
@@ -14,16 +14,16 @@ struct Diagnosis: Encodable, Equatable {
     }
 
     /// Nil: nobody told.
-    var clusterID: String?
-    var nodes: [Node] = []
+    package var clusterID: String?
+    package var nodes: [Node] = []
     /// What is to be done first stands first.
-    private(set) var findings: [Finding] = []
+    package private(set) var findings: [Finding] = []
     /// What was not checked, because the nodes did not report their own problems.
-    private(set) var note: String?
+    package private(set) var note: String?
 
-    var isWell: Bool { findings.isEmpty }
+    package var isWell: Bool { findings.isEmpty }
 
-    init(_ facts: DoctorFacts) {
+    package init(_ facts: DoctorFacts) {
         if judgeLostMajority(facts) { return }
         judgeDoors(facts)
         if let view = facts.view {

@@ -2,7 +2,7 @@ import Environment
 import KafkaClient
 
 /// What was found out about a cluster from here, without any judgement.
-struct DoctorFacts: Sendable {
+package struct DoctorFacts: Sendable {
     struct Door: Sendable {
         var address: BrokerAddress
         var visit: Visit
@@ -20,7 +20,7 @@ struct DoctorFacts: Sendable {
     /// Why no coordinator of consumer groups was found; nil: there is one.
     var coordinatorFailure: String?
     /// Set if the cluster waits for `martlet cluster recover`.
-    var lostMajority: RecoveryProbe?
+    package var lostMajority: RecoveryProbe?
     /// Transactions without an outcome.
     var openTransactions: [TransactionDescription] = []
     /// See ``ClusterSurvey/legacyStates``.

@@ -1,14 +1,14 @@
 import Environment
 import Foundation
-import KafkaClient
+package import KafkaClient
 import KafkaMessages
 import KafkaProtocol
-import NIOCore
+package import NIOCore
 import NIOPosix
 import TransportSecurity
 
 /// Connects to a cluster as clients do, first to the addresses given, then to those that are told there, and notes what happens.
-struct Examination: Sendable {
+package struct Examination: Sendable {
     /// Whose coordinator is looked for. Nothing is stored under it.
     private static let group = "martlet-doctor"
 
@@ -22,9 +22,13 @@ struct Examination: Sendable {
 
     let addresses: [BrokerAddress]
     let options: ClientOptions
-    var loops: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+    private let loops: any EventLoopGroup
 
-    func facts() async -> DoctorFacts {
+    package init(addresses: [BrokerAddress], options: ClientOptions, loops: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton) {
+        (self.addresses, self.options, self.loops) = (addresses, options, loops)
+    }
+
+    package func facts() async -> DoctorFacts {
         let visits = await visitAll(addresses.map { ($0, nil) })
         var facts = DoctorFacts(
             now: WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000)),
@@ -73,7 +77,7 @@ struct Examination: Sendable {
         }
     }
 
-    func visit(_ address: BrokerAddress, expecting node: Int32?) async -> Visit {
+    package func visit(_ address: BrokerAddress, expecting node: Int32?) async -> Visit {
         let connection: KafkaConnection
         do throws(KafkaClientError) {
             connection = try await connect(address, options)

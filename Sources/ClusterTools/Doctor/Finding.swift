@@ -1,9 +1,9 @@
 import ClusterHealth
 
 /// Something that is wrong, or soon will be, and what to do about it.
-struct Finding: Encodable, Equatable {
+package struct Finding: Encodable, Equatable {
     /// In one word, for programs.
-    enum Kind: Equatable {
+    package enum Kind: Equatable {
         case unknownHost, refused, silent, noRoute, otherProtocol, noKafka
         case certificateNotTrusted, certificateExpired, certificateForOthers, certificateEnds, certificateWanted, tlsFailed
         case advertisedLocally, advertisedWrongly, otherCluster, nodeDown, nodeUnknown, nodesApart
@@ -40,5 +40,5 @@ extension Finding.Kind: Encodable {
 
     var name: String { if case .other(let name) = self { name } else { "\(self)" } }
 
-    func encode(to encoder: any Encoder) throws { try name.encode(to: encoder) }
+    package func encode(to encoder: any Encoder) throws { try name.encode(to: encoder) }
 }

@@ -1,16 +1,16 @@
-import KafkaClient
-import KafkaMessages
+package import KafkaClient
+package import KafkaMessages
 import KafkaProtocol
 import NIOPosix
 
 /// A cluster whose metadata has lost its majority for good, as any of its nodes reports it in DescribeQuorum: also one that accepts no clients.
-struct RecoveryProbe: Equatable, Sendable {
+package struct RecoveryProbe: Equatable, Sendable {
     /// The voters' nodes that run with new data directories.
-    var emptied: [Int32]
+    package var emptied: [Int32]
     /// The node with the most complete copy of the metadata.
-    var survivor: Int32?
+    package var survivor: Int32?
     /// Its address on the listener that was asked; nil if the responding node does not know it.
-    var address: BrokerAddress?
+    package var address: BrokerAddress?
 
     /// - Returns: nil unless the response describes a lost majority.
     init?(_ response: DescribeQuorumResponse) {
@@ -22,10 +22,16 @@ struct RecoveryProbe: Equatable, Sendable {
     }
 
     /// - Returns: nil if the node reports no lost majority.
-    static func ask(_ address: BrokerAddress, _ options: ClientOptions) async throws(KafkaClientError) -> RecoveryProbe? {
+    package static func ask(_ address: BrokerAddress, _ options: ClientOptions) async throws(KafkaClientError) -> RecoveryProbe? {
         let connection = try await KafkaConnection.connect(to: address, on: MultiThreadedEventLoopGroup.singleton, options: options)
         defer { connection.close() }
         guard connection.versions[.describeQuorum] != nil else { return nil }
         return RecoveryProbe(try await connection.send(DescribeQuorumRequest.ofMetadata))
+    }
+}
+
+extension DescribeQuorumRequest {
+    package static var ofMetadata: Self {
+        .with { $0.topics = [.with { ($0.topicName, $0.partitions) = ("__cluster_metadata", [.with { $0.partitionIndex = 0 }]) }] }
     }
 }

@@ -1,8 +1,8 @@
-import KafkaClient
+package import KafkaClient
 import KafkaProtocol
 
 /// What became of a connection to one address, made as a client makes it.
-enum Visit: Hashable, Sendable {
+package enum Visit: Hashable, Sendable {
     case answered(Answer)
     case failed(ConnectFailure)
     /// TLS was not tried, and is what is spoken there.
@@ -16,8 +16,8 @@ enum Visit: Hashable, Sendable {
     /// No credentials were given, and the listener requires them with one of these SASL mechanisms.
     case loginRequired([String])
 
-    struct Answer: Hashable, Sendable {
-        var account: NodeAccount
+    package struct Answer: Hashable, Sendable {
+        package var account: NodeAccount
         /// It says that it is another node than the one expected, and not which.
         var isOther = false
         /// What clients need and the node does not serve.

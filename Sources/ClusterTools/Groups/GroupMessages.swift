@@ -1,10 +1,10 @@
-import KafkaClient
+package import KafkaClient
 import KafkaProtocol
 
 /// What commands tell of groups in several places.
-enum GroupMessages {
+package enum GroupMessages {
     /// - Throws: what to do if there is no such group.
-    static func requireExists(_ group: GroupDescription) throws(KafkaClientError) {
+    package static func requireExists(_ group: GroupDescription) throws(KafkaClientError) {
         guard !group.exists else { return }
         throw .refused(
             .groupIdNotFound, about: "group \(group.id)", detail: "there is no such group; `martlet groups list` shows the existing groups"
@@ -12,7 +12,7 @@ enum GroupMessages {
     }
 
     /// Members by name, for an error: at most five.
-    static func names(of members: [GroupDescription.Member]) -> String {
+    package static func names(of members: [GroupDescription.Member]) -> String {
         let names = members.prefix(5).map { member in
             let instance = member.instanceID.map { ", instance \($0)" } ?? ""
             return "\(member.id) (client \(member.clientID), host \(member.host)\(instance))"
@@ -21,7 +21,7 @@ enum GroupMessages {
     }
 
     /// - Throws: who the members are, if there are any.
-    static func requireNoMembers(_ group: GroupDescription, to what: String) throws(KafkaClientError) {
+    package static func requireNoMembers(_ group: GroupDescription, to what: String) throws(KafkaClientError) {
         guard !group.members.isEmpty || (group.exists && group.state != "Empty") else { return }
         let members = group.members.isEmpty ? "it is \(group.state)" : "its members are \(names(of: group.members))"
         throw .refused(

@@ -1,10 +1,10 @@
 import Foundation
-import KafkaClient
+package import KafkaClient
 import KafkaRecords
 
 extension KafkaClient {
     /// Adds how long ago the first record that is not read was written, by its batch: 0 where all is read.
-    func addAges(to rows: [PartitionLag]) async throws(KafkaClientError) -> [PartitionLag] {
+    package func addAges(to rows: [PartitionLag]) async throws(KafkaClientError) -> [PartitionLag] {
         var rows = rows
         let now = Int64(Date().timeIntervalSince1970 * 1000)
         for topic in Set(rows.map(\.topic)).sorted() {

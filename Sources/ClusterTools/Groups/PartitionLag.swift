@@ -1,29 +1,29 @@
-import KafkaClient
+package import KafkaClient
 
 /// How far a group is behind in one partition.
-struct PartitionLag: Encodable, Equatable {
-    var topic: String
-    var partition: Int32
+package struct PartitionLag: Encodable, Equatable {
+    package var topic: String
+    package var partition: Int32
     /// Of the next record it will read; nil: nothing is committed.
-    var committed: Int64?
+    package var committed: Int64?
     /// Nil: there is no such partition (any more).
-    var logStart: Int64?
-    var logEnd: Int64?
+    package var logStart: Int64?
+    package var logEnd: Int64?
     /// Records that are there and not read. Never negative, and records that retention has taken are not in it; nil if it cannot be known.
-    var lag: Int64?
+    package var lag: Int64?
     /// Since the first of them was written, in milliseconds; nil: it was not looked for, or has no time.
-    var ageMs: Int64?
+    package var ageMs: Int64?
     /// Records that retention took before the group had read them.
-    var lost: Int64?
+    package var lost: Int64?
     /// The client's own words with the commit.
-    var metadata: String?
+    package var metadata: String?
     /// Who has the partition now.
-    var member: String?
-    var client: String?
-    var host: String?
+    package var member: String?
+    package var client: String?
+    package var host: String?
 
     /// One for each partition that has a committed offset or an owner, in order.
-    static func rows(
+    package static func rows(
         committed: [TopicPartition: GroupOffset], starts: [TopicPartition: Int64], ends: [TopicPartition: Int64],
         owners: [TopicPartition: GroupDescription.Member]
     ) -> [PartitionLag] {
@@ -44,14 +44,14 @@ struct PartitionLag: Encodable, Equatable {
     }
 
     /// The lag of all whose lag is known; nil: it is of none.
-    static func sum(_ rows: [PartitionLag]) -> Int64? {
+    package static func sum(_ rows: [PartitionLag]) -> Int64? {
         let known = rows.compactMap(\.lag)
         return known.isEmpty ? nil : known.reduce(0, +)
     }
 }
 
 extension KafkaClient {
-    func partitionLags(of group: GroupDescription) async throws(KafkaClientError) -> [PartitionLag] {
+    package func partitionLags(of group: GroupDescription) async throws(KafkaClientError) -> [PartitionLag] {
         let owners = group.owners
         // Offsets first: an end that is read later is never before them.
         let committed = try await committedOffsets(of: group.id)

@@ -1,8 +1,8 @@
 import Foundation
-import KafkaMessages
+package import KafkaMessages
 
 /// A rebalance for people and programs.
-struct RebalanceStory: Encodable, Equatable {
+package struct RebalanceStory: Encodable, Equatable {
     struct Cause: Encodable, Equatable {
         /// In one word, for programs.
         var kind: String
@@ -32,7 +32,7 @@ struct RebalanceStory: Encodable, Equatable {
     /// While it goes on: who has not joined again.
     var waitsFor: [String]?
 
-    init(_ rebalance: DescribeGroupsResponse.Rebalance) {
+    package init(_ rebalance: DescribeGroupsResponse.Rebalance) {
         let isOver = rebalance.generation >= 0
         generation = isOver ? rebalance.generation : nil
         begunAtMilliseconds = rebalance.begunAtMs
@@ -46,7 +46,7 @@ struct RebalanceStory: Encodable, Equatable {
     }
 
     /// The story in sentences, the first of them not indented.
-    var words: [String] {
+    package var words: [String] {
         var lines: [String] = []
         let subject = generation.map { "generation \($0)" } ?? "a rebalance"
         let because = causes.first.map { " because \($0.words)" } ?? ""
@@ -69,7 +69,7 @@ struct RebalanceStory: Encodable, Equatable {
     }
 
     /// What to look at when the same thing comes again and again; empty for a group that is well.
-    static func advice(for stories: [RebalanceStory]) -> [String] {
+    package static func advice(for stories: [RebalanceStory]) -> [String] {
         var counts: [String: Int] = [:]
         for kind in stories.compactMap(\.causes.first?.kind) { counts[kind, default: 0] += 1 }
         return counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.filter { $0.value >= 3 }.compactMap { kind, count in
@@ -77,7 +77,7 @@ struct RebalanceStory: Encodable, Equatable {
         }
     }
 
-    static func span(_ milliseconds: Int64) -> String {
+    package static func span(_ milliseconds: Int64) -> String {
         if milliseconds < 1000 { return "\(milliseconds) ms" }
         if milliseconds < 600_000 { return "\(milliseconds / 1000).\(milliseconds % 1000 / 100) s" }
         return "\(milliseconds / 60_000) min"

@@ -1,7 +1,7 @@
-import KafkaClient
+package import KafkaClient
 
 /// Where offsets are put.
-enum ResetTarget: Equatable {
+package enum ResetTarget: Equatable {
     case earliest
     case latest
     case offset(Int64)
@@ -13,20 +13,20 @@ enum ResetTarget: Equatable {
 }
 
 /// What becomes of one partition's committed offset.
-struct PlannedOffset: Codable, Equatable {
-    var topic: String
-    var partition: Int32
+package struct PlannedOffset: Codable, Equatable {
+    package var topic: String
+    package var partition: Int32
     /// Nil: nothing was.
-    var committed: Int64?
-    var new: Int64
+    package var committed: Int64?
+    package var new: Int64
     /// Why it is another one than was asked for.
-    var note: String?
+    package var note: String?
 
     /// One for each partition, in order. What lies outside of a partition is put to its nearer end.
     ///
     /// - Parameter times: where `target` is a time, the offsets found for it; -1 if no record is that young.
     /// - Throws: if a partition is not there, or nothing is committed that could be shifted.
-    static func plan(
+    package static func plan(
         _ places: [TopicPartition], to target: ResetTarget, committed: [TopicPartition: GroupOffset], starts: [TopicPartition: Int64],
         ends: [TopicPartition: Int64], times: [TopicPartition: Int64] = [:]
     ) throws(KafkaClientError) -> [PlannedOffset] {
@@ -63,7 +63,7 @@ struct PlannedOffset: Codable, Equatable {
 
 extension KafkaClient {
     /// Changes nothing.
-    func planReset(of places: [TopicPartition], to target: ResetTarget, committed: [TopicPartition: GroupOffset])
+    package func planReset(of places: [TopicPartition], to target: ResetTarget, committed: [TopicPartition: GroupOffset])
         async throws(KafkaClientError) -> [PlannedOffset]
     {
         let starts = try await offsets(of: .earliest, in: places)

@@ -3,7 +3,7 @@ import Environment
 
 extension ClusterReport {
     /// The disk problems of the other nodes, which make it unsafe to stop this one.
-    func reasonsNotToStop(_ node: Int32) -> [String] {
+    package func reasonsNotToStop(_ node: Int32) -> [String] {
         problems.filter { $0.kind.isDiskProblem && $0.node?.rawValue != node }.map { $0.text.plain() }
     }
 }

@@ -1,11 +1,12 @@
-import ClusterHealth
+package import ClusterHealth
 import Environment
 import KafkaClient
+import NodeConfig
 
 /// What `martlet cluster status` shows: the nodes, the partitions that lack something, and the health verdict.
-struct ClusterReport: Encodable, Equatable {
-    struct Node: Encodable, Equatable {
-        var id: Int32
+package struct ClusterReport: Encodable, Equatable {
+    package struct Node: Encodable, Equatable {
+        package var id: Int32
         var address: String
         var rack: String?
         var isController: Bool
@@ -21,11 +22,11 @@ struct ClusterReport: Encodable, Equatable {
         /// Replicas here that are up to date.
         var inSync: Int
         /// The newest feature level that its release knows; nil if nobody told.
-        var knowsFeatureLevel: Int?
+        package var knowsFeatureLevel: Int?
         /// Until it answered, in milliseconds; nil if it did not, or was not asked.
         var answersInMs: Double?
         /// Why it did not answer.
-        var problem: String?
+        package var problem: String?
         /// How old its rules and settings may be; nil if it does not tell.
         var metadataAgeMs: Double?
         /// Those that it uses, the first to end first; none without TLS.
@@ -37,7 +38,7 @@ struct ClusterReport: Encodable, Equatable {
     }
 
     /// A partition that lacks something.
-    struct Partition: Encodable, Equatable {
+    package struct Partition: Encodable, Equatable {
         var topic: String
         var partition: Int32
         var leader: Int32?
@@ -47,32 +48,32 @@ struct ClusterReport: Encodable, Equatable {
     }
 
     var clusterID: String?
-    var controller: Int32?
-    var nodes: [Node]
+    package var controller: Int32?
+    package var nodes: [Node]
     var topics: Int
     var partitions: Int
     /// Neither written nor read until one is elected.
-    var withoutLeader: [Partition]
+    package var withoutLeader: [Partition]
     /// Their majority is gone: somebody serves readers, and nobody writes.
-    var withoutMajority: [Partition]
+    package var withoutMajority: [Partition]
     /// Led, but with replicas that are behind or gone.
-    var underReplicated: [Partition]
+    package var underReplicated: [Partition]
     /// Replicas on nodes that the cluster does not list: they are down, or never registered.
     var unknownNodes: [Int32]
 
     /// Coordinator shards with replicas that are behind or gone.
     var shardsLacking = 0
     /// What all nodes may do together; nil if nobody told.
-    var featureLevel: Int?
+    package var featureLevel: Int?
 
     /// Of the health verdict.
-    var problems: [HealthProblem]
+    package var problems: [HealthProblem]
     /// Whether there is no problem at all.
-    var isWell: Bool
+    package var isWell: Bool
     /// Whether the problems are only warnings. The exit status follows this.
-    var hasOnlyWarnings: Bool
+    package var hasOnlyWarnings: Bool
     /// False if the nodes did not report their own problems, so that there may be more than are listed.
-    var isComplete: Bool
+    package var isComplete: Bool
     /// What was not checked; nil if the report is complete.
     var note: String?
 
@@ -140,7 +141,7 @@ extension ClusterReport {
     private static let namedMax = 10
 
     /// One screen.
-    var lines: [String] {
+    package var lines: [String] {
         var lines = [
             "cluster \(clusterID ?? "-")  controller \(controller.map { "node \($0)" } ?? "none: topics cannot be created or changed now")"
         ]
@@ -155,7 +156,7 @@ extension ClusterReport {
         lines += Self.named(withoutLeader, "without a leader")
         lines += Self.named(withoutMajority, "without a majority of their replicas")
         lines += Self.named(underReplicated, "under-replicated")
-        return lines + Console.problemLines(problems.map { ($0.text, $0.remedy) }, note: note)
+        return lines + TextLayout.problems(problems.map { ($0.text, $0.remedy) }, note: note)
     }
 
     /// Who keeps the cluster from a level that others know.
@@ -166,8 +167,8 @@ extension ClusterReport {
         return old.isEmpty ? "" : "; \(newest) when these nodes are upgraded: \(old.joined(separator: ", "))"
     }
 
-    var nodeLines: [String] {
-        Console.lines(
+    package var nodeLines: [String] {
+        TextLayout.table(
             ["NODE", "ADDRESS", "RACK", "LEADS", "PREFERRED", "REPLICAS", "IN SYNC", "RELEASE", "STATE", "CERTIFICATE UNTIL", "RESPONDS"],
             nodes.map { node in
                 [
@@ -183,7 +184,7 @@ extension ClusterReport {
         let telling = nodes.filter { !$0.memory.isEmpty }
         guard let kinds = telling.first?.memory.map(\.kind) else { return [] }
         func text(_ bytes: Int64, of bytesMax: Int64) -> String { "\(ByteSize.rounded(bytes)) of \(ByteSize.rounded(bytesMax))" }
-        return Console.lines(
+        return TextLayout.table(
             ["NODE", "RECORDS IN MEMORY"] + kinds.map { $0 == "answers" ? "RESPONSES" : $0.uppercased() },
             telling.map { node in
                 let all = text(node.memory.reduce(0) { $0 + $1.bytes }, of: node.memory.reduce(0) { $0 + $1.bytesMax })

@@ -1,11 +1,11 @@
 import ClusterMetadata
 import Environment
 import Foundation
-import KafkaClient
+package import KafkaClient
 
 extension KafkaClient {
     /// All topics as one node sees them, and whether each node answers.
-    func report() async throws(KafkaClientError) -> ClusterReport {
+    package func report() async throws(KafkaClientError) -> ClusterReport {
         let view = try await retrying { () async throws(KafkaClientError) in try await self.wholeCluster() }
         var survey = ClusterSurvey(view: view, now: WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000)))
         for broker in view.brokers {

@@ -1,8 +1,8 @@
-import ClusterHealth
-import KafkaClient
+package import ClusterHealth
+package import KafkaClient
 
 /// How far the partitions that one node leads are archived.
-struct NodeArchive: Encodable, Equatable {
+package struct NodeArchive: Encodable, Equatable {
     var bytes: Int64
     var waitingBytes: Int64
     /// What its disk takes until producers are refused; nil if it does not tell.
@@ -11,7 +11,7 @@ struct NodeArchive: Encodable, Equatable {
     var trouble: String?
 
     /// - Returns: nil if it leads nothing that is archived.
-    init?(_ account: NodeAccount) {
+    package init?(_ account: NodeAccount) {
         guard !account.archives.isEmpty else { return nil }
         bytes = account.archives.reduce(0) { $0 + $1.bytes }
         waitingBytes = account.archives.reduce(0) { $0 + $1.waitingBytes }
@@ -20,5 +20,5 @@ struct NodeArchive: Encodable, Equatable {
     }
 
     /// As the health verdict takes it.
-    var facts: NodeReport.Archive { .init(waitingBytes: waitingBytes, diskRoomBytes: diskRoomBytes, failure: trouble) }
+    package var facts: NodeReport.Archive { .init(waitingBytes: waitingBytes, diskRoomBytes: diskRoomBytes, failure: trouble) }
 }

@@ -1,9 +1,9 @@
 import Environment
 
 /// Times of log lines, in UTC as RFC 3339 has it.
-enum LogTime {
+package enum LogTime {
     /// - Parameter seconds: since the Unix epoch, not negative.
-    static func text(seconds: Int, milliseconds: Int) -> String {
+    package static func text(seconds: Int, milliseconds: Int) -> String {
         let day = WallTime(milliseconds: Int64(seconds) * 1000).day
         let second = seconds % 86_400
         func two(_ value: Int) -> String { value < 10 ? "0\(value)" : "\(value)" }

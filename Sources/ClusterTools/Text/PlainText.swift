@@ -3,7 +3,7 @@ extension String {
     /// - Parameters:
     ///   - kept: such characters that may stay.
     ///   - marked: others that get a backslash.
-    func plain(keeping kept: String = "", marking marked: String = "") -> String {
+    package func plain(keeping kept: String = "", marking marked: String = "") -> String {
         guard utf8.contains(where: { $0 < 0x20 || $0 >= 0x7F }) || !marked.isEmpty else { return self }
         // By code points: a quote and an accent behind it are one character.
         let (kept, marked) = (Set(kept.unicodeScalars), Set(marked.unicodeScalars))

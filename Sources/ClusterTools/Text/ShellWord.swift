@@ -1,6 +1,6 @@
 extension String {
     /// The string as one word of a shell command, quoted if necessary.
-    var shellWord: String {
+    package var shellWord: String {
         let isSafe = !isEmpty && allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:/@".contains($0)) }
         if isSafe { return self }
         // By code points: a quote and an accent behind it are one character.

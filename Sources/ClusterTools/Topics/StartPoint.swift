@@ -1,9 +1,8 @@
-import ArgumentParser
 import Foundation
-import KafkaClient
+package import KafkaClient
 
 /// Where `martlet consume` begins.
-enum StartPoint: Hashable, ExpressibleByArgument {
+package enum StartPoint: Hashable {
     case earliest
     case latest
     case offset(Int64)
@@ -11,7 +10,7 @@ enum StartPoint: Hashable, ExpressibleByArgument {
     case timestamp(Int64)
 
     /// `earliest`, `latest`, a number (an offset), or a time as in RFC 3339, `2026-11-22T10:00:00Z`.
-    init?(argument: String) {
+    package init?(argument: String) {
         switch argument {
         case "earliest": self = .earliest
         case "latest": self = .latest
@@ -34,7 +33,7 @@ enum StartPoint: Hashable, ExpressibleByArgument {
     }
 
     /// The offset in a partition; that of its end if no record is that young.
-    func offset(in topic: String, _ partition: Int32, _ client: KafkaClient) async throws(KafkaClientError) -> Int64 {
+    package func offset(in topic: String, _ partition: Int32, _ client: KafkaClient) async throws(KafkaClientError) -> Int64 {
         switch self {
         case .offset(let offset): return offset
         case .earliest: return try await client.offset(of: .earliest, in: topic, partition: partition)

@@ -1,13 +1,12 @@
-import ArgumentParser
-import KafkaClient
+package import KafkaClient
 
 /// `TOPIC`, or `TOPIC:PARTITION,PARTITION,...` as Kafka's tools write it.
-struct TopicSelection: Hashable, ExpressibleByArgument {
-    var topic: String
+package struct TopicSelection: Hashable {
+    package var topic: String
     /// Nil: all.
-    var partitions: [Int32]?
+    package var partitions: [Int32]?
 
-    init?(argument: String) {
+    package init?(argument: String) {
         let parts = argument.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         guard !parts[0].isEmpty else { return nil }
         topic = String(parts[0])
@@ -21,7 +20,7 @@ struct TopicSelection: Hashable, ExpressibleByArgument {
     /// The partitions meant, in order.
     ///
     /// - Throws: if there is no such topic or partition.
-    func places(_ client: KafkaClient) async throws(KafkaClientError) -> [TopicPartition] {
+    package func places(_ client: KafkaClient) async throws(KafkaClientError) -> [TopicPartition] {
         let known = try await client.retrying { () async throws(KafkaClientError) -> ClusterView.Topic? in
             do throws(KafkaClientError) {
                 return try await client.topic(topic)

@@ -1,7 +1,7 @@
-import KafkaClient
+package import KafkaClient
 
 /// Readers of committed records wait in a partition for a transaction that stays open.
-struct HeldBack: Encodable, Equatable {
+package struct HeldBack: Encodable, Equatable {
     var topic: String
     var partition: Int32
     /// They do not get beyond it.
@@ -11,7 +11,7 @@ struct HeldBack: Encodable, Equatable {
     var transaction: String?
     var openForMs: Int64?
 
-    var text: String {
+    package var text: String {
         let place = "\(topic)-\(partition)"
         let name =
             transaction.map { "transaction \($0) (producer \(producer))" }
@@ -29,7 +29,7 @@ extension KafkaClient {
     private static var youngMs: Int64 { 10_000 }
 
     /// - Parameter ends: where partitions end for who reads all records.
-    func heldBack(in ends: [TopicPartition: Int64]) async throws(KafkaClientError) -> [HeldBack] {
+    package func heldBack(in ends: [TopicPartition: Int64]) async throws(KafkaClientError) -> [HeldBack] {
         let committed = try await offsets(of: .latest, in: ends.keys.sorted(), committedOnly: true)
         let behind = committed.filter { $0.value < ends[$0.key] ?? 0 }.keys.sorted()
         guard !behind.isEmpty else { return [] }

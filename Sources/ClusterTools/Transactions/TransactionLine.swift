@@ -1,26 +1,26 @@
 import Foundation
-import KafkaClient
+package import KafkaClient
 
 /// A transactional id, as commands show it.
-struct TransactionLine: Encodable {
-    var id: String
-    var state: String
-    var producer: Int64
-    var coordinator: Int32
+package struct TransactionLine: Encodable {
+    package var id: String
+    package var state: String
+    package var producer: Int64
+    package var coordinator: Int32
     /// What follows is known if it was asked for.
-    var producerEpoch: Int16?
-    var timeoutMs: Int32?
+    package var producerEpoch: Int16?
+    package var timeoutMs: Int32?
     var startedAtMs: Int64?
     /// Nil: nothing is open.
-    var openForMs: Int64?
+    package var openForMs: Int64?
     /// With records of the transaction, until it has ended.
-    var partitions: [String]?
+    package var partitions: [String]?
 
-    init(_ summary: TransactionSummary) {
+    package init(_ summary: TransactionSummary) {
         (id, state, producer, coordinator) = (summary.id, summary.state, summary.producerID, summary.coordinator)
     }
 
-    init(_ transaction: TransactionDescription) {
+    package init(_ transaction: TransactionDescription) {
         self.init(transaction.summary)
         producerEpoch = transaction.producerEpoch
         timeoutMs = transaction.timeoutMs

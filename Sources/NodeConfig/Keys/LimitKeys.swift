@@ -1,15 +1,15 @@
-import Environment
+package import Environment
 
 /// The limits of a node that a configuration may set, by name. Those that Kafka has a name for are settings of nodes (`BrokerConfigs`).
-enum LimitKeys {
-    enum Place: Sendable {
+package enum LimitKeys {
+    package enum Place: Sendable {
         case bytes(any WritableKeyPath<Limits, Int> & Sendable)
         case bytes64(any WritableKeyPath<Limits, Int64> & Sendable)
         case count(any WritableKeyPath<Limits, Int> & Sendable)
         case duration(any WritableKeyPath<Limits, Duration> & Sendable)
     }
 
-    static let all: [String: Place] = [
+    package static let all: [String: Place] = [
         memory: .bytes(\.memory.bytesMax),
         "limits.memory.shard-bytes-max": .bytes(\.memory.shardBytesMax),
         "limits.journal.segment-bytes": .bytes64(\.journal.segmentBytes),
@@ -81,7 +81,7 @@ enum LimitKeys {
 
     /// Defaults that the machine decides, in words.
     static let standardsInWords = [memory: "a quarter of the memory of the machine or container"]
-    static let memory = "limits.memory.bytes-max"
+    package static let memory = "limits.memory.bytes-max"
 
     /// Sets a limit.
     /// - Returns: false if the key is none.

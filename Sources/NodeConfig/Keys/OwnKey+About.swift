@@ -1,12 +1,12 @@
 extension OwnKey {
     /// What people are told of a setting. Help, errors and docs/configuration.md come from here.
-    struct About {
+    package struct About {
         /// Stands for the value in help.
-        var value: String
+        package var value: String
         /// What it is if nobody says, as it would be written or in words. Nil: nothing.
-        var standard: String?
+        package var standard: String?
         var allowed: String
-        var documentation: String
+        package var documentation: String
 
         init(_ value: String, _ standard: String?, allowed: String, _ documentation: String) {
             self.value = value
@@ -16,7 +16,7 @@ extension OwnKey {
         }
     }
 
-    var about: About {
+    package var about: About {
         switch self {
         case .dataDir:
             About("dir", "./martlet-data", allowed: "the path of a directory", "The directory for records, the journal and metadata.")

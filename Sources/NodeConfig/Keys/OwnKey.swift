@@ -1,6 +1,6 @@
 /// Martlet's own settings, by their names in the file; as flags they have two dashes before them and no dots, as environment variables they are upper
 /// case with `MARTLET_` before them.
-enum OwnKey: String, CaseIterable {
+package enum OwnKey: String, CaseIterable {
     case dataDir = "data-dir"
     case listen
     case adminListen = "admin-listen"
@@ -30,10 +30,10 @@ enum OwnKey: String, CaseIterable {
     case logLevel = "log-level"
     case logFormat = "log-format"
 
-    var environmentName: String { "MARTLET_" + rawValue.uppercased().replacing("-", with: "_").replacing(".", with: "_") }
+    package var environmentName: String { "MARTLET_" + rawValue.uppercased().replacing("-", with: "_").replacing(".", with: "_") }
 
     /// As a flag of `martlet serve`.
-    var flagName: String { "--" + rawValue.replacing(".", with: "-") }
+    package var flagName: String { "--" + rawValue.replacing(".", with: "-") }
 
     /// Names of Kafka's that say the same.
     var kafkaNames: [String] {

@@ -2,8 +2,8 @@ import ClusterMetadata
 import Environment
 
 /// A setting of `martlet serve` as people are told of it.
-struct SettingEntry: Encodable {
-    enum Change: String, Encodable {
+package struct SettingEntry: Encodable {
+    package enum Change: String, Encodable {
         case atStart = "at the start"
         /// By AlterConfigs, for one node or all.
         case live = "while nodes run"
@@ -13,21 +13,21 @@ struct SettingEntry: Encodable {
         case ofCluster = "while nodes run, for all of them"
     }
 
-    var name: String
+    package var name: String
     /// Kafka's names for the same.
-    var alsoCalled: [String] = []
+    package var alsoCalled: [String] = []
     var type: String
     /// As it would be written, or in words. Nil: none.
-    var standard: String?
+    package var standard: String?
     /// With its unit, in words. Nil: any text.
-    var allowed: String?
-    var changes: Change
+    package var allowed: String?
+    package var changes: Change
     /// Sentences.
-    var meaning: String
+    package var meaning: String
     /// The variable that sets it.
-    var environment: String
+    package var environment: String
     /// The flag that sets it, without its value.
-    var flag: String
+    package var flag: String
 }
 
 extension SettingEntry {

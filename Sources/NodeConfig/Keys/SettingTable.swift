@@ -2,14 +2,14 @@ import ClusterMetadata
 
 /// Every setting that `martlet serve` takes. From here come `martlet settings` and docs/configuration.md; what is valid is read from the same
 /// definitions: ``OwnKey``, ``LimitKeys`` and `BrokerConfigs`.
-enum SettingTable {
-    struct Section: Encodable {
-        var title: String
-        var settings: [SettingEntry]
+package enum SettingTable {
+    package struct Section: Encodable {
+        package var title: String
+        package var settings: [SettingEntry]
     }
 
     /// - Parameter limitTexts: what limits mean, by their names.
-    static func sections(limitTexts: [String: String] = LimitKeys.texts) -> [Section] {
+    package static func sections(limitTexts: [String: String] = LimitKeys.texts) -> [Section] {
         let limits = LimitKeys.all.sorted { $0.key < $1.key }.map { name, place in
             SettingEntry(limit: name, place, meaning: limitTexts[name] ?? "")
         }
@@ -22,6 +22,8 @@ enum SettingTable {
     }
 
     /// The names that a file may have, Kafka's for the same included, in order.
-    static let names = Set(OwnKey.allCases.flatMap { [$0.rawValue] + $0.kafkaNames } + BrokerConfigs.all.map(\.name) + LimitKeys.all.keys)
-        .sorted()
+    package static let names = Set(
+        OwnKey.allCases.flatMap { [$0.rawValue] + $0.kafkaNames } + BrokerConfigs.all.map(\.name) + LimitKeys.all.keys
+    )
+    .sorted()
 }

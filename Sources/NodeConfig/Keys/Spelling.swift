@@ -1,7 +1,7 @@
 /// Finds what somebody may have meant who wrote a name that does not exist.
-enum Spelling {
+package enum Spelling {
     /// - Returns: to be added to a sentence: `; did you mean num.partitions?`, or nothing.
-    static func suggestion(for name: String, among known: [String]) -> String {
+    package static func suggestion(for name: String, among known: [String]) -> String {
         let near = near(name, among: known)
         return near.isEmpty ? "" : "; did you mean \(near.joined(separator: ", "))?"
     }

@@ -1,9 +1,9 @@
 /// Addresses as settings carry them: `HOST:PORT`, or Kafka's `NAME://HOST:PORT`, where the name is that of a listener.
-struct ListenAddress: Hashable {
+package struct ListenAddress: Hashable {
     /// As Kafka has it: in upper case. Nil: not said.
-    var name: String?
+    package var name: String?
     /// The port is 0 where none was said.
-    var address: HostPort
+    package var address: HostPort
 
     /// The one address of a setting that has no names.
     /// - Parameter portNeeded: if not, a host alone will do; its port is then 0.
@@ -19,7 +19,7 @@ struct ListenAddress: Hashable {
     private static let addressesMax = 100
 
     /// The addresses of a setting, separated by commas; at least one.
-    static func list(_ setting: Setting, portNeeded: Bool) throws(ConfigurationError) -> [ListenAddress] {
+    package static func list(_ setting: Setting, portNeeded: Bool) throws(ConfigurationError) -> [ListenAddress] {
         var found: [ListenAddress] = []
         guard setting.value.count(where: { $0 == "," }) < addressesMax else {
             throw ConfigurationError(setting, "\(setting.key) has more than \(addressesMax) addresses")

@@ -1,27 +1,27 @@
-import Gateway
+package import Gateway
 
 /// A listener: an address where clients connect, where they are told to connect, and what is spoken there.
-struct ListenerOptions {
-    enum Security: Hashable {
+package struct ListenerOptions {
+    package enum Security: Hashable {
         case plaintext
         case tls(TLSOptions)
     }
 
     /// In upper case; unique in a node. Other nodes' addresses are told by the listener of the same name.
-    var name: String
-    var address: HostPort
+    package var name: String
+    package var address: HostPort
     /// Nil, or with port 0: see ``advertisedAddress(hostName:)``.
     var advertised: HostPort?
-    var security = Security.plaintext
+    package var security = Security.plaintext
     /// How clients log in; nil: they do not.
-    var login: LoginRules?
+    package var login: LoginRules?
     /// Where the keys come from by which tokens of OAUTHBEARER are checked; nil: it is not among the mechanisms.
-    var tokenKeys: TokenKeyOptions?
+    package var tokenKeys: TokenKeyOptions?
 
     /// Where clients are told to connect: as given; else the listener's own address; else, if it listens on all, the machine's name.
     ///
     /// - Returns: the address, and a warning if it was guessed.
-    func advertisedAddress(hostName: @autoclosure () -> String) -> (address: HostPort, warning: String?) {
+    package func advertisedAddress(hostName: @autoclosure () -> String) -> (address: HostPort, warning: String?) {
         if let advertised {
             return (HostPort(host: advertised.host, port: advertised.port == 0 ? address.port : advertised.port), nil)
         }

@@ -2,7 +2,7 @@ import ClusterMetadata
 
 /// Puts the listeners together from all settings that speak of them: `listen`, `advertised`, `listener.security.protocol.map`, and those of TLS, which
 /// a listener may have for itself: `listener.name.NAME.ssl.client.auth`.
-struct ListenerSettings {
+package struct ListenerSettings {
     static let ownPrefix = "listener.name."
     /// What a listener may have for itself.
     static let ofTLS: Set<String> = [
@@ -33,7 +33,7 @@ struct ListenerSettings {
     private func isForClients(_ entry: ListenAddress) -> Bool { entry.name.map { !ofControllers.contains($0) } ?? true }
 
     /// One name for keys that mean the same.
-    static func canonical(_ key: String) -> String {
+    package static func canonical(_ key: String) -> String {
         guard let (listener, rest) = split(key) else { return key == "broker.id" ? "node.id" : OwnKey(kafka: key)?.rawValue ?? key }
         return "\(ownPrefix)\(listener).\(OwnKey(kafka: rest)?.rawValue ?? rest)"
     }

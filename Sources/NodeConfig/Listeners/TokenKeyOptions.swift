@@ -1,25 +1,25 @@
-import Authentication
+package import Authentication
 import Environment
 import Foundation
 
 /// Where a listener has the keys from by which tokens of OAUTHBEARER are checked, and which tokens these are.
-struct TokenKeyOptions {
-    enum Place: Equatable {
+package struct TokenKeyOptions {
+    package enum Place: Equatable {
         case file(String)
         case server(HostPort, path: String, isSecure: Bool)
     }
 
-    let tokens: ProviderTokens
-    let place: Place
+    package let tokens: ProviderTokens
+    package let place: Place
     /// As it was set, for the log.
-    let address: String
+    package let address: String
     /// The CAs that the provider's certificate may come from, a PEM file; nil: what the system trusts.
-    var authorities: String?
+    package var authorities: String?
     /// A file with the bearer token that requests for the keys carry; nil: they carry none.
-    var bearerTokenFile: String?
-    var refresh: Duration
+    package var bearerTokenFile: String?
+    package var refresh: Duration
     /// Between two attempts after a failure: doubled each time.
-    var backoff: ClosedRange<Duration>
+    package var backoff: ClosedRange<Duration>
 
     /// - Returns: nil if that is no such address.
     static func place(_ address: String) -> Place? {

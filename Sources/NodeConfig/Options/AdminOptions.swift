@@ -1,13 +1,13 @@
 /// Where the admin HTTP is, and who may see more there than health.
-struct AdminOptions {
-    var listen = HostPort(host: "127.0.0.1", port: 9095)
+package struct AdminOptions {
+    package var listen = HostPort(host: "127.0.0.1", port: 9095)
     /// Nil: HTTP without TLS.
-    var tls: TLSOptions?
-    var token: String?
+    package var tls: TLSOptions?
+    package var token: String?
     /// Where the token was read, and may change.
-    var tokenFile: String?
+    package var tokenFile: String?
     /// `admin.security=open`
-    var isOpen = false
+    package var isOpen = false
 }
 
 extension ListenerSettings {
@@ -56,5 +56,5 @@ extension ListenerSettings {
 
 extension String {
     /// Whether a host of this name is reached by programs on the same machine alone.
-    var isLoopbackHost: Bool { self == "localhost" || self == "::1" || hasPrefix("127.") }
+    package var isLoopbackHost: Bool { self == "localhost" || self == "::1" || hasPrefix("127.") }
 }

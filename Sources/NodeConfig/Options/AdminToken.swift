@@ -1,9 +1,9 @@
 import Foundation
 
 /// The secret that requests to the admin HTTP bring.
-enum AdminToken {
+package enum AdminToken {
     /// Why one cannot be used. The token itself is told to nobody.
-    struct Problem: Error, CustomStringConvertible { var description: String }
+    package struct Problem: Error, CustomStringConvertible { package var description: String }
 
     static func checked(_ token: String) throws(Problem) -> String {
         guard !token.isEmpty, token.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
@@ -12,7 +12,7 @@ enum AdminToken {
         return token
     }
 
-    static func read(_ path: String) throws(Problem) -> String {
+    package static func read(_ path: String) throws(Problem) -> String {
         let text: String
         do throws(FileProblem) {
             text = try TextFile.read(path)

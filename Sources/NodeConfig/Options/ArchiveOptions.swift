@@ -1,15 +1,15 @@
-import ObjectStorage
+package import ObjectStorage
 
 /// Where records are archived. Credentials come from where the tools of S3 have them, never from Martlet's own settings.
-struct ArchiveOptions: Equatable {
-    let address: StoreAddress
-    let credentials: StoreCredentials
+package struct ArchiveOptions: Equatable {
+    package let address: StoreAddress
+    package let credentials: StoreCredentials
     /// The CAs that the store's certificate may come from, a PEM file; nil: what the system trusts.
-    let authorities: String?
+    package let authorities: String?
     var warnings: [String] = []
 
     /// - Returns: nil if there is no archive.
-    static func read(_ settings: [Setting], environment: [String: String]) throws(ConfigurationError) -> ArchiveOptions? {
+    package static func read(_ settings: [Setting], environment: [String: String]) throws(ConfigurationError) -> ArchiveOptions? {
         func given(_ key: OwnKey) -> Setting? { settings.first { $0.key == key.rawValue } }
         func variable(_ names: String...) -> String? { names.lazy.compactMap { environment[$0] }.first { !$0.isEmpty } }
         guard let place = given(.archive), !place.value.isEmpty else {

@@ -35,7 +35,7 @@ extension Authorizer.Settings {
     }
 
     /// - Parameter text: a value of `super.users`.
-    static func principals(in text: String) -> [String] {
+    package static func principals(in text: String) -> [String] {
         // By bytes: to `String`, the Greek question mark is a semicolon.
         let parts = text.utf8.split(separator: UInt8(ascii: ";")).map { String(decoding: $0, as: UTF8.self) }
         return parts.map { $0.trimmingCharacters(in: CharacterSet(charactersIn: "\0"..." ")) }.filter { !$0.isEmpty }

@@ -1,13 +1,13 @@
 import TransportSecurity
 
 /// How the web console reaches the cluster. It is a client like any other, and has no identity of its own.
-struct ConsoleOptions {
+package struct ConsoleOptions {
     /// Nil: each would give whoever reaches the admin HTTP more than they have as a client.
-    var listener: ListenerOptions?
+    package var listener: ListenerOptions?
     /// The file of the CAs that it trusts there; nil: those of the system.
-    var authorities: String?
+    package var authorities: String?
     /// Only where the operator has named the listener: a token that was handed out for metrics must not come to delete topics by an upgrade.
-    var tokenAllowsChanges = false
+    package var tokenAllowsChanges = false
 
     /// Nil if the console is switched off.
     init?(_ settings: [String: Setting], _ listeners: [ListenerOptions], admin: HostPort, peerHosts: [String]) throws(ConfigurationError) {

@@ -21,7 +21,7 @@ extension FirstUser {
         }
         let password: String
         do {
-            password = try Password.read(file.value)
+            password = try PasswordText.read(file.value)
         } catch {
             throw ConfigurationError(file, "\(file.key): \(error)")
         }

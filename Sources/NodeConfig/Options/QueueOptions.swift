@@ -1,9 +1,9 @@
-import SeaweedMQ
+package import SeaweedMQ
 
 /// Where topics with `seaweedmq.topic` are published to.
-struct QueueOptions: Equatable {
-    let broker: ServerAddress
-    let filer: ServerAddress
+package struct QueueOptions: Equatable {
+    package let broker: ServerAddress
+    package let filer: ServerAddress
 
     /// - Returns: nil if there is no such place.
     static func read(_ settings: [Setting]) throws(ConfigurationError) -> QueueOptions? {

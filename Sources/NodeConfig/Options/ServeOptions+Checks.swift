@@ -5,7 +5,7 @@ import Foundation
 
 extension ServeOptions {
     /// - Throws: if a file that a setting names cannot be read, two doors have the same address, or the data directory is Kafka's.
-    func check() throws(ConfigurationError) {
+    package func check() throws(ConfigurationError) {
         for file in files {
             if let problem = FileProblem(file.value) {
                 throw ConfigurationError(file, "\(file.key)=\(file.value) cannot be read: \(problem)")
@@ -32,5 +32,5 @@ extension HostPort {
         port == other.port && port != 0 && (host == other.host || isOnAllAddresses || other.isOnAllAddresses)
     }
 
-    var isOnAllAddresses: Bool { ["0.0.0.0", "::", "0:0:0:0:0:0:0:0"].contains(host) }
+    package var isOnAllAddresses: Bool { ["0.0.0.0", "::", "0:0:0:0:0:0:0:0"].contains(host) }
 }

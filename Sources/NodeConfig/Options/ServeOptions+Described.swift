@@ -6,7 +6,7 @@ extension ServeOptions {
     ]
 
     /// The settings that DescribeConfigs lists besides Kafka's, from which `martlet cluster add-node` builds its command. A secret is empty.
-    var describedSettings: [String: String] {
+    package var describedSettings: [String: String] {
         // Only known keys are listed: an unknown one may hold a secret.
         let ofListeners = (listeners.map { $0.name.lowercased() } + ["peers"]).flatMap { listener in
             ListenerSettings.ofTLS.union(ListenerSettings.ofLogin).map { "\(ListenerSettings.ownPrefix)\(listener).\($0)" }

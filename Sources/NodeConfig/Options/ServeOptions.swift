@@ -1,41 +1,41 @@
 import Authorization
 import ClusterHealth
 import ClusterMetadata
-import Environment
+package import Environment
 import Gateway
-import Node
+package import Node
 import Platform
 
 /// What `martlet serve` was told, checked and complete.
-struct ServeOptions {
-    var dataDirectory = "./martlet-data"
+package struct ServeOptions {
+    package var dataDirectory = "./martlet-data"
     /// Where clients connect; at least one.
-    var listeners = [ListenerOptions(name: "PLAINTEXT", address: HostPort(host: "127.0.0.1", port: 9092))]
-    var admin = AdminOptions()
+    package var listeners = [ListenerOptions(name: "PLAINTEXT", address: HostPort(host: "127.0.0.1", port: 9092))]
+    package var admin = AdminOptions()
     /// Nil: it is switched off.
-    var console: ConsoleOptions?
+    package var console: ConsoleOptions?
     /// The nodes that found the cluster, this one among them or not; empty: this one alone.
-    var peers = PeerList()
+    package var peers = PeerList()
     /// Where other nodes connect; nil: see ``peerAddress``.
     var peerListen: HostPort?
     /// Where other nodes are told to connect; nil: see ``peerAddress``.
     var peerAdvertised: HostPort?
     /// How nodes speak TLS with each other; nil: they do not.
-    var peerTLS: TLSOptions?
+    package var peerTLS: TLSOptions?
     /// nil: there is none.
-    var archive: ArchiveOptions?
-    var queue: QueueOptions?
+    package var archive: ArchiveOptions?
+    package var queue: QueueOptions?
     /// Event loops; nil: by the machine.
-    var cores: Int?
-    var logLevel = LogLevel.info
-    var logFormat = LogFormat.text
-    var node = NodeConfiguration()
+    package var cores: Int?
+    package var logLevel = LogLevel.info
+    package var logFormat = LogFormat.text
+    package var node = NodeConfiguration()
     /// Settings that name files which must be there.
     var files: [Setting] = []
     /// All that was set, in order of name.
-    var given: [Setting] = []
+    package var given: [Setting] = []
     /// What is to be said at the start.
-    var warnings: [String] = []
+    package var warnings: [String] = []
     /// Settings that only Kafka has.
     private var kafkaOnly: [String] = []
 
@@ -163,7 +163,7 @@ struct ServeOptions {
 extension ServeOptions {
     /// Where other nodes connect to this one, and where they are told to: the list of peers says both, unless there are settings of their own. nil: this node
     /// has nothing to do with others.
-    func peerAddresses() throws(ConfigurationError) -> (listen: HostPort, advertised: HostPort)? {
+    package func peerAddresses() throws(ConfigurationError) -> (listen: HostPort, advertised: HostPort)? {
         let listed = peers.address(of: node.id)
         guard let listen = peerListen ?? listed else {
             guard peers.peers.isEmpty else {

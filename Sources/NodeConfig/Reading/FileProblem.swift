@@ -1,13 +1,13 @@
 import Foundation
 
 /// Why a file that was named cannot be read.
-struct FileProblem: Error, CustomStringConvertible {
-    var description: String
+package struct FileProblem: Error, CustomStringConvertible {
+    package var description: String
 
     init(description: String) { self.description = description }
 
     /// Nil if it can be.
-    init?(_ path: String) {
+    package init?(_ path: String) {
         var isDirectory: ObjCBool = false
         if access(path, R_OK) != 0 {
             self = .system(errno)
@@ -30,5 +30,5 @@ struct FileProblem: Error, CustomStringConvertible {
         return stat(path, &status) == 0 && status.st_mode & S_IXOTH != 0
     }
 
-    static func system(_ code: Int32) -> FileProblem { FileProblem(description: String(cString: strerror(code)).lowercased()) }
+    package static func system(_ code: Int32) -> FileProblem { FileProblem(description: String(cString: strerror(code)).lowercased()) }
 }

@@ -1,12 +1,12 @@
 import ClusterMetadata
 
 /// Where a setting was read.
-enum SettingSource: Hashable, CustomStringConvertible {
+package enum SettingSource: Hashable, CustomStringConvertible {
     case file(String)
     case environment(String)
     case flag(String)
 
-    var description: String {
+    package var description: String {
         switch self {
         case .file(let path): path
         case .environment(let name): "environment variable \(name)"
@@ -16,13 +16,15 @@ enum SettingSource: Hashable, CustomStringConvertible {
 }
 
 /// A key with its value, both as they were written, and where.
-struct Setting: Hashable {
-    var key: String
-    var value: String
-    var source: SettingSource
+package struct Setting: Hashable {
+    package var key: String
+    package var value: String
+    package var source: SettingSource
+
+    package init(key: String, value: String, source: SettingSource) { (self.key, self.value, self.source) = (key, value, source) }
 
     /// The value as it may stand in a log.
-    var shownValue: String {
+    package var shownValue: String {
         // Nobody knows which settings of Kafka's plug-ins hold secrets, and their values have no effect here.
         if isSecret || KafkaOnly.isOfPlugIn(key) { return "[hidden]" }
         return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
@@ -36,10 +38,10 @@ struct Setting: Hashable {
 }
 
 /// A setting that cannot be. Says where it stands, what it is, and what is allowed.
-struct ConfigurationError: Error, Hashable, CustomStringConvertible {
-    var description: String
+package struct ConfigurationError: Error, Hashable, CustomStringConvertible {
+    package var description: String
 
-    init(_ description: String) { self.description = description }
+    package init(_ description: String) { self.description = description }
 
     init(_ setting: Setting, allowed: String) {
         description = "\(setting.source): \(setting.key)=\(setting.shownValue) is not valid: expected \(allowed)"

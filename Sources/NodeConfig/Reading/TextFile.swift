@@ -1,32 +1,20 @@
 import Environment
 import Foundation
-import KafkaClient
 
 /// Reads the files that people write for Martlet: settings, offsets, tokens. ``WrittenText`` decodes them all.
-enum TextFile {
+package enum TextFile {
     /// A larger file of settings is refused: somebody has named the wrong file.
-    static let settingsBytesMax = 1 << 20
-    /// About a million offsets. A larger file is refused; it can be divided.
-    static let offsetsBytesMax = 64 << 20
+    package static let settingsBytesMax = 1 << 20
 
-    /// The offsets in a file that was named on the command line; `-` is standard input.
-    static func offsets(_ path: String) throws -> [OffsetLine] {
-        do {
-            return try OffsetLine.read(path == "-" ? try read(STDIN_FILENO, offsetsBytesMax) : try read(path, bytesMax: offsetsBytesMax))
-        } catch let problem as FileProblem {
-            throw KafkaClientError.invalid("cannot read \(path): \(problem)")
-        } catch let malformed as OffsetLine.Malformed {
-            throw KafkaClientError.invalid("\(path): \(malformed)")
-        }
-    }
-
-    static func read(_ path: String, bytesMax: Int = settingsBytesMax) throws(FileProblem) -> String {
+    package static func read(_ path: String, bytesMax: Int = settingsBytesMax) throws(FileProblem) -> String {
         if let problem = FileProblem(path) { throw problem }
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .system(errno) }
         defer { close(descriptor) }
         return try read(descriptor, bytesMax)
     }
+
+    package static func readStandardInput(bytesMax: Int) throws(FileProblem) -> String { try read(STDIN_FILENO, bytesMax) }
 
     private static func read(_ descriptor: Int32, _ bytesMax: Int) throws(FileProblem) -> String {
         var bytes: [UInt8] = []

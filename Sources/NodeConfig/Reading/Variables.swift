@@ -2,8 +2,8 @@ import Foundation
 
 /// The environment's variables without what surrounds their values in a file. Shells and systemd remove quotes when they read a file of variables, but
 /// `docker run --env-file` does not, and neither does it remove the carriage returns of a file from Windows.
-enum Variables {
-    static let ofProcess = meant(ProcessInfo.processInfo.environment)
+package enum Variables {
+    package static let ofProcess = meant(ProcessInfo.processInfo.environment)
 
     static func meant(_ variables: [String: String]) -> [String: String] {
         var meant = variables

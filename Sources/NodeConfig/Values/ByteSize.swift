@@ -1,15 +1,15 @@
 import ClusterHealth
 
 /// A number of bytes as people write it: `65536`, `64KiB`, `128MiB`, `2GiB`.
-struct ByteSize: Hashable, CustomStringConvertible {
+package struct ByteSize: Hashable, CustomStringConvertible {
     private static let units = [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)]
 
-    var bytes: Int
+    package var bytes: Int
 
     init(bytes: Int) { self.bytes = bytes }
 
     /// Nil for anything else, for 0, and for more than an Int holds.
-    init?(_ text: String) {
+    package init?(_ text: String) {
         let unit = Self.units.first { text.hasSuffix($0.0) }
         guard let count = Int(unit == nil ? text[...] : text.dropLast(3)), count >= 1 else { return nil }
         let (bytes, overflow) = count.multipliedReportingOverflow(by: unit?.1 ?? 1)
@@ -18,10 +18,10 @@ struct ByteSize: Hashable, CustomStringConvertible {
     }
 
     /// For people: `900 B`, `1.2 MiB`.
-    static func rounded(_ bytes: Int64) -> String { roundedSize(bytes) }
+    package static func rounded(_ bytes: Int64) -> String { roundedSize(bytes) }
 
     /// In the largest unit that leaves no rest.
-    var description: String {
+    package var description: String {
         guard bytes > 0, let unit = Self.units.first(where: { bytes % $0.1 == 0 }) else { return "\(bytes)" }
         return "\(bytes / unit.1)\(unit.0)"
     }

@@ -1,11 +1,11 @@
-import Environment
+package import Environment
 
 /// The nodes that found a cluster, as settings carry them: `1@host1:9094,2@host2:9094`, the same list on every node. So does Kafka's
 /// `controller.quorum.voters`.
-struct PeerList: Equatable {
-    struct Peer: Equatable {
-        var node: NodeID
-        var address: HostPort
+package struct PeerList: Equatable {
+    package struct Peer: Equatable {
+        package var node: NodeID
+        package var address: HostPort
     }
 
     private static let allowed = OwnKey.peers.about.allowed
@@ -32,5 +32,5 @@ struct PeerList: Equatable {
 
     func address(of node: NodeID) -> HostPort? { peers.first { $0.node == node }?.address }
 
-    func others(than node: NodeID) -> [Peer] { peers.filter { $0.node != node } }
+    package func others(than node: NodeID) -> [Peer] { peers.filter { $0.node != node } }
 }

@@ -1,8 +1,9 @@
+import ClusterTools
 import Environment
 import Foundation
 import KafkaClient
-import Node
 import NIOPosix
+import Node
 import TransportSecurity
 
 /// Tries the addresses that other nodes tell clients, as a client on this machine would.

@@ -2,6 +2,7 @@ import ArgumentParser
 import Authentication
 import Foundation
 import KafkaClient
+import NodeConfig
 import TransportSecurity
 
 /// Where a cluster is: the options of every command that talks to one.

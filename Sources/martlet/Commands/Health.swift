@@ -1,5 +1,6 @@
 import AdminAPI
 import ArgumentParser
+import NodeConfig
 import TransportSecurity
 
 struct Health: AsyncParsableCommand {

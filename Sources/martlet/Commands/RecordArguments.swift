@@ -1,5 +1,10 @@
-import ArgumentParser
+package import ArgumentParser
+package import ClusterTools
 import KafkaRecords
+
+extension StartPoint: ExpressibleByArgument {}
+
+extension TopicSelection: ExpressibleByArgument {}
 
 /// How many replicas must have a record before it is acknowledged.
 enum Acks: String, ExpressibleByArgument, CaseIterable {

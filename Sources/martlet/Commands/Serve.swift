@@ -1,6 +1,8 @@
 import ArgumentParser
 import ClusterMetadata
 import Environment
+import NodeConfig
+import NodeServer
 
 struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,5 @@
 import ArgumentParser
+import NodeConfig
 
 struct Settings: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -17,7 +18,9 @@ struct Settings: ParsableCommand {
     func run() throws {
         let sections = SettingTable.sections().compactMap { section in
             let found = section.settings.filter(isMeant)
-            return found.isEmpty ? nil : SettingTable.Section(title: section.title, settings: found)
+            var matching = section
+            matching.settings = found
+            return found.isEmpty ? nil : matching
         }
         guard !sections.isEmpty else {
             let near = Spelling.suggestion(for: words.joined(separator: "."), among: SettingTable.names)

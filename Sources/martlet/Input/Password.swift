@@ -1,18 +1,13 @@
 public import ArgumentParser
 public import Authentication
 import Glibc
+import NodeConfig
 
 /// Where passwords come from: never from the arguments, which everybody on the machine can see.
 enum Password {
     /// The first line of a file.
     static func read(_ path: String) throws -> String {
-        let text: String
-        do throws(FileProblem) {
-            text = try TextFile.read(path)
-        } catch {
-            throw ValidationError("\(path) cannot be read: \(error)")
-        }
-        return try first(of: text, from: path)
+        do throws(FileProblem) { return try PasswordText.read(path) } catch { throw ValidationError("\(error)") }
     }
 
     /// Asks whoever sits at the terminal, who does not see what he types; else takes the first line of standard input.
@@ -23,9 +18,7 @@ enum Password {
     }
 
     private static func first(of text: String, from place: String) throws -> String {
-        let line = text.split(whereSeparator: \.isNewline).first.map(String.init) ?? ""
-        guard !line.isEmpty else { throw ValidationError("no password was read from \(place)") }
-        return line
+        do throws(FileProblem) { return try PasswordText.firstLine(of: text, from: place) } catch { throw ValidationError("\(error)") }
     }
 }
 

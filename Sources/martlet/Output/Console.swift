@@ -1,3 +1,4 @@
+import ClusterTools
 import Foundation
 
 /// Standard output.
@@ -36,17 +37,6 @@ enum Console {
 
     /// Columns as wide as their widest cell; numbers are up to the caller.
     static func table(_ heads: [String], _ rows: [[String]]) {
-        for text in Self.lines(heads, rows) { line(text) }
-    }
-
-    static func lines(_ heads: [String], _ rows: [[String]]) -> [String] {
-        let rows = rows.map { $0.map { $0.plain() } }
-        var widths = heads.map(\.count)
-        for row in rows { for (column, cell) in row.enumerated() { widths[column] = max(widths[column], cell.count) } }
-        return ([heads] + rows).map { row in
-            row.enumerated().map { column, cell in
-                column == row.count - 1 ? cell : cell + String(repeating: " ", count: widths[column] - cell.count)
-            }.joined(separator: "  ")
-        }
+        for text in TextLayout.table(heads, rows) { line(text) }
     }
 }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Authorization
 import KafkaClient
 import KafkaProtocol
+import NodeConfig
 
 struct ExplainAccess: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

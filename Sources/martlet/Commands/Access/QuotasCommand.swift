@@ -1,6 +1,7 @@
 import ArgumentParser
 import KafkaClient
 import KafkaProtocol
+import NodeConfig
 import Quotas
 
 struct QuotasCommand: ParsableCommand {

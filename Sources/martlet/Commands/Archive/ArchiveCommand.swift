@@ -1,5 +1,7 @@
 import ArgumentParser
+import ClusterTools
 import Environment
+import NodeConfig
 import ObjectStorage
 import Platform
 import RecordLog

@@ -1,8 +1,10 @@
 import ArgumentParser
 import ClusterHealth
+import ClusterTools
 import Environment
 import KafkaClient
 import KafkaMessages
+import NodeConfig
 
 struct ArchiveStatus: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,6 @@
 import ArgumentParser
 import struct ClusterMetadata.ArchiveOrigin
+import ClusterTools
 import Environment
 import GroupCoordinator
 import KafkaClient

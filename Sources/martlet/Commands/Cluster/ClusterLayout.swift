@@ -1,4 +1,5 @@
 import enum ClusterMetadata.NodeState
+import ClusterTools
 import KafkaClient
 
 /// Where the replicas are, and which nodes can accept some: what a command checks before it changes anything.

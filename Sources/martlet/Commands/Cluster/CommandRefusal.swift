@@ -8,11 +8,3 @@ struct CommandRefusal: Error, Equatable, CustomStringConvertible {
 
     var description: String { "\(reason). Nothing was changed" }
 }
-
-extension Sequence where Element: CustomStringConvertible {
-    /// The first few elements, and how many others there are.
-    var abridged: String {
-        let names = map(\.description)
-        return names.prefix(3).joined(separator: ", ") + (names.count > 3 ? " and \(names.count - 3) more" : "")
-    }
-}

@@ -1,5 +1,6 @@
 import ArgumentParser
 import KafkaClient
+import NodeConfig
 
 struct ConfigureCluster: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

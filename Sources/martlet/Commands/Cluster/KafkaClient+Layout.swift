@@ -1,4 +1,5 @@
 import enum ClusterMetadata.NodeState
+import ClusterTools
 import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -122,12 +123,6 @@ extension KafkaClient {
             try quorum.errorCode.require("the metadata quorum", quorum.errorMessage)
             return Set(quorum.currentVoters.map(\.replicaId)).sorted()
         }
-    }
-}
-
-extension DescribeQuorumRequest {
-    static var ofMetadata: Self {
-        .with { $0.topics = [.with { ($0.topicName, $0.partitions) = ("__cluster_metadata", [.with { $0.partitionIndex = 0 }]) }] }
     }
 }
 

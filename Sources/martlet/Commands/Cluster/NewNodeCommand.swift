@@ -1,4 +1,6 @@
 import ClusterMetadata
+import ClusterTools
+import NodeConfig
 
 /// The command that starts a new node with the settings of an existing one: listeners, TLS, authentication, authorization and the rest.
 struct NewNodeCommand {

@@ -1,3 +1,4 @@
+import ClusterTools
 import KafkaClient
 
 /// The node to which `cluster recover` sends its requests. A node that has lost its data cannot serve them, but names one that can.

@@ -1,4 +1,5 @@
 import struct ClusterMetadata.NodeRemoval
+import ClusterTools
 import Environment
 import KafkaClient
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import KafkaClient
 
 struct ImportOffsets: AsyncParsableCommand {
@@ -31,7 +32,7 @@ struct ImportOffsets: AsyncParsableCommand {
     @Option(help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
-        let groups = try Self.groups(in: try TextFile.offsets(file), named: group)
+        let groups = try Self.groups(in: try OffsetLine.readFile(file), named: group)
         try await cluster.withClient { client in
             for description in try await client.describeGroups(groups.map(\.name)) {
                 try GroupMessages.requireNoMembers(description, to: "importing offsets")

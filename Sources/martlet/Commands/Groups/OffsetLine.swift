@@ -1,4 +1,5 @@
 import KafkaClient
+import NodeConfig
 
 /// A committed offset in a file: as a line of JSON, or of the CSV that Kafka's own tool (`kafka-consumer-groups --export`) writes:
 /// `topic,partition,offset`, or `group,topic,partition,offset` for several groups.
@@ -29,6 +30,20 @@ struct OffsetLine: Codable, Equatable {
     /// As Kafka's tool writes it: no header, quotes only where needed.
     var csv: String {
         ([group, topic].compactMap { $0 }.map(Self.quoted) + ["\(partition)", "\(offset)"]).joined(separator: ",")
+    }
+
+    /// About a million offsets. A larger file is rejected, and the user can split it.
+    private static let fileBytesMax = 64 << 20
+
+    /// Reads the offsets in a file that was named on the command line. `-` is standard input.
+    static func readFile(_ path: String) throws -> [OffsetLine] {
+        do {
+            return try read(path == "-" ? TextFile.readStandardInput(bytesMax: fileBytesMax) : TextFile.read(path, bytesMax: fileBytesMax))
+        } catch let problem as FileProblem {
+            throw KafkaClientError.invalid("cannot read \(path): \(problem)")
+        } catch let malformed as Malformed {
+            throw KafkaClientError.invalid("\(path): \(malformed)")
+        }
     }
 
     /// Reads a file's text: JSON or a table, which its first character tells.

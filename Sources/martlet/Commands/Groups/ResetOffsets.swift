@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import KafkaClient
 
 struct ResetOffsets: AsyncParsableCommand {
@@ -98,7 +99,7 @@ struct ResetOffsets: AsyncParsableCommand {
         if let shiftBy { return .shift(shiftBy) }
         if let toDatetime, case .timestamp(let time)? = StartPoint(argument: toDatetime) { return .time(time) }
         guard let fromFile else { throw ValidationError("no target was named") }
-        let lines = try TextFile.offsets(fromFile).filter { $0.group == nil || $0.group == group }
+        let lines = try OffsetLine.readFile(fromFile).filter { $0.group == nil || $0.group == group }
         if lines.isEmpty { throw KafkaClientError.invalid("\(fromFile) has no offsets for group \(group)") }
         return .each(Dictionary(lines.map { ($0.place, $0.offset) }) { _, last in last })
     }

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Browsing
+import ClusterTools
 import KafkaClient
 import KafkaMessages
+import NodeConfig
 
 struct DescribeTopics: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,6 @@
 import ArgumentParser
 import KafkaClient
+import NodeConfig
 
 /// How a node is restarted. Each way comes to a line for the shell.
 struct RestartOptions: ParsableArguments {

@@ -1,5 +1,6 @@
 import Foundation
 import KafkaClient
+import NodeConfig
 
 /// A restart command at work. It has a session of its own and is never killed, not by Ctrl-C either: cut short, it might leave a node stopped
 /// or half installed. Foundation's `Process` cannot begin a session.

@@ -1,5 +1,6 @@
 import Foundation
 import KafkaClient
+import NodeConfig
 
 /// The file in which an upgrade keeps its progress, locked while it runs. A line of JSON is appended for each change, and the last one counts.
 struct UpgradeFile {

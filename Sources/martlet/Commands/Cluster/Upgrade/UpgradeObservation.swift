@@ -1,5 +1,6 @@
 import ClusterHealth
 import ClusterMetadata
+import ClusterTools
 import KafkaClient
 
 /// One look at all nodes of a cluster, as far as an upgrade cares.

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import ClusterTools
 import KafkaClient
 
 /// Does what ``UpgradeCourse`` decides, and tells of it.

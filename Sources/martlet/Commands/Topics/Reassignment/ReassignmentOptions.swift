@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import KafkaClient
 
 /// The options that `topics reassign` and `topics alter` share, and how both carry out a plan.

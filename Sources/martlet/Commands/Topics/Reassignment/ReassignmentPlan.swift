@@ -1,3 +1,4 @@
+import ClusterTools
 import KafkaClient
 
 /// The new replicas of some partitions, checked against the cluster's layout as a whole before any of them moves.

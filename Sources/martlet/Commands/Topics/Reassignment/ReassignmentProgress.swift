@@ -1,3 +1,4 @@
+import ClusterTools
 import KafkaClient
 
 /// Follows reassignments until each partition has its new replicas.
