@@ -207,3 +207,25 @@ extension ClusterReport {
         return lines
     }
 }
+
+extension ClusterReport {
+    /// The disk problems of the other nodes, which make it unsafe to stop this one.
+    package func reasonsNotToStop(_ node: Int32) -> [String] {
+        problems.filter { $0.kind.isDiskProblem && $0.node?.rawValue != node }.map { $0.text.plain() }
+    }
+}
+
+/// When a node's certificate ends.
+struct CertificateEnd: Encodable, Equatable {
+    /// Where the node reads it; nil: the node does not tell.
+    var file: String?
+    var endsOn: String
+    /// Whole days; negative: it has ended.
+    var daysLeft: Int64
+
+    init(_ certificate: NodeAccount.Certificate, at now: WallTime) {
+        file = certificate.file
+        endsOn = certificate.end.day
+        daysLeft = NodeReport.Certificate(file: certificate.file, end: certificate.end).daysLeft(at: now)
+    }
+}

@@ -1,4 +1,5 @@
 package import Gateway
+package import TransportSecurity
 
 /// A listener: an address where clients connect, where they are told to connect, and what is spoken there.
 package struct ListenerOptions {
@@ -29,4 +30,20 @@ package struct ListenerOptions {
         let guess = HostPort(host: hostName(), port: address.port)
         return (guess, "advertising \(guess) to clients: if they cannot reach this machine by that name, set --advertised")
     }
+}
+
+/// How a listener speaks TLS.
+package struct TLSOptions: Hashable {
+    /// Which name in a client's certificate stands for the client, before `ssl.principal.mapping.rules`.
+    package enum ClientName: String, CaseIterable {
+        /// `CN=alice,OU=users,C=US`, as in Kafka.
+        case subject
+        /// The first subject alternative name of that kind.
+        case host, email, uri
+    }
+
+    package var files: TLSFiles
+    package var policy = TLSPolicy()
+    package var clientName = ClientName.subject
+    package var clientRules = "DEFAULT"
 }

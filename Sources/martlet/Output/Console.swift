@@ -1,3 +1,4 @@
+import ArgumentParser
 import ClusterTools
 import Foundation
 
@@ -39,4 +40,12 @@ enum Console {
     static func table(_ heads: [String], _ rows: [[String]]) {
         for text in TextLayout.table(heads, rows) { line(text) }
     }
+}
+
+/// How a command tells what it found.
+enum OutputFormat: String, ExpressibleByArgument, CaseIterable {
+    /// For people.
+    case table
+    /// For programs: one JSON value, or one a line.
+    case json
 }
