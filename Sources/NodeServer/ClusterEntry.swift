@@ -13,7 +13,7 @@ struct ClusterEntry {
     /// The way to the other nodes; nil for a node that has nothing to do with any.
     let mesh: PeerMesh?
     let cluster: ClusterIdentity
-    private let desk: PeerEventRouter?
+    private let router: PeerEventRouter?
     /// Of the certificates; nil if nodes speak in plaintext.
     let watcher: TLSWatcher?
 
@@ -37,7 +37,7 @@ struct ClusterEntry {
                 )
             }
             if known == nil { try cluster.write(to: disk) }
-            return ClusterEntry(mesh: nil, cluster: cluster, desk: nil, watcher: nil)
+            return ClusterEntry(mesh: nil, cluster: cluster, router: nil, watcher: nil)
         }
         let peers = options.peers.others(than: options.node.id)
         var configuration = PeerMesh.Configuration(
@@ -47,18 +47,18 @@ struct ClusterEntry {
         configuration.features = PeerFeatures(known: options.node.features)
         let watcher = try options.peerTLS.map { try secure(&configuration, $0, environment) }
         let mesh = PeerMesh(configuration, log: { level, message in environment.log(level, message) })
-        let desk = PeerEventRouter(Founding(own: own, peers: peers.map(\.node)))
-        try await mesh.start(as: PeerIntroduction(voter: own, cluster: known?.number ?? 0, founders: known?.founders ?? []), events: desk)
+        let router = PeerEventRouter(Founding(own: own, peers: peers.map(\.node)))
+        try await mesh.start(as: PeerIntroduction(voter: own, cluster: known?.number ?? 0, founders: known?.founders ?? []), events: router)
         if let known {
-            if known.founders == [own] { try await confirm(options, peers.map(\.node), desk) }
-            return ClusterEntry(mesh: mesh, cluster: known, desk: desk, watcher: watcher)
+            if known.founders == [own] { try await confirm(options, peers.map(\.node), router) }
+            return ClusterEntry(mesh: mesh, cluster: known, router: router, watcher: watcher)
         }
-        let cluster = try await found(desk, number: random.next(), logger)
+        let cluster = try await found(router, number: random.next(), logger)
         try cluster.write(to: disk)
         mesh.introduce(PeerIntroduction(voter: own, cluster: cluster.number, founders: cluster.founders))
         let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
         logger.info("this node \(cluster.founders.contains(own) ? "bootstraps" : "joins") the cluster of nodes \(founders)")
-        return ClusterEntry(mesh: mesh, cluster: cluster, desk: desk, watcher: watcher)
+        return ClusterEntry(mesh: mesh, cluster: cluster, router: router, watcher: watcher)
     }
 
     /// How long a node that founded its cluster alone looks for the others of its list.
@@ -66,10 +66,10 @@ struct ClusterEntry {
 
     /// Whoever founded a cluster alone may be a majority by itself: if its disk came here from elsewhere, only the others can tell. Clients would be served
     /// by two clusters.
-    private static func confirm(_ options: ServeOptions, _ others: [NodeID], _ desk: PeerEventRouter) async throws {
+    private static func confirm(_ options: ServeOptions, _ others: [NodeID], _ router: PeerEventRouter) async throws {
         let deadline = ContinuousClock.now + lookMax
-        while !desk.hasTried(others), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
-        let strangers = desk.strangers
+        while !router.hasTried(others), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
+        let strangers = router.strangers
         guard strangers.count * 2 > others.count + 1 else { return }
         throw ConfigurationError(
             """
@@ -92,20 +92,20 @@ struct ClusterEntry {
         return watcher
     }
 
-    private static func found(_ desk: PeerEventRouter, number: UInt64, _ logger: Logger) async throws -> ClusterIdentity {
+    private static func found(_ router: PeerEventRouter, number: UInt64, _ logger: Logger) async throws -> ClusterIdentity {
         var waited = 0
         while true {
-            if let cluster = desk.outcome(number: number) { return cluster }
+            if let cluster = router.outcome(number: number) { return cluster }
             try await Task.sleep(for: retry)
             waited += 1
             guard waited % 250 == 0 else { continue }
-            let missing = desk.missing.map { "\($0)" }.joined(separator: ", ")
+            let missing = router.missing.map { "\($0)" }.joined(separator: ", ")
             logger.warning("still waiting for \(missing.isEmpty ? "the node with the lowest id" : "nodes \(missing)") to form the cluster")
         }
     }
 
     /// From here on the node hears the others.
-    func open(_ node: Node) { desk?.open(node) }
+    func open(_ node: Node) { router?.open(node) }
 }
 
 extension ServeOptions {

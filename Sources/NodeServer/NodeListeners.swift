@@ -34,13 +34,13 @@ final class NodeListeners: CustomStringConvertible {
         var addresses: [ClientAddress] = []
         var texts: [String] = []
         for listener in options.listeners {
-            let (told, guess) = listener.advertisedAddress(hostName: ProcessInfo.processInfo.hostName)
+            let (advertised, guess) = listener.advertisedAddress(hostName: ProcessInfo.processInfo.hostName)
             if let guess { environment.log(.warning, guess) }
             let speaksTLS = listener.security != .plaintext
-            addresses.append(ClientAddress(Endpoint(listener: listener.name, host: told.host, port: told.port), speaksTLS: speaksTLS))
+            addresses.append(ClientAddress(Endpoint(listener: listener.name, host: advertised.host, port: advertised.port), speaksTLS: speaksTLS))
             let spoken = [speaksTLS ? "TLS" : nil, listener.login == nil ? nil : "SASL"].compactMap(\.self)
             texts.append(
-                "\(listener.address)\(spoken.isEmpty ? "" : " (\(spoken.joined(separator: ", ")))")\(told == listener.address ? "" : " (advertised as \(told))")"
+                "\(listener.address)\(spoken.isEmpty ? "" : " (\(spoken.joined(separator: ", ")))")\(advertised == listener.address ? "" : " (advertised as \(advertised))")"
             )
         }
         self.addresses = addresses

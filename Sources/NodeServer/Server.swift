@@ -75,8 +75,8 @@ package struct Server {
         configuration.settings.merge(options.describedSettings) { own, _ in own }
         configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / 2)
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
-        let doors = try NodeListeners(options, cores: cores, environment: environment)
-        configuration.endpoints = doors.addresses.map(\.endpoint) + (try options.peerEndpoints())
+        let listeners = try NodeListeners(options, cores: cores, environment: environment)
+        configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
         if configuration.settings["log.dirs"] == nil {
             configuration.settings["log.dirs"] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
         }
@@ -85,7 +85,7 @@ package struct Server {
         let node = try Node(configuration, environment: environment, peers: entry.mesh ?? NoPeers())
         try await cores.start { try node.makeCore($0) }
         admin.runs(node, on: cores)
-        node.gateway.certificates.areTold { [watchers = [doors.watcher, entry.watcher, adminTLS?.watcher]] in
+        node.gateway.certificates.areTold { [watchers = [listeners.watcher, entry.watcher, adminTLS?.watcher]] in
             watchers.reduce(into: [:]) { all, watcher in all.merge(watcher?.expiries ?? [:], uniquingKeysWith: min) }
         }
         entry.open(node)
@@ -103,16 +103,16 @@ package struct Server {
         }
         try await waitUntilReady(node) { lost in
             node.gateway.recovery.restrict(true)
-            try await doors.open(node.gateway.connections, withLogins: lost.survivor == node.configuration.id, door: door)
+            try await listeners.open(node.gateway.connections, withLogins: lost.survivor == node.configuration.id, door: door)
         }
         node.gateway.recovery.restrict(false)
-        try await doors.open(node.gateway.connections, door: door)
+        try await listeners.open(node.gateway.connections, door: door)
         await console?.open(node)
         admin.letsClientsIn()
         MemoryTuning.giveBack()
-        logger.info("node \(configuration.id) serves clients on \(doors), data in \(options.dataDirectory)")
+        logger.info("node \(configuration.id) serves clients on \(listeners), data in \(options.dataDirectory)")
         if console != nil { logger.info("the console is at \(adminTLS == nil ? "http" : "https")://\(options.admin.listen)/console/") }
-        let check = entry.mesh.map { _ in AddressCheck.begin(node, doors.openAddresses, certificate: options.peerTLS?.files) }
+        let check = entry.mesh.map { _ in AddressCheck.begin(node, listeners.openAddresses, certificate: options.peerTLS?.files) }
         let returning = Task { await returnMemory(of: node) }
         await Signals.termination()
         for task in [returning] + updates { task.cancel() }
@@ -121,7 +121,7 @@ package struct Server {
         await console?.close()
         logger.info("stopping: transferring leadership, draining connections, then writing checkpoints")
         if await handOver(node, cores: cores) { await letClientsMove(cores) }
-        try await doors.close()
+        try await listeners.close()
         await stop(node, cores: cores)
         try await entry.mesh?.stop()
         try await admin.close()

@@ -36,16 +36,16 @@ struct TokenKeyUpdates {
     /// - Parameter areRead: what ``begin()`` has told.
     func run(areRead: Bool) async {
         var wait = options.backoff.lowerBound
-        var told: String? = areRead ? nil : ""
+        var loggedError: String? = areRead ? nil : ""
         while !Task.isCancelled {
-            await pause(told == nil ? refresh : wait, isFailing: told != nil)
+            await pause(loggedError == nil ? refresh : wait, isFailing: loggedError != nil)
             do throws(Problem) {
                 try await read()
-                if told != nil { environment.log(.info, "\(options.address): the token signing keys can be read again") }
-                (wait, told) = (options.backoff.lowerBound, nil)
+                if loggedError != nil { environment.log(.info, "\(options.address): the token signing keys can be read again") }
+                (wait, loggedError) = (options.backoff.lowerBound, nil)
             } catch {
-                if told != error.description { environment.log(.error, "\(error); keeping the current keys") }
-                told = error.description
+                if loggedError != error.description { environment.log(.error, "\(error); keeping the current keys") }
+                loggedError = error.description
                 wait = min(wait * 2, options.backoff.upperBound)
             }
         }

@@ -15,14 +15,14 @@ actor Viewer {
     private static let findingsAgeMax: Duration = .seconds(30)
 
     /// Where and how the console dials.
-    struct Door: Sendable {
+    struct ConnectionTarget: Sendable {
         var address: BrokerAddress
         var speaksTLS: Bool
         var authorities: String?
     }
 
     nonisolated let login: ClientLogin?
-    private let door: Door
+    private let target: ConnectionTarget
     private var client: KafkaClient?
     /// How many pages are being made with each client; one that was replaced is closed after the last.
     private var uses: [ObjectIdentifier: Int] = [:]
@@ -31,8 +31,8 @@ actor Viewer {
     private var counting: Task<GroupCensus, any Error>?
     private var examined: (findings: [Finding], signs: [String], at: ContinuousClock.Instant)?
 
-    init(_ door: Door, login: ClientLogin?) {
-        self.door = door
+    init(_ target: ConnectionTarget, login: ClientLogin?) {
+        self.target = target
         self.login = login
     }
 
@@ -88,8 +88,8 @@ actor Viewer {
         (options.connectTimeout, options.requestTimeout, options.retryTimeout) = (patience, patience, patience / 2)
         options.login = login
         // Never with the node's own certificate: that would lend its rights to whoever looks.
-        if door.speaksTLS { options.tls = try TLSDialler(authorities: door.authorities) }
-        return KafkaClient(bootstrap: [door.address], options: options)
+        if target.speaksTLS { options.tls = try TLSDialler(authorities: target.authorities) }
+        return KafkaClient(bootstrap: [target.address], options: options)
     }
 
     /// All groups, counted the more seldom the more there are, so that it takes the same small share of a core.
@@ -121,7 +121,7 @@ actor Viewer {
         var options = client.options
         // A node that stands still is waited for twice, with and without TLS.
         (options.connectTimeout, options.requestTimeout) = (Self.patience / 2, Self.patience / 2)
-        let findings = Diagnosis(await Examination(addresses: [door.address], options: options).facts()).findings
+        let findings = Diagnosis(await Examination(addresses: [target.address], options: options).facts()).findings
         // An examination that was broken off finds just that, which is nothing to show to the next who looks.
         if !Task.isCancelled { examined = (findings, signs, .now) }
         return findings

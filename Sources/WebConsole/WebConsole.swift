@@ -61,7 +61,7 @@ package actor WebConsole {
 
     let logger: Logger
     private let access: AdminAccess
-    private let door: Viewer.Door?
+    private let target: Viewer.ConnectionTarget?
     /// Empty if nobody logs in at the console's listener.
     private let mechanisms: [LoginMechanism]
     private let anonymous: Viewer?
@@ -79,15 +79,15 @@ package actor WebConsole {
         func advertised(_ listener: ListenerOptions) -> HostPort {
             listener.advertisedAddress(hostName: ProcessInfo.processInfo.hostName).address
         }
-        let door = console.listener.map { listener in
-            let told = advertised(listener)
-            return Viewer.Door(
-                address: BrokerAddress(host: told.host, port: Int(told.port)), speaksTLS: listener.security != .plaintext,
+        let target = console.listener.map { listener in
+            let address = advertised(listener)
+            return Viewer.ConnectionTarget(
+                address: BrokerAddress(host: address.host, port: Int(address.port)), speaksTLS: listener.security != .plaintext,
                 authorities: console.authorities)
         }
-        self.door = door
+        self.target = target
         mechanisms = console.listener?.login?.mechanisms ?? []
-        anonymous = console.listener?.login == nil ? door.map { Viewer($0, login: nil) } : nil
+        anonymous = console.listener?.login == nil ? target.map { Viewer($0, login: nil) } : nil
         let advice = "to allow changes with the admin token, set console.listener=\(console.listener?.name ?? "")"
         loginIsReadOnly = console.listener?.login == nil && !console.tokenAllowsChanges ? advice : nil
         let names = ["localhost", options.admin.listen.host] + options.listeners.map { advertised($0).host }
@@ -134,20 +134,20 @@ package actor WebConsole {
         return welcome
     }
 
-    private func serving(_ request: ConsoleRequest) throws -> (node: Node, door: Viewer.Door) {
+    private func serving(_ request: ConsoleRequest) throws -> (node: Node, target: Viewer.ConnectionTarget) {
         // Any site can have its own name lead to this address, and is then the same origin to a browser (DNS rebinding).
         if let hosts, !hosts.contains(request.host), IPAddress(request.host) == nil {
             throw ConsoleProblem(
                 .forbidden, "this node is not known as \(request.host): use its address or its advertised name, or set admin.token")
         }
-        guard let door else {
+        guard let target else {
             throw ConsoleProblem(
                 .forbidden,
                 "the console has no listener to connect through: it has no client certificate, and does not use a listener that is more restricted "
                     + "than the admin port. Add a listener with SASL authentication (SASL_SSL), or name one in console.listener")
         }
         guard let node else { throw ConsoleProblem(.unavailable, "the node is starting or stopping") }
-        return (node, door)
+        return (node, target)
     }
 
     private func session(of request: ConsoleRequest) -> Session? {
@@ -188,7 +188,7 @@ package actor WebConsole {
 
     /// - Returns: the id of the session.
     func logIn(_ credentials: Credentials, _ request: ConsoleRequest) async throws -> String {
-        let (node, door) = try serving(request)
+        let (node, target) = try serving(request)
         let token = access.token == nil ? nil : credentials.token.map { "Bearer \($0)" }
         guard access.admits(authorization: token ?? request.authorization, hasCertificate: token == nil && request.hasCertificate) else {
             throw ConsoleProblem(.needsLogin, access.token == nil ? "this port requires a client certificate" : "the admin token is wrong")
@@ -201,7 +201,7 @@ package actor WebConsole {
             }
             viewer = anonymous
         } else {
-            viewer = Viewer(door, login: try login(credentials))
+            viewer = Viewer(target, login: try login(credentials))
             validity = LoginValidity(viewer.login, node.gateway.metadata.current)
             _ = try await viewer.change { try await $0.cluster() }
         }

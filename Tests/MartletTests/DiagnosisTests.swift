@@ -25,7 +25,7 @@ struct DiagnosisTests {
                     }
                 }
             })
-        var facts = DoctorFacts(now: now, doors: [.init(address: view.brokers[0].address, visit: answer(1))], view: view)
+        var facts = DoctorFacts(now: now, bootstrapServers: [.init(address: view.brokers[0].address, visit: answer(1))], view: view)
         for id in Int32(1)...3 { facts.nodes[id] = answer(id) }
         change(&facts)
         return facts
@@ -46,7 +46,7 @@ struct DiagnosisTests {
     private func without(_ node: Int32, _ visit: Visit) -> DoctorFacts {
         facts { facts in
             for id in Int32(1)...3 where id != node { facts.nodes[id] = answer(id) { $0.hears?.removeAll { $0 == node } } }
-            facts.doors[0].visit = answer(1) { $0.hears?.removeAll { $0 == node } }
+            facts.bootstrapServers[0].visit = answer(1) { $0.hears?.removeAll { $0 == node } }
             facts.nodes[node] = visit
         }
     }
@@ -91,7 +91,7 @@ struct DiagnosisTests {
     @Test func whatKeepsAClientFromTheFirstAddressIsSaidWithWhatToDo() {
         func only(_ visit: Visit, _ host: String = "h.example.com") -> Finding? {
             let findings = Diagnosis(
-                DoctorFacts(now: now, doors: [.init(address: BrokerAddress(host: host, port: 9092), visit: visit)])
+                DoctorFacts(now: now, bootstrapServers: [.init(address: BrokerAddress(host: host, port: 9092), visit: visit)])
             ).findings
             #expect(findings.count == 1)
             return findings.first
@@ -142,7 +142,7 @@ struct DiagnosisTests {
         }
         let findings = Diagnosis(
             facts { facts in
-                facts.doors[0].visit = quiet(1)
+                facts.bootstrapServers[0].visit = quiet(1)
                 facts.nodes = [1: quiet(1), 2: quiet(2), 3: .failed(.refused)]
             }
         ).findings
@@ -167,7 +167,7 @@ struct DiagnosisTests {
             kinds(
                 facts {
                     $0.view?.brokers[1].address = local
-                    $0.doors.append(.init(address: local, visit: answer(2)))
+                    $0.bootstrapServers.append(.init(address: local, visit: answer(2)))
                 }) == [], "who dials it himself is on that machine")
     }
 

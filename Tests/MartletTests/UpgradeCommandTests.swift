@@ -43,7 +43,7 @@ struct UpgradeCommandTests {
     }
 
     /// Of three nodes, of which the last one's answer is changed.
-    private func sight(_ change: (inout UpgradeObservation.Answer) -> Void) -> UpgradeObservation {
+    private func observation(_ change: (inout UpgradeObservation.Answer) -> Void) -> UpgradeObservation {
         let all: [Int32] = [1, 2, 3]
         var response = MetadataResponse()
         response.controllerId = 1
@@ -61,14 +61,14 @@ struct UpgradeCommandTests {
     @Test(arguments: ["disk_full", "slow_disk", "damaged_data", "limit_reached"])
     func onlyDiskProblemsHoldItUp(kind: String) {
         let problem = NodeAccount.Problem(kind: kind, text: "the text", remedy: "the remedy")
-        let texts: [String] = sight { $0.account.problems = [problem] }.lacks.map(\.text)
+        let texts: [String] = observation { $0.account.problems = [problem] }.lacks.map(\.text)
         let expected: [String] = kind == "limit_reached" ? [] : ["node 3: the text"]
         #expect(texts == expected)
     }
 
     @Test(arguments: ["acls_not_enforced", "security_differs"])
     func securityProblemsAreReportedAfterTheLastNode(kind: String) {
-        var last = sight { _ in }
+        var last = observation { _ in }
         #expect(UpgradeOutcome(restarted: [1, 2, 3], last).lines == ["restarted nodes 1, 2, 3; the cluster is healthy"])
         last.securityProblems[3] = [NodeAccount.Problem(kind: kind, text: "the text", remedy: "the remedy")]
         let outcome = UpgradeOutcome(restarted: [1, 2, 3], last)
@@ -99,13 +99,13 @@ struct UpgradeCommandTests {
     }
 
     @Test func theWordOfOneNodeIsEnoughToHoldItUp() {
-        let whole = sight { _ in }
+        let whole = observation { _ in }
         #expect(whole.lacks.isEmpty && whole.outages.isEmpty && whole.change == nil)
         #expect(whole.leaderships == [1: 1])
-        #expect(sight { $0.view.topics[0].partitions[0].inSync = [1, 3] }.lacks.map(\.node) == [2])
-        #expect(sight { $0.account.hears = [2] }.lacks.map(\.node) == [1])
-        #expect(sight { $0.account.shardsLacking = 1 }.lacks.count == 1)
-        #expect(sight { $0.view.topics[0].partitions[0].replicas = [1, 2] }.outages.keys.sorted() == [1, 2])
-        #expect(sight { $0.account.node = 1 }.change != nil)
+        #expect(observation { $0.view.topics[0].partitions[0].inSync = [1, 3] }.lacks.map(\.node) == [2])
+        #expect(observation { $0.account.hears = [2] }.lacks.map(\.node) == [1])
+        #expect(observation { $0.account.shardsLacking = 1 }.lacks.count == 1)
+        #expect(observation { $0.view.topics[0].partitions[0].replicas = [1, 2] }.outages.keys.sorted() == [1, 2])
+        #expect(observation { $0.account.node = 1 }.change != nil)
     }
 }

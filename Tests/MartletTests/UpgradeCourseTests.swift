@@ -51,15 +51,15 @@ struct UpgradeCourseTests {
         }
 
         mutating func look() -> UpgradeObservation {
-            var sight = UpgradeObservation(nodeCount: nodes.count)
+            var observation = UpgradeObservation(nodeCount: nodes.count)
             for (index, node) in nodes.enumerated() {
                 let id = Int32(index)
-                if node.life == .down || node.wasAway { sight.silent[id] = "away" } else if node.isActive { sight.active.insert(id) }
-                if node.life != .whole || node.wasAway { sight.lacks.append(.init(node: id, text: "not whole")) }
-                sight.leaderships[id] = node.leads
+                if node.life == .down || node.wasAway { observation.silent[id] = "away" } else if node.isActive { observation.active.insert(id) }
+                if node.life != .whole || node.wasAway { observation.lacks.append(.init(node: id, text: "not whole")) }
+                observation.leaderships[id] = node.leads
                 nodes[index].wasAway = false
             }
-            return sight
+            return observation
         }
 
         /// One run of the command, until it finishes, stops or is ended.
@@ -71,16 +71,16 @@ struct UpgradeCourseTests {
             for second in 0..<5000 {
                 let atLastLook = nodes
                 tick()
-                let sight = look()
-                let step = course.next(sight, command: command, at: .seconds(second))
+                let observation = look()
+                let step = course.next(observation, command: command, at: .seconds(second))
                 if case .done(let id) = step {
-                    try #require(nodes[Int(id)].restarts > restartsBefore && command == .succeeded && sight.lacks.isEmpty, again)
+                    try #require(nodes[Int(id)].restarts > restartsBefore && command == .succeeded && observation.lacks.isEmpty, again)
                 }
                 stored = course.progress
                 if random.chance(faults / 5) { return nil }
                 switch step {
                 case .finish, .stop: return step
-                case .wait, .done: try #require(sight.silent.keys.allSatisfy { $0 == stored.turn?.node }, again)
+                case .wait, .done: try #require(observation.silent.keys.allSatisfy { $0 == stored.turn?.node }, again)
                 case .drain(let id): nodes[Int(id)].isActive = false
                 case .activate(let id): nodes[Int(id)].isActive = true
                 case .restart(let id):

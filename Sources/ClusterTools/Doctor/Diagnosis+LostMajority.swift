@@ -36,12 +36,12 @@ extension Examination {
         // A node that waits for the recovery responds at once, and one that hangs has already been waited for.
         options.connectTimeout = min(options.connectTimeout, .seconds(2))
         options.requestTimeout = min(options.requestTimeout, .seconds(2))
-        for door in facts.doors {
-            switch door.visit {
+        for server in facts.bootstrapServers {
+            switch server.visit {
             case .failed, .speaksTLS, .speaksPlaintext, .loginRejected, .loginRequired: continue
             case .answered, .mute:
                 // The visit's own finding reports a failure of this address.
-                do throws(KafkaClientError) { if let lost = try await RecoveryProbe.ask(door.address, options) { return lost } } catch {
+                do throws(KafkaClientError) { if let lost = try await RecoveryProbe.ask(server.address, options) { return lost } } catch {
                     continue
                 }
             }

@@ -15,7 +15,7 @@ extension Diagnosis {
             if reported.contains(where: { HealthProblem.Kind($0.kind) == .servesNoClient }) { return }
             judge(broker, (kind, what, advice), facts)
         } else if let answer = visit.answer, Self.isIt(id, answer, view), address.isLocal,
-            !facts.doors.contains(where: { $0.address.isLocal })
+            !facts.bootstrapServers.contains(where: { $0.address.isLocal })
         {
             add(
                 .advertisedLocally, node: id, address: address,
@@ -38,7 +38,7 @@ extension Diagnosis {
             return add(trouble.kind, node: id, address: address, "node \(id): \(trouble.what)", trouble.advice)
         }
         // The health verdict says whether the node is down or advertises a wrong address, provided that any node reports its peers.
-        let accounts = facts.doors.compactMap(\.visit.answer?.account) + facts.nodes.values.compactMap(\.answer?.account)
+        let accounts = facts.bootstrapServers.compactMap(\.visit.answer?.account) + facts.nodes.values.compactMap(\.answer?.account)
         guard accounts.allSatisfy({ $0.hears == nil }) else { return }
         add(
             trouble.kind, node: id, address: address, "node \(id), at its advertised address: \(trouble.what)",

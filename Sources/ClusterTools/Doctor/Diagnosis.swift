@@ -25,7 +25,7 @@ package struct Diagnosis: Encodable, Equatable {
 
     package init(_ facts: DoctorFacts) {
         if judgeLostMajority(facts) { return }
-        judgeDoors(facts)
+        judgeBootstrapServers(facts)
         if let view = facts.view {
             clusterID = view.clusterID
             nodes = view.brokers.map { broker in
@@ -59,22 +59,22 @@ package struct Diagnosis: Encodable, Equatable {
 
     static func isIt(_ node: Int32, _ answer: Visit.Answer, _ view: ClusterView) -> Bool {
         guard !answer.isOther, answer.account.node ?? node == node else { return false }
-        guard let told = answer.account.clusterID, let cluster = view.clusterID else { return true }
-        return told == cluster
+        guard let reported = answer.account.clusterID, let cluster = view.clusterID else { return true }
+        return reported == cluster
     }
 
     // MARK: The addresses given
 
-    private mutating func judgeDoors(_ facts: DoctorFacts) {
-        let told = Set(facts.view?.brokers.map(\.address) ?? [])
-        for door in facts.doors {
+    private mutating func judgeBootstrapServers(_ facts: DoctorFacts) {
+        let advertised = Set(facts.view?.brokers.map(\.address) ?? [])
+        for server in facts.bootstrapServers {
             // What clients are told is judged with its node.
-            if !told.contains(door.address), let (kind, what, advice) = Self.trouble(door.visit, at: door.address, facts.now) {
-                add(kind, address: door.address, what, advice)
+            if !advertised.contains(server.address), let (kind, what, advice) = Self.trouble(server.visit, at: server.address, facts.now) {
+                add(kind, address: server.address, what, advice)
             }
-            guard let other = door.visit.answer?.account.clusterID, let first = facts.view?.clusterID, other != first else { continue }
+            guard let other = server.visit.answer?.account.clusterID, let first = facts.view?.clusterID, other != first else { continue }
             add(
-                .otherCluster, address: door.address, "\(door.address) belongs to cluster \(other), and the first address to \(first)",
+                .otherCluster, address: server.address, "\(server.address) belongs to cluster \(other), and the first address to \(first)",
                 "give addresses of one cluster only")
         }
     }

@@ -3,14 +3,14 @@ import KafkaClient
 
 /// What was found out about a cluster from here, without any judgement.
 package struct DoctorFacts: Sendable {
-    struct Door: Sendable {
+    struct BootstrapServer: Sendable {
         var address: BrokerAddress
         var visit: Visit
     }
 
     var now: WallTime
     /// The addresses that were given, in order.
-    var doors: [Door]
+    var bootstrapServers: [BootstrapServer]
     /// As the first of them that answered told it.
     var view: ClusterView?
     /// What became of the question for the cluster, if it was not told.
@@ -28,7 +28,7 @@ package struct DoctorFacts: Sendable {
 
     /// The part from which the health verdict is formed.
     func survey(of view: ClusterView) -> ClusterSurvey {
-        var survey = ClusterSurvey(view: view, now: now, bootstrapAccounts: doors.compactMap(\.visit.answer?.account))
+        var survey = ClusterSurvey(view: view, now: now, bootstrapAccounts: bootstrapServers.compactMap(\.visit.answer?.account))
         survey.legacyStates = legacyStates
         for broker in view.brokers {
             guard let visit = nodes[broker.id] else { continue }

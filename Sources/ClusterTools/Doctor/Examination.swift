@@ -32,8 +32,8 @@ package struct Examination: Sendable {
         let visits = await visitAll(addresses.map { ($0, nil) })
         var facts = DoctorFacts(
             now: WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000)),
-            doors: zip(addresses, visits).map { DoctorFacts.Door(address: $0, visit: $1) })
-        guard let open = facts.doors.first(where: { $0.visit.answer != nil }) else { return facts }
+            bootstrapServers: zip(addresses, visits).map { DoctorFacts.BootstrapServer(address: $0, visit: $1) })
+        guard let open = facts.bootstrapServers.first(where: { $0.visit.answer != nil }) else { return facts }
         let client = KafkaClient(bootstrap: [open.address], options: options)
         do throws(KafkaClientError) {
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
@@ -91,7 +91,7 @@ package struct Examination: Sendable {
         }
         defer { connection.close() }
         do throws(KafkaClientError) {
-            return .answered(try await question(connection, expecting: node))
+            return .answered(try await queryNode(connection, expecting: node))
         } catch {
             if case .closed = error, options.login == nil, let mechanisms = await requiredMechanisms(at: address) {
                 return .loginRequired(mechanisms)
@@ -136,7 +136,7 @@ package struct Examination: Sendable {
         }
     }
 
-    private func question(_ connection: KafkaConnection, expecting node: Int32?) async throws(KafkaClientError) -> Visit.Answer {
+    private func queryNode(_ connection: KafkaConnection, expecting node: Int32?) async throws(KafkaClientError) -> Visit.Answer {
         var answer = Visit.Answer(account: try await connection.account())
         answer.lacks = Self.needed.filter { connection.versions[$0] == nil }
         if let node, answer.account.node == nil, connection.versions[.describeConfigs] != nil {

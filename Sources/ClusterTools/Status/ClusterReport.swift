@@ -181,12 +181,12 @@ extension ClusterReport {
 
     /// A column a kind; none if no node tells.
     private var memoryLines: [String] {
-        let telling = nodes.filter { !$0.memory.isEmpty }
-        guard let kinds = telling.first?.memory.map(\.kind) else { return [] }
+        let reporting = nodes.filter { !$0.memory.isEmpty }
+        guard let kinds = reporting.first?.memory.map(\.kind) else { return [] }
         func text(_ bytes: Int64, of bytesMax: Int64) -> String { "\(ByteSize.rounded(bytes)) of \(ByteSize.rounded(bytesMax))" }
         return TextLayout.table(
             ["NODE", "RECORDS IN MEMORY"] + kinds.map { $0 == "answers" ? "RESPONSES" : $0.uppercased() },
-            telling.map { node in
+            reporting.map { node in
                 let all = text(node.memory.reduce(0) { $0 + $1.bytes }, of: node.memory.reduce(0) { $0 + $1.bytesMax })
                 return ["\(node.id)", all]
                     + kinds.map { kind in

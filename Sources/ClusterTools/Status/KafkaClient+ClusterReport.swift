@@ -21,7 +21,7 @@ extension KafkaClient {
         }
         survey.legacyStates = await states(of: survey.legacyNodes)
         var report = ClusterReport(survey)
-        if let node = report.nodes.first(where: { $0.problem == nil })?.id { await tellFeatures(&report, asking: node) }
+        if let node = report.nodes.first(where: { $0.problem == nil })?.id { await addFeatureLevels(&report, asking: node) }
         return report
     }
 
@@ -37,12 +37,12 @@ extension KafkaClient {
     }
 
     /// Other servers do not know what is asked, and the report goes without.
-    private func tellFeatures(_ report: inout ClusterReport, asking node: Int32) async {
-        let told: [String: String]
-        do throws(KafkaClientError) { told = try await nodeFacts(node) } catch { return }
-        report.featureLevel = told["cluster.feature.level"].flatMap { Int($0) }
+    private func addFeatureLevels(_ report: inout ClusterReport, asking node: Int32) async {
+        let facts: [String: String]
+        do throws(KafkaClientError) { facts = try await nodeFacts(node) } catch { return }
+        report.featureLevel = facts["cluster.feature.level"].flatMap { Int($0) }
         // NODE@OLDEST-NEWEST,...
-        for part in (told["cluster.feature.levels"] ?? "").split(separator: ",") {
+        for part in (facts["cluster.feature.levels"] ?? "").split(separator: ",") {
             let numbers = part.split { $0 == "@" || $0 == "-" }.compactMap { Int($0) }
             guard numbers.count == 3, let index = report.nodes.firstIndex(where: { Int($0.id) == numbers[0] }) else { continue }
             report.nodes[index].knowsFeatureLevel = numbers[2]

@@ -20,10 +20,10 @@ extension ListenerSettings {
                 throw ConfigurationError(
                     security, "\(security.key)=\(security.value) needs tls.certificate, tls.key and tls.ca (scripts/certs creates them)")
             }
-            if !areLocal, let told = settings[OwnKey.peers.rawValue] ?? settings[OwnKey.peerListen.rawValue] {
+            if !areLocal, let peerSetting = settings[OwnKey.peers.rawValue] ?? settings[OwnKey.peerListen.rawValue] {
                 throw ConfigurationError(
-                    told,
-                    "\(told.key)=\(told.value): nodes on different machines use TLS between them: set tls.certificate, tls.key and "
+                    peerSetting,
+                    "\(peerSetting.key)=\(peerSetting.value): nodes on different machines use TLS between them: set tls.certificate, tls.key and "
                         + "tls.ca (scripts/certs creates them), or set peer-security=plaintext on a trusted network")
             }
             return nil

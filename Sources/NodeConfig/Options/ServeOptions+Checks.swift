@@ -17,11 +17,11 @@ extension ServeOptions {
                 "the data directory \(dataDirectory) holds Kafka's data: set data-dir (which replaces log.dirs) to a separate directory for Martlet"
             )
         }
-        var doors = listeners.map { ("listen", $0.address) } + [("admin-listen", admin.listen)]
-        if let peers = try peerAddresses() { doors.append((peerListen == nil ? "peers" : "peer-listen", peers.listen)) }
-        for (index, door) in doors.enumerated() {
-            guard let other = doors[..<index].first(where: { $0.1.collides(with: door.1) }) else { continue }
-            throw ConfigurationError("\(other.0) and \(door.0) both use port \(door.1.port): give each its own port")
+        var sockets = listeners.map { ("listen", $0.address) } + [("admin-listen", admin.listen)]
+        if let peers = try peerAddresses() { sockets.append((peerListen == nil ? "peers" : "peer-listen", peers.listen)) }
+        for (index, socket) in sockets.enumerated() {
+            guard let other = sockets[..<index].first(where: { $0.1.collides(with: socket.1) }) else { continue }
+            throw ConfigurationError("\(other.0) and \(socket.0) both use port \(socket.1.port): give each its own port")
         }
     }
 }

@@ -11,9 +11,9 @@ enum Password {
     }
 
     /// Asks whoever sits at the terminal, who does not see what he types; else takes the first line of standard input.
-    static func ask(_ question: String) throws -> String {
+    static func ask(_ prompt: String) throws -> String {
         guard isatty(STDIN_FILENO) == 1 else { return try first(of: readLine() ?? "", from: "standard input") }
-        guard let typed = getpass("\(question): ") else { throw ValidationError("there is no terminal to prompt for a password") }
+        guard let typed = getpass("\(prompt): ") else { throw ValidationError("there is no terminal to prompt for a password") }
         return try first(of: String(cString: typed), from: "the terminal")
     }
 

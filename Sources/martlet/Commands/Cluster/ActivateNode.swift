@@ -18,7 +18,7 @@ struct ActivateNode: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             try await client.alterNodeConfigs(node, [ConfigChange(key: "node.state", value: nil)])
-            try NodeChange(node: node, state: "active").tell(
+            try NodeChange(node: node, state: "active").report(
                 output, "node \(node) is active again: it gets its leaderships back within seconds")
         }
     }

@@ -78,9 +78,9 @@ struct AddNode: AsyncParsableCommand {
         }
         let configs = try await client.retrying { () async throws(KafkaClientError) in try await client.nodeConfigs(other.id) }
         let started = configs.filter { $0.configSource == ConfigSourceName.start }
-        let told = Dictionary(started.map { ($0.name, $0.value) }) { first, _ in first }
+        let reported = Dictionary(started.map { ($0.name, $0.value) }) { first, _ in first }
         // Its own address is its own business.
-        let peers = (told["controller.quorum.voters"].flatMap(\.self) ?? "").split(separator: ",").filter { !$0.hasPrefix("\(node)@") }
+        let peers = (reported["controller.quorum.voters"].flatMap(\.self) ?? "").split(separator: ",").filter { !$0.hasPrefix("\(node)@") }
             .joined(
                 separator: ",")
         guard !peers.isEmpty else {
@@ -88,7 +88,7 @@ struct AddNode: AsyncParsableCommand {
                 "node \(other.id) was started without a peer address: restart it with --peers and --peer-listen so that other nodes can join"
             )
         }
-        let command = try NewNodeCommand(node: node, peers: peers, like: other.id, settings: told)
+        let command = try NewNodeCommand(node: node, peers: peers, like: other.id, settings: reported)
         return Settings(
             node: node, peers: peers, command: command.text, secrets: command.secrets, instructions: command.instructions(for: node))
     }
@@ -111,16 +111,16 @@ struct AddNode: AsyncParsableCommand {
     }
 
     private func awaitNode(_ client: KafkaClient, _ settings: Settings) async throws {
-        var hasTold = false
+        var hasPrinted = false
         while true {
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
             try await checkJoined(client)
             if view.broker(node) != nil { return }
-            if !hasTold {
+            if !hasPrinted {
                 let lines = ["node \(node) has not joined yet. Start it:", "  \(settings.command)"] + settings.instructions
                 Console.note((lines + ["waiting for it"]).joined(separator: "\n"))
             }
-            hasTold = true
+            hasPrinted = true
             try await Task.sleep(for: .milliseconds(200))
         }
     }

@@ -28,7 +28,7 @@ struct NodeChange: Encodable, Equatable {
     var state: String
 
     /// Tells it in the way that was asked for.
-    func tell(_ output: OutputFormat, _ text: String) throws {
+    func report(_ output: OutputFormat, _ text: String) throws {
         switch output {
         case .json: try Console.json(self)
         case .table: Console.line(text)

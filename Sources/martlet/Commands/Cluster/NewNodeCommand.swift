@@ -77,14 +77,14 @@ struct NewNodeCommand {
         var (listen, advertised): ([String], [String]) = ([], [])
         for listener in bound {
             let (name, address) = (listener.name ?? "PLAINTEXT", listener.address)
-            let told = given.first { $0.name ?? name == name }?.address
-            let port = told.flatMap { $0.port == 0 ? nil : $0.port } ?? address.port
+            let advertisedAddress = given.first { $0.name ?? name == name }?.address
+            let port = advertisedAddress.flatMap { $0.port == 0 ? nil : $0.port } ?? address.port
             let prefix = listener.name.map { "\($0)://" } ?? ""
             // A listener that only the model's own machine reaches must not be opened to the network.
             let staysLocal = spansMachines && address.host.isLoopbackHost
             let keepsHost = staysLocal || address.isOnAllAddresses
             listen.append(prefix + (keepsHost ? "\(address)" : "\(host):\(address.port)"))
-            if staysLocal, told?.host.isLoopbackHost ?? true { continue }
+            if staysLocal, advertisedAddress?.host.isLoopbackHost ?? true { continue }
             if keepsHost || port != address.port { advertised.append("\(name)://\(host):\(port)") }
         }
         let words = ["--listen", quoted(listen.joined(separator: ","))]

@@ -43,7 +43,7 @@ struct RemoveNode: AsyncParsableCommand {
             if let loss { Console.note("warning: \(loss)") }
             if dryRun {
                 guard isListed else { throw CommandRefusal("node \(node) is not part of the cluster") }
-                return try NodeChange(node: node, state: "removable").tell(
+                return try NodeChange(node: node, state: "removable").report(
                     output, "node \(node) can be removed: \(replicas) replicas would move to other nodes")
             }
             try await markLeaving(client)
@@ -52,7 +52,7 @@ struct RemoveNode: AsyncParsableCommand {
             try await ReassignmentWait(subject: "replicas on node \(node)", timeout: cluster.timeout, advice: advice).wait(
                 client, status: check.status)
             try await unregister(client, advice)
-            try NodeChange(node: node, state: "removed").tell(
+            try NodeChange(node: node, state: "removed").report(
                 output, "node \(node) is no longer part of the cluster; if it is running, stop it")
         }
     }

@@ -74,22 +74,22 @@ struct UpgradeCourse {
     /// - Parameters:
     ///   - command: as it was before the look began, so that a command which has ended is judged by what came after it.
     ///   - now: since this run began.
-    mutating func next(_ sight: UpgradeObservation, command: CommandState, at now: Duration) -> Step {
+    mutating func next(_ observation: UpgradeObservation, command: CommandState, at now: Duration) -> Step {
         self.now = now
-        if let doubt = doubt(sight) { return .stop(doubt: doubt) }
+        if let doubt = doubt(observation) { return .stop(doubt: doubt) }
         switch phase {
         case .choosing:
             guard let node = left.first else { return .finish }
-            if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
-            return begin(.init(node: node, activates: sight.active.contains(node)), isResumed: false, sight)
+            if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
+            return begin(.init(node: node, activates: observation.active.contains(node)), isResumed: false, observation)
         case .resuming(let turn):
-            return begin(.init(node: turn.node, activates: turn.activates || sight.active.contains(turn.node)), isResumed: true, sight)
-        case .draining(let turn, let isResumed): return restartIfSafe(turn, isResumed: isResumed, sight)
+            return begin(.init(node: turn.node, activates: turn.activates || observation.active.contains(turn.node)), isResumed: true, observation)
+        case .draining(let turn, let isResumed): return restartIfSafe(turn, isResumed: isResumed, observation)
         case .restarting(let turn, let wasAway):
-            return awaitReturn(turn, wasAway: wasAway || sight.silent[turn.node] != nil, command, sight)
+            return awaitReturn(turn, wasAway: wasAway || observation.silent[turn.node] != nil, command, observation)
         case .settling(let node):
             if now - phaseBegan < rules.settleTime { return .wait("watching node \(node) for \(Self.text(rules.settleTime))") }
-            if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)", after: rules.settleTime) }
+            if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)", after: rules.settleTime) }
             progress = UpgradeProgress(done: progress.done + [node])
             enter(.choosing)
             return .done(node)
@@ -97,45 +97,45 @@ struct UpgradeCourse {
     }
 
     /// What no waiting makes good.
-    func doubt(_ sight: UpgradeObservation) -> String? {
-        if let change = sight.change { return change }
+    func doubt(_ observation: UpgradeObservation) -> String? {
+        if let change = observation.change { return change }
         let excused: Int32? =
             switch phase {
             case .resuming(let turn), .draining(let turn, isResumed: true), .restarting(let turn, _): turn.node
             case .choosing, .draining, .settling: nil
             }
         // Of two nodes, the one that is left is without a majority and may hang up.
-        let mayHangUp = excused != nil && sight.nodeCount < 3
-        if !mayHangUp, let (node, why) = sight.silent.filter({ $0.key != excused }).min(by: { $0.key < $1.key }) {
-            return "node \(node) does not respond, and is not being restarted: \(sight.refusal(of: node) ?? why)"
+        let mayHangUp = excused != nil && observation.nodeCount < 3
+        if !mayHangUp, let (node, why) = observation.silent.filter({ $0.key != excused }).min(by: { $0.key < $1.key }) {
+            return "node \(node) does not respond, and is not being restarted: \(observation.refusal(of: node) ?? why)"
         }
         switch phase {
         case .restarting, .settling: return nil
         case .choosing, .resuming, .draining:
-            guard !rules.allowsOutage, let outage = left.compactMap({ sight.outages[$0] }).first else { return nil }
+            guard !rules.allowsOutage, let outage = left.compactMap({ observation.outages[$0] }).first else { return nil }
             return "\(outage), so clients would have to wait while a node restarts; --allow-outage accepts that"
         }
     }
 
-    private mutating func begin(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeObservation) -> Step {
+    private mutating func begin(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ observation: UpgradeObservation) -> Step {
         progress.turn = turn
         enter(.draining(turn, isResumed: isResumed))
-        return sight.active.contains(turn.node) ? .drain(turn.node) : restartIfSafe(turn, isResumed: isResumed, sight)
+        return observation.active.contains(turn.node) ? .drain(turn.node) : restartIfSafe(turn, isResumed: isResumed, observation)
     }
 
-    private mutating func restartIfSafe(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeObservation) -> Step {
+    private mutating func restartIfSafe(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ observation: UpgradeObservation) -> Step {
         // A node that an earlier run left broken may need this very restart, for instance into the release before.
-        let isAloneAtFault = isResumed && Set(sight.lacks.compactMap(\.node)) == [turn.node]
+        let isAloneAtFault = isResumed && Set(observation.lacks.compactMap(\.node)) == [turn.node]
         if !isAloneAtFault {
-            if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
-            if let count = sight.leaderships[turn.node], count > 0 { return wait("node \(turn.node) still leads \(count) partitions") }
+            if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
+            if let count = observation.leaderships[turn.node], count > 0 { return wait("node \(turn.node) still leads \(count) partitions") }
         }
-        formerRefusal = sight.refusal(of: turn.node)
-        enter(.restarting(turn, wasAway: sight.silent[turn.node] != nil))
+        formerRefusal = observation.refusal(of: turn.node)
+        enter(.restarting(turn, wasAway: observation.silent[turn.node] != nil))
         return .restart(turn.node)
     }
 
-    private mutating func awaitReturn(_ turn: UpgradeProgress.Turn, wasAway: Bool, _ command: CommandState, _ sight: UpgradeObservation)
+    private mutating func awaitReturn(_ turn: UpgradeProgress.Turn, wasAway: Bool, _ command: CommandState, _ observation: UpgradeObservation)
         -> Step
     {
         let node = turn.node
@@ -146,12 +146,12 @@ struct UpgradeCourse {
         case .succeeded: break
         }
         guard wasAway else { return wait("node \(node) has not restarted, though its command has succeeded") }
-        if sight.silent[node] != nil, let refusal = sight.refusal(of: node) {
+        if observation.silent[node] != nil, let refusal = observation.refusal(of: node) {
             guard refusal == formerRefusal else { return .stop(doubt: "node \(node) has restarted, but \(refusal)") }
             return wait("node \(node) has not come back, and with the settings that it registered last \(refusal)")
         }
-        if let why = sight.silent[node] { return wait("node \(node) has not come back: \(why)") }
-        if let lack = sight.lacks.first { return wait("node \(node) is back, and the cluster is not healthy: \(lack.text)") }
+        if let why = observation.silent[node] { return wait("node \(node) has not come back: \(why)") }
+        if let lack = observation.lacks.first { return wait("node \(node) is back, and the cluster is not healthy: \(lack.text)") }
         enter(.settling(node))
         return turn.activates ? .activate(node) : .wait("node \(node) is back, and stays drained as it was before")
     }

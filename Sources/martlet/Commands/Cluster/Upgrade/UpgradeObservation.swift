@@ -47,12 +47,12 @@ extension UpgradeObservation {
     init(clusterID: String?, _ answers: [(node: Int32, answer: Result<Answer, KafkaClientError>)]) {
         self.init(nodeCount: answers.count)
         let nodes = answers.map(\.node)
-        var told: [(node: Int32, answer: Answer)] = []
+        var reported: [(node: Int32, answer: Answer)] = []
         for (node, result) in answers {
             if nodeCount < 3 { outages[node] = "the cluster has fewer than three nodes" }
             switch result {
             case .success(let answer):
-                told.append((node, answer))
+                reported.append((node, answer))
                 if answer.state == .active { active.insert(node) }
                 for problem in answer.account.problems where HealthProblem.Kind(problem.kind).isDiskProblem {
                     lack(node, "node \(node): \(problem.text.plain())")
@@ -63,9 +63,9 @@ extension UpgradeObservation {
             }
         }
         // The controller has the newest metadata.
-        let newest = told.first(where: { $0.answer.view.controller == $0.node }) ?? told.first
+        let newest = reported.first(where: { $0.answer.view.controller == $0.node }) ?? reported.first
         securityProblems = newest?.answer.account.securityProblems ?? [:]
-        for (node, answer) in told {
+        for (node, answer) in reported {
             for problem in answer.account.problems where HealthProblem.Kind(problem.kind) == .anonymousSuperUser {
                 securityProblems[node, default: []].append(problem)
             }

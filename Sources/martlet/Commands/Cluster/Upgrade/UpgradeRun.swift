@@ -19,8 +19,8 @@ struct UpgradeRun {
     /// - Returns: whether nothing stands in the way now.
     mutating func preview() async -> Bool {
         for node in course.left { Console.line("node \(node): \(lines[node, default: ""])") }
-        let sight = await watch.look()
-        guard let obstacle = course.doubt(sight) ?? sight.lacks.first?.text else { return true }
+        let observation = await watch.look()
+        guard let obstacle = course.doubt(observation) ?? observation.lacks.first?.text else { return true }
         Console.note("blocked: \(obstacle)")
         return false
     }
@@ -28,24 +28,24 @@ struct UpgradeRun {
     /// - Returns: false if it has stopped at a doubt, or has left the cluster degraded.
     mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
         let before = try await client.report().featureLevel
-        let sight: UpgradeObservation
+        let observation: UpgradeObservation
         do {
             try file.append(entry)
-            sight = try await takeSteps(file)
+            observation = try await takeSteps(file)
         } catch {
-            tell(doubt: "\(error)", file)
+            reportStop(doubt: "\(error)", file)
             if course.progress == UpgradeProgress() { try file.remove() }
             return false
         }
         try file.remove()
-        let outcome = UpgradeOutcome(restarted: course.progress.done, sight)
+        let outcome = UpgradeOutcome(restarted: course.progress.done, observation)
         for line in outcome.lines { Console.line(line) }
         // Its connections are to processes that have ended.
         await client.close()
         let report = try await client.report()
-        if let before, let told = report.featureLevel {
+        if let before, let reported = report.featureLevel {
             // The controller may take another moment to raise it, and nobody is to count on a way back then.
-            let level = max(told, report.nodes.compactMap(\.knowsFeatureLevel).min() ?? told)
+            let level = max(reported, report.nodes.compactMap(\.knowsFeatureLevel).min() ?? reported)
             Console.line(
                 level == before
                     ? "the feature level is \(level), as before"
@@ -61,8 +61,8 @@ struct UpgradeRun {
         var last: UpgradeCourse.Step?
         while true {
             let command = process?.state() ?? .succeeded
-            let sight = await watch.look()
-            let step = course.next(sight, command: command, at: ContinuousClock.now - began)
+            let observation = await watch.look()
+            let step = course.next(observation, command: command, at: ContinuousClock.now - began)
             if entry.progress != course.progress {
                 entry.progress = course.progress
                 try file.append(entry)
@@ -81,14 +81,14 @@ struct UpgradeRun {
                 Console.line("node \(node): back and in sync; activating")
                 try await client.alterNodeConfigs(node, [ConfigChange(key: NodeState.setting, value: nil)])
             case .done(let node): Console.line("node \(node): done")
-            case .finish: return sight
+            case .finish: return observation
             case .stop(let doubt): throw KafkaClientError.invalid(doubt)
             }
             last = step
         }
     }
 
-    private func tell(doubt: String, _ file: UpgradeFile) {
+    private func reportStop(doubt: String, _ file: UpgradeFile) {
         let turn = course.progress.turn
         Console.note("stopped: \(doubt)")
         Console.note("nodes done: \(Self.list(course.progress.done)); not touched: \(Self.list(course.left.filter { $0 != turn?.node }))")
