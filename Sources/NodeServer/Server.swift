@@ -112,17 +112,21 @@ package struct Server {
         MemoryTuning.giveBack()
         logger.info("node \(configuration.id) serves clients on \(listeners), data in \(options.dataDirectory)")
         if console != nil { logger.info("the console is at \(adminTLS == nil ? "http" : "https")://\(options.admin.listen)/console/") }
-        let check = entry.mesh.map { _ in AddressCheck.begin(node, listeners.openAddresses, certificate: options.peerTLS?.files) }
+        let probes = entry.mesh.map { _ in AddressCheck.serveProbes(on: node, certificate: options.peerTLS?.files) }
+        if entry.mesh != nil {
+            let check = AddressCheck(node: node, addresses: listeners.openAddresses)
+            updates.append(Task { await check.run() })
+        }
         let returning = Task { await returnMemory(of: node) }
         await Signals.termination()
         for task in [returning] + updates { task.cancel() }
-        check?.cancel()
         admin.stops()
         await console?.close()
         logger.info("stopping: transferring leadership, draining connections, then writing checkpoints")
         if await handOver(node, cores: cores) { await letClientsMove(cores) }
         try await listeners.close()
         await stop(node, cores: cores)
+        probes?.cancel()
         try await entry.mesh?.stop()
         try await admin.close()
         try await cores.shutdown()

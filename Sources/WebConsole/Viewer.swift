@@ -41,26 +41,30 @@ actor Viewer {
         self.client = client
         closing?.cancel()
         uses[ObjectIdentifier(client), default: 0] += 1
-        defer { release(client) }
         do {
-            return try await body(client)
-        } catch let error as KafkaClientError where error.isRetriable && error.code == nil {
-            replace(client)
+            let value = try await body(client)
+            await release(client)
+            return value
+        } catch {
+            if let error = error as? KafkaClientError, error.isRetriable, error.code == nil { replace(client) }
+            await release(client)
             throw error
         }
     }
 
-    private func release(_ used: KafkaClient) {
+    private func release(_ used: KafkaClient) async {
         let id = ObjectIdentifier(used)
         uses[id, default: 0] -= 1
         guard uses[id] == 0 else { return }
         uses[id] = nil
-        if used !== client { Task { await used.close() } }
-        guard uses.isEmpty else { return }
-        closing = Task {
-            try await Task.sleep(for: Self.idleMax)
-            if uses.isEmpty { await close() }
+        if uses.isEmpty {
+            closing = Task {
+                try await Task.sleep(for: Self.idleMax)
+                if uses.isEmpty { await close() }
+            }
         }
+        // Last, because other calls may run on this actor during the wait.
+        if used !== client { await used.close() }
     }
 
     /// The next page gets new connections in place of those of a client that is in use.
@@ -69,11 +73,15 @@ actor Viewer {
     /// A change has connections of its own: it may take longer than a page, and a password that was taken back no longer does for it.
     func change<Value: Sendable>(_ body: @Sendable (KafkaClient) async throws -> Value) async throws -> Value {
         let client = try newClient(patience: .seconds(20))
-        defer {
-            census = nil
-            Task { await client.close() }
+        defer { census = nil }
+        do {
+            let value = try await body(client)
+            await client.close()
+            return value
+        } catch {
+            await client.close()
+            throw error
         }
-        return try await body(client)
     }
 
     func close() async {

@@ -14,23 +14,40 @@ struct AddressCheck {
     /// How long another node may take for all addresses.
     private static let patience: Duration = .seconds(30)
 
-    /// From here on the nodes find out for each other whether clients reach them.
-    /// - Parameter certificate: shown to other nodes' listeners that ask for one.
-    static func begin(_ node: Node, _ addresses: [ClientAddress], certificate: TLSFiles?) -> Task<Void, Never> {
+    /// Starts to probe other nodes' advertised addresses at their request.
+    /// - Parameter certificate: presented to listeners that require a client certificate.
+    /// - Returns: the task that owns all probes. Cancelling it cancels them.
+    static func serveProbes(on node: Node, certificate: TLSFiles?) -> Task<Void, Never> {
         let visitor = AddressVisitor(
             own: node.configuration.id, clusterID: { [gateway = node.gateway] in "\(gateway.metadata.current.clusterID)" },
             certificate: certificate)
-        node.addresses.areTried { [environment = node.environment] addresses, peer, done in
-            Task {
-                do {
-                    done(try await visitor.troubles(at: addresses, of: peer))
-                } catch {
-                    environment.log(.warning, "cannot check the advertised addresses of node \(peer): \(error)")
-                    done([])
+        // The buffer is bounded, because the node accepts one request per peer at a time.
+        let (requests, queue) = AsyncStream.makeStream(of: ProbeRequest.self)
+        node.addresses.areTried { queue.yield(ProbeRequest(addresses: $0, peer: $1, respond: $2)) }
+        return Task { [environment = node.environment] in
+            await withDiscardingTaskGroup { group in
+                for await request in requests {
+                    group.addTask { await probe(request, with: visitor, environment) }
                 }
             }
         }
-        return Task { await AddressCheck(node: node, addresses: addresses).run() }
+    }
+
+    private struct ProbeRequest: Sendable {
+        var addresses: [ClientAddress]
+        var peer: NodeID
+        var respond: @Sendable ([String]) -> Void
+    }
+
+    private static func probe(_ request: ProbeRequest, with visitor: AddressVisitor, _ environment: any NodeEnvironment) async {
+        do {
+            let troubles = try await visitor.troubles(at: request.addresses, of: request.peer)
+            // A cancelled probe says nothing about the addresses.
+            if !Task.isCancelled { request.respond(troubles) }
+        } catch {
+            environment.log(.warning, "cannot check the advertised addresses of node \(request.peer): \(error)")
+            request.respond([])
+        }
     }
 
     /// Ends when it is known, or cannot be; or when the task is cancelled.
