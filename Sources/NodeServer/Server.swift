@@ -77,8 +77,8 @@ package struct Server {
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
-        if configuration.settings["log.dirs"] == nil {
-            configuration.settings["log.dirs"] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
+        if configuration.settings[BrokerConfigs.logDirs.name] == nil {
+            configuration.settings[BrokerConfigs.logDirs.name] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
         }
         let entry = try await ClusterEntry.make(options, disk: disk, environment: environment, logger: logger)
         configuration.firstVoters = entry.cluster.founders
@@ -99,7 +99,7 @@ package struct Server {
         if entry.mesh != nil { updates.append(Task { await surveyForRecovery(node) }) }
         let door: @Sendable (Int) -> CoreConnections = { core in
             guard let body = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
-            return body.gateway.door
+            return body.gateway.connections
         }
         try await waitUntilReady(node) { lost in
             node.gateway.recovery.restrict(true)
@@ -219,7 +219,7 @@ package struct Server {
 
     private func connectionCount(_ cores: EventLoopCores) async -> Int {
         var count = 0
-        for core in 0..<cores.coreCount { count += await onCore(core, of: cores) { $0.gateway.door.connectionCount } }
+        for core in 0..<cores.coreCount { count += await onCore(core, of: cores) { $0.gateway.connections.connectionCount } }
         return count
     }
 

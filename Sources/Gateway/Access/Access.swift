@@ -99,11 +99,8 @@ extension Access {
     /// Whether offsets may be committed for a group. Who is no member moves them from outside, and the cluster's owner may ask more of him.
     /// - Parameter generation: that the client names; below 0: none.
     func allowsCommit(for group: String, in generation: Int32) -> Bool {
-        let shared = core.shared
-        let needed =
-            generation < 0
-            ? core.metadata.brokerValue("group.reset.operation", node: shared.node, staticConfigs: shared.staticConfigs) : nil
-        return allows(needed.flatMap(AccessOperation.init(name:)) ?? .read, on: .group, group)
+        let needed = generation < 0 ? core.shared.settings(in: core.metadata)[BrokerConfigs.groupResetOperation] : .read
+        return allows(needed, on: .group, group)
     }
 
     /// nil: it is not refused.
@@ -122,14 +119,16 @@ extension GatewayCore {
     private func rights(of connection: Connection) -> Rights {
         guard authorizer != nil else { return .all }
         let metadata = metadata
-        if let known = connection.rights, known.version == metadata.rulesVersion || shared.mutant == .rightsKept { return known.rights }
+        if let known = connection.authentication.cachedRights, known.version == metadata.rulesVersion || shared.mutant == .rightsKept {
+            return known.rights
+        }
         if authorizerVersion != metadata.rulesVersion {
             (authorizer, authorizerVersion) = (shared.authorization(in: metadata).map { Authorizer($0) }, metadata.rulesVersion)
         }
         // In place: it remembers.
         let rights = authorizer?.rights(
             of: Name("\(connection.principal)"), at: connection.address, by: metadata.rules, version: metadata.rulesVersion)
-        connection.rights = rights.map { (metadata.rulesVersion, $0) }
+        connection.authentication.cachedRights = rights.map { (metadata.rulesVersion, $0) }
         return rights ?? .all
     }
 }

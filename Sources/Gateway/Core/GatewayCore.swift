@@ -22,7 +22,7 @@ public final class GatewayCore {
     public let inbox: Inbox<GatewayCore>
     /// The metadata group's machine, on the core that owns it.
     public weak var controller: MetadataMachine?
-    public private(set) var door: CoreConnections!
+    public private(set) var connections: CoreConnections!
 
     private var timers = Timers()
     /// When the next turn comes at the latest; nil in the midst of one, whose end looks at all timers.
@@ -35,9 +35,7 @@ public final class GatewayCore {
     let searches = SearchSlots()
     let decodingLimits: DecodingLimits
     let producerIDs = ProducerIDBlock()
-    var fetchesByTicket: [UInt64: PendingFetch] = [:]
-    var nextFetchTicket: UInt64 = 0
-    var waitingFetches: [ConnectionID: [PendingFetch]] = [:]
+    package let fetchWaits = FetchWaits()
     var disconnects = Disconnects()
     var transactionalAppends = TransactionalAppends()
     /// nil: everybody may do everything.
@@ -54,7 +52,7 @@ public final class GatewayCore {
         self.cachedImage = shared.metadata.current
         self.decodingLimits = DecodingLimits(requests: shared.limits.connections)
         self.authorizer = shared.authorization.map { Authorizer($0) }
-        self.door = CoreConnections(
+        self.connections = CoreConnections(
             core: index, environment: shared.environment, limits: shared.limits.connections, budget: budget, server: self)
     }
 
@@ -75,7 +73,7 @@ public final class GatewayCore {
     /// Before replication's part of the turn: what other cores sent, and what is due.
     public func beginTurn(at now: Instant) {
         turnBy = nil
-        door.beginTurn()
+        connections.beginTurn()
         allowances.beginTurn()
         inbox.drain(for: self)
         for action in timers.due(at: now) { action() }
@@ -85,9 +83,17 @@ public final class GatewayCore {
     /// - Returns: when the next turn is due at the latest.
     public func endTurn(at now: Instant) -> Instant? {
         checkLeaderWaits()
-        let next = Instant.earliest(door.endTurn(at: now), timers.next)
+        let next = Instant.earliest(connections.endTurn(at: now), timers.next)
         turnBy = next ?? .distantFuture
         return next
+    }
+
+    /// Begins a graceful shutdown: no further request starts, long polls end, and each connection closes after its last response.
+    public func drain() {
+        connections.drain(.shutdown)
+        for shard in coordinators.all { shard.stop() }
+        for shard in transactions.all { shard.stop() }
+        fetchWaits.endAllLongPolls()
     }
 
     // MARK: - Timers
@@ -202,9 +208,9 @@ extension GatewayCore: RequestServer {
         }
         guard isAdmitted(request) else { return }
         if let (offence, text) = request.connection.rates.count(request.apiKey, at: request.receivedAt) {
-            door.report(offence, of: request.connection, text)
+            connections.report(offence, of: request.connection, text)
         }
-        guard let backlog = request.connection.backlog else { return start(request) }
+        guard let backlog = request.connection.produces.backlog else { return start(request) }
         beginQuotas(of: request)
         backlog.add(request)
     }
@@ -213,13 +219,13 @@ extension GatewayCore: RequestServer {
     /// - Parameter isCharged: whether `beginQuotas(of:)` was called for it already.
     func start(_ request: Request, isCharged: Bool = false) {
         releaseHeldHeartbeat(before: request)
-        endLongPolls(before: request)
+        fetchWaits.endLongPolls(before: request)
         if !isCharged { beginQuotas(of: request) }
         let start = request.context.quotas.map { _ in now }
         Router.serve(request, on: self)
         if let start { endQuotas(of: request, since: start) }
         if let pause = request.context.refusedNames.pause, request.connection.isOpen {
-            door.report(
+            connections.report(
                 .oversizedRequests, of: request.connection,
                 "\(request.apiKey) has \(request.context.refusedNames.count) refused names; the connection pauses for \(pause.milliseconds) ms"
             )
@@ -230,12 +236,12 @@ extension GatewayCore: RequestServer {
     public func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { Router.versions(of: apiKey) }
 
     public func connectionOpened(_ connection: Connection) {
-        connection.login = shared.logins[connection.listener].map { Login($0) }
+        connection.authentication.login = shared.logins[connection.listener].map { Login($0) }
         if !takeConnection(connection) { connection.close(.server("the client's address exceeded its connection rate quota")) }
     }
 
     public func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
-        abandonFetches(of: connection)
+        fetchWaits.abandonFetches(of: connection)
         groupConnectionClosed(connection, reason)
     }
 }

@@ -48,9 +48,6 @@ final class LogRetention: CoreService {
     }
 
     private var producerExpiration: Duration {
-        let milliseconds = context.gateway.metadata.brokerValue(
-            "producer.id.expiration.ms", node: context.nodeID, staticConfigs: context.node.configuration.settings
-        ).flatMap { Int64($0) }
-        return .milliseconds(milliseconds ?? 86_400_000)
+        context.node.configuration.brokerSettings(in: context.gateway.metadata)[BrokerConfigs.producerIDExpiration]
     }
 }

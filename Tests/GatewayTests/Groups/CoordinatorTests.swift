@@ -4,6 +4,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 import NodeFixtures
+import Replication
 import Testing
 
 @Suite struct CoordinatorTests {
@@ -104,6 +105,6 @@ import Testing
         fixture.settle()
         let answers = try fixture.answers(second.client, version: 3, as: JoinGroupResponse.self)
         #expect(answers.map(\.errorCode) == [.notCoordinator])
-        #expect(fixture.cores.allSatisfy { $0.gateway.door.connectionCount == 0 })
+        #expect(fixture.cores.allSatisfy { $0.gateway.connections.connectionCount == 0 })
     }
 }
