@@ -160,8 +160,8 @@ let package = Package(
         module(
             "NodeConfig",
             [
-                "Environment", "KafkaProtocol", "Authentication", "Authorization", "ClusterHealth", "ClusterMetadata", "Gateway",
-                "Platform", "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", yaml,
+                "Environment", "KafkaProtocol", "Authentication", "Authorization", "ClusterHealth", "Replication", "ClusterMetadata",
+                "Gateway", "Platform", "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", yaml,
             ], flags: settingsUnoptimised),
         module(
             "ClusterTools",

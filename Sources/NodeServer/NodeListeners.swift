@@ -37,7 +37,8 @@ final class NodeListeners: CustomStringConvertible {
             let (advertised, guess) = listener.advertisedAddress(hostName: ProcessInfo.processInfo.hostName)
             if let guess { environment.log(.warning, guess) }
             let speaksTLS = listener.security != .plaintext
-            addresses.append(ClientAddress(Endpoint(listener: listener.name, host: advertised.host, port: advertised.port), speaksTLS: speaksTLS))
+            addresses.append(
+                ClientAddress(Endpoint(listener: listener.name, host: advertised.host, port: advertised.port), speaksTLS: speaksTLS))
             let spoken = [speaksTLS ? "TLS" : nil, listener.login == nil ? nil : "SASL"].compactMap(\.self)
             texts.append(
                 "\(listener.address)\(spoken.isEmpty ? "" : " (\(spoken.joined(separator: ", ")))")\(advertised == listener.address ? "" : " (advertised as \(advertised))")"
@@ -62,7 +63,7 @@ final class NodeListeners: CustomStringConvertible {
     ///   - registry: of the node.
     ///   - withLogins: whether to open listeners that need authentication. Clients treat a failed authentication as fatal, so a node
     ///     without its users must keep them closed.
-    func open(_ registry: ConnectionRegistry, withLogins: Bool = true, door: @escaping @Sendable (_ core: Int) -> CoreConnections)
+    func open(_ registry: ConnectionRegistry, withLogins: Bool = true, connections: @escaping @Sendable (_ core: Int) -> CoreConnections)
         async throws
     {
         if let watcher, !isWatching {
@@ -73,7 +74,7 @@ final class NodeListeners: CustomStringConvertible {
         for configuration in configurations where listening[configuration.name] == nil {
             guard withLogins || !needLogin.contains(configuration.name) else { continue }
             listening[configuration.name] = try await ClientListener.start(
-                configuration, cores: cores, environment: environment, limits: limits, registry: registry, connections: door)
+                configuration, cores: cores, environment: environment, limits: limits, registry: registry, connections: connections)
         }
     }
 

@@ -97,16 +97,16 @@ package struct Server {
             updates.append(Task { await keys.run(areRead: areRead) })
         }
         if entry.mesh != nil { updates.append(Task { await surveyForRecovery(node) }) }
-        let door: @Sendable (Int) -> CoreConnections = { core in
+        let connections: @Sendable (Int) -> CoreConnections = { core in
             guard let body = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
             return body.gateway.connections
         }
         try await waitUntilReady(node) { lost in
             node.gateway.recovery.restrict(true)
-            try await listeners.open(node.gateway.connections, withLogins: lost.survivor == node.configuration.id, door: door)
+            try await listeners.open(node.gateway.connections, withLogins: lost.survivor == node.configuration.id, connections: connections)
         }
         node.gateway.recovery.restrict(false)
-        try await listeners.open(node.gateway.connections, door: door)
+        try await listeners.open(node.gateway.connections, connections: connections)
         await console?.open(node)
         admin.letsClientsIn()
         MemoryTuning.giveBack()

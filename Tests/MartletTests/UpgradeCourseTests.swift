@@ -54,7 +54,11 @@ struct UpgradeCourseTests {
             var observation = UpgradeObservation(nodeCount: nodes.count)
             for (index, node) in nodes.enumerated() {
                 let id = Int32(index)
-                if node.life == .down || node.wasAway { observation.silent[id] = "away" } else if node.isActive { observation.active.insert(id) }
+                if node.life == .down || node.wasAway {
+                    observation.silent[id] = "away"
+                } else if node.isActive {
+                    observation.active.insert(id)
+                }
                 if node.life != .whole || node.wasAway { observation.lacks.append(.init(node: id, text: "not whole")) }
                 observation.leaderships[id] = node.leads
                 nodes[index].wasAway = false

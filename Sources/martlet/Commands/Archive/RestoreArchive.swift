@@ -1,5 +1,4 @@
 import ArgumentParser
-import struct ClusterMetadata.ArchiveOrigin
 import ClusterMetadata
 import ClusterTools
 import Environment

@@ -83,7 +83,8 @@ struct UpgradeCourse {
             if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
             return begin(.init(node: node, activates: observation.active.contains(node)), isResumed: false, observation)
         case .resuming(let turn):
-            return begin(.init(node: turn.node, activates: turn.activates || observation.active.contains(turn.node)), isResumed: true, observation)
+            return begin(
+                .init(node: turn.node, activates: turn.activates || observation.active.contains(turn.node)), isResumed: true, observation)
         case .draining(let turn, let isResumed): return restartIfSafe(turn, isResumed: isResumed, observation)
         case .restarting(let turn, let wasAway):
             return awaitReturn(turn, wasAway: wasAway || observation.silent[turn.node] != nil, command, observation)
@@ -128,14 +129,18 @@ struct UpgradeCourse {
         let isAloneAtFault = isResumed && Set(observation.lacks.compactMap(\.node)) == [turn.node]
         if !isAloneAtFault {
             if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
-            if let count = observation.leaderships[turn.node], count > 0 { return wait("node \(turn.node) still leads \(count) partitions") }
+            if let count = observation.leaderships[turn.node], count > 0 {
+                return wait("node \(turn.node) still leads \(count) partitions")
+            }
         }
         formerRefusal = observation.refusal(of: turn.node)
         enter(.restarting(turn, wasAway: observation.silent[turn.node] != nil))
         return .restart(turn.node)
     }
 
-    private mutating func awaitReturn(_ turn: UpgradeProgress.Turn, wasAway: Bool, _ command: CommandState, _ observation: UpgradeObservation)
+    private mutating func awaitReturn(
+        _ turn: UpgradeProgress.Turn, wasAway: Bool, _ command: CommandState, _ observation: UpgradeObservation
+    )
         -> Step
     {
         let node = turn.node
