@@ -1,4 +1,4 @@
-import AdminAPI
+package import AdminAPI
 import ClusterTools
 import Foundation
 import KafkaClient
@@ -9,7 +9,7 @@ import Synchronization
 // Leads each request of the console to its page or its change.
 
 extension WebConsole: ConsoleBackend {
-    nonisolated func answer(_ request: ConsoleRequest) async -> ConsoleAnswer {
+    package nonisolated func answer(_ request: ConsoleRequest) async -> ConsoleAnswer {
         do {
             if let body = request.body { return .json(try await limited { try await self.post(Data(body.readableBytesView), request) }) }
             if request.name == "session" { return .json(try Self.json(await welcome(request))) }

@@ -4,6 +4,7 @@ import Platform
 import Testing
 
 @testable import NodeConfig
+@testable import martlet
 
 struct HealthTests {
     @Test func whoListensOnAllAddressesIsFoundOnThisMachine() {

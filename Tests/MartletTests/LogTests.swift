@@ -1,6 +1,7 @@
 import Testing
 
 @testable import ClusterTools
+@testable import NodeConfig
 @testable import NodeServer
 
 struct LogTests {

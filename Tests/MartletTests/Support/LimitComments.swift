@@ -1,5 +1,6 @@
 import Foundation
 
+@testable import NodeConfig
 @testable import martlet
 
 /// The comments on limits in the source, which say what they mean and what happens at them.
