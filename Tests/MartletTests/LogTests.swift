@@ -1,6 +1,8 @@
 import Testing
 
-@testable import martlet
+@testable import ClusterTools
+@testable import NodeConfig
+@testable import NodeServer
 
 struct LogTests {
     @Test(arguments: [

@@ -1,9 +1,11 @@
 import ArgumentParser
 import ClusterHealth
 import ClusterMetadata
+import ClusterTools
 import Environment
 import KafkaClient
 import KafkaMessages
+import NodeConfig
 
 struct ArchiveStatus: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

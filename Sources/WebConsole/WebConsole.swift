@@ -1,0 +1,226 @@
+package import AdminAPI
+import Authentication
+import Authorization
+import ClusterMetadata
+import Environment
+import Foundation
+import Gateway
+import KafkaClient
+import KafkaProtocol
+package import Logging
+import NIOCore
+package import Node
+package import NodeConfig
+
+/// Who may use the web console, and as whom. What they then see and do is up to the cluster, which is asked with their own login.
+package actor WebConsole {
+    /// Somebody who is let in.
+    struct Guest: Sendable {
+        var viewer: Viewer
+        /// Why they may change nothing; nil: they may what the cluster allows them.
+        var readOnly: String?
+        /// Why they get no records; nil: they get what the cluster allows them.
+        var noRecords: String?
+    }
+
+    /// What a page must know before it shows anything.
+    struct Welcome: Encodable {
+        var isAdmitted: Bool
+        var isLoggedIn: Bool
+        /// What a login must bring.
+        var asksForToken: Bool
+        var mechanisms: [String]
+        /// What follows is told only to who is admitted.
+        var user: String?
+        var readOnly: String?
+        var node: Int32?
+        var version: String?
+        var hasRights: Bool?
+    }
+
+    struct Credentials: Decodable {
+        var token: String?
+        var user: String?
+        var password: String?
+        var mechanism: String?
+    }
+
+    private struct Session {
+        var viewer: Viewer
+        /// The admin token that it was begun with: it ends when that is replaced.
+        var authorization: String?
+        var validity: LoginValidity
+        var end: ContinuousClock.Instant
+    }
+
+    private static let sessionAgeMax: Duration = .seconds(12 * 3600)
+    /// At the limit the oldest ends.
+    private static let sessionsMax = 256
+    /// Requests that are worked on at a time; more are refused. Who hangs up may leave work behind, so the number of connections is no limit.
+    private static let requestsMax = 32
+
+    let logger: Logger
+    private let access: AdminAccess
+    private let target: Viewer.ConnectionTarget?
+    /// Empty if nobody logs in at the console's listener.
+    private let mechanisms: [LoginMechanism]
+    private let anonymous: Viewer?
+    /// Why a login allows no changes; nil: it does.
+    private let loginIsReadOnly: String?
+    /// The names that the node may be dialled by; nil: any, since a token or TLS keeps other sites out.
+    private let hosts: Set<String>?
+    private var node: Node?
+    private var sessions: [String: Session] = [:]
+    private var requests = 0
+
+    package init(_ console: ConsoleOptions, of options: ServeOptions, access: AdminAccess, logger: Logger) {
+        self.access = access
+        self.logger = logger
+        func advertised(_ listener: ListenerOptions) -> HostPort {
+            listener.advertisedAddress(hostName: ProcessInfo.processInfo.hostName).address
+        }
+        let target = console.listener.map { listener in
+            let address = advertised(listener)
+            return Viewer.ConnectionTarget(
+                address: BrokerAddress(host: address.host, port: Int(address.port)), speaksTLS: listener.security != .plaintext,
+                authorities: console.authorities)
+        }
+        self.target = target
+        mechanisms = console.listener?.login?.mechanisms ?? []
+        anonymous = console.listener?.login == nil ? target.map { Viewer($0, login: nil) } : nil
+        let advice = "to allow changes with the admin token, set console.listener=\(console.listener?.name ?? "")"
+        loginIsReadOnly = console.listener?.login == nil && !console.tokenAllowsChanges ? advice : nil
+        let names = ["localhost", options.admin.listen.host] + options.listeners.map { advertised($0).host }
+        hosts = access.token == nil && options.admin.tls == nil ? Set(names.map { $0.lowercased() }) : nil
+    }
+
+    /// The node lets clients in from now on.
+    package func open(_ node: Node) { self.node = node }
+
+    /// Ends its connections, which a node that stops would wait for.
+    package func close() async {
+        node = nil
+        await anonymous?.close()
+        for session in sessions.values { await session.viewer.close() }
+    }
+
+    /// Runs `work` unless too much is under way.
+    func limited<Value: Sendable>(_ work: @Sendable () async throws -> Value) async throws -> Value {
+        guard requests < Self.requestsMax else {
+            throw ConsoleProblem(.unavailable, "the console is already handling \(Self.requestsMax) requests")
+        }
+        requests += 1
+        defer { requests -= 1 }
+        return try await work()
+    }
+
+    // MARK: Who is let in
+
+    func admit(_ request: ConsoleRequest) throws -> Guest {
+        guard let guest = guest(request, try serving(request).node) else { throw ConsoleProblem(.needsLogin, "log in first") }
+        return guest
+    }
+
+    func welcome(_ request: ConsoleRequest) throws -> Welcome {
+        let node = try serving(request).node
+        let isAtPort = access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
+        var welcome = Welcome(
+            isAdmitted: false, isLoggedIn: session(of: request) != nil,
+            asksForToken: access.token != nil && (!isAtPort || mechanisms.isEmpty), mechanisms: mechanisms.map(\.name))
+        guard let guest = guest(request, node) else { return welcome }
+        (welcome.isAdmitted, welcome.user, welcome.readOnly) = (true, guest.viewer.login?.user, guest.readOnly)
+        (welcome.node, welcome.version) = (node.configuration.id.rawValue, Release.version)
+        welcome.hasRights = node.configuration.authorization != nil || !node.configuration.logins.isEmpty
+        return welcome
+    }
+
+    private func serving(_ request: ConsoleRequest) throws -> (node: Node, target: Viewer.ConnectionTarget) {
+        // Any site can have its own name lead to this address, and is then the same origin to a browser (DNS rebinding).
+        if let hosts, !hosts.contains(request.host), IPAddress(request.host) == nil {
+            throw ConsoleProblem(
+                .forbidden, "this node is not known as \(request.host): use its address or its advertised name, or set admin.token")
+        }
+        guard let target else {
+            throw ConsoleProblem(
+                .forbidden,
+                "the console has no listener to connect through: it has no client certificate, and does not use a listener that is more restricted "
+                    + "than the admin port. Add a listener with SASL authentication (SASL_SSL), or name one in console.listener")
+        }
+        guard let node else { throw ConsoleProblem(.unavailable, "the node is starting or stopping") }
+        return (node, target)
+    }
+
+    private func session(of request: ConsoleRequest) -> Session? {
+        guard let node, let id = request.session, let session = sessions[id] else { return nil }
+        guard session.end > .now, session.validity.holds(node.gateway.metadata.current) else {
+            sessions[id] = nil
+            return nil
+        }
+        if let token = session.authorization { return access.admits(authorization: token, hasCertificate: false) ? session : nil }
+        return access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) ? session : nil
+    }
+
+    private func guest(_ request: ConsoleRequest, _ node: Node) -> Guest? {
+        if let session = session(of: request) {
+            let bound = Self.addressBinding(of: session.viewer.login, node)
+            return Guest(viewer: session.viewer, readOnly: bound ?? loginIsReadOnly, noRecords: bound)
+        }
+        guard let anonymous, access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) else { return nil }
+        let how = access.token == nil ? "set admin.token and console.listener, and log in with that token" : "log in with the admin token"
+        return Guest(viewer: anonymous, readOnly: "to make changes, \(how)", noRecords: Self.addressBinding(of: nil, node))
+    }
+
+    /// The cluster sees the node's address and not the browser's, so a rule that names addresses would be applied to the wrong one.
+    private static func addressBinding(of login: ClientLogin?, _ node: Node) -> String? {
+        guard let settings = node.gateway.authorization(in: node.gateway.metadata.current), !settings.isTrial else { return nil }
+        let all = node.gateway.metadata.current.rules
+        let principal = Name("User:\(login?.user ?? "ANONYMOUS")")
+        // Whom a provider's token stands for, only the listener knows.
+        let isKnown = login?.mechanism != .oauthBearer
+        if isKnown, settings.superUsers.contains(principal) { return nil }
+        let rules = isKnown ? Array(all.rules(of: principal)) + Array(all.rules(of: AccessRule.everybody)) : all.inOrder
+        guard rules.contains(where: { $0.host.text != "*" }) else { return nil }
+        return
+            "this user's ACLs depend on the client's address, but the console connects from the node's: it shows no records and makes no changes"
+    }
+
+    // MARK: Sessions
+
+    /// - Returns: the id of the session.
+    func logIn(_ credentials: Credentials, _ request: ConsoleRequest) async throws -> String {
+        let (node, target) = try serving(request)
+        let token = access.token == nil ? nil : credentials.token.map { "Bearer \($0)" }
+        guard access.admits(authorization: token ?? request.authorization, hasCertificate: token == nil && request.hasCertificate) else {
+            throw ConsoleProblem(.needsLogin, access.token == nil ? "this port requires a client certificate" : "the admin token is wrong")
+        }
+        let viewer: Viewer
+        var validity = LoginValidity.untilRestart
+        if let anonymous {
+            guard token != nil else {
+                throw ConsoleProblem(.needsLogin, "this console has no user logins: log in with the token in admin.token")
+            }
+            viewer = anonymous
+        } else {
+            viewer = Viewer(target, login: try login(credentials))
+            validity = LoginValidity(viewer.login, node.gateway.metadata.current)
+            _ = try await viewer.change { try await $0.cluster() }
+        }
+        sessions = sessions.filter { $0.value.end > .now }
+        if sessions.count >= Self.sessionsMax, let oldest = sessions.min(by: { $0.value.end < $1.value.end }) { sessions[oldest.key] = nil }
+        let id = Data((0..<32).map { _ in UInt8.random(in: 0...255) }).base64EncodedString()
+        sessions[id] = Session(viewer: viewer, authorization: token, validity: validity, end: .now + Self.sessionAgeMax)
+        return id
+    }
+
+    func logOut(_ request: ConsoleRequest) { if let id = request.session { sessions[id] = nil } }
+
+    private func login(_ credentials: Credentials) throws -> ClientLogin {
+        guard let mechanism = mechanisms.first(where: { $0.name == credentials.mechanism ?? $0.name }) else {
+            throw ConsoleProblem(.badRequest, "the supported SASL mechanisms are \(mechanisms.map(\.name).joined(separator: ", "))")
+        }
+        guard let user = mechanism == .oauthBearer ? "a token's user" : credentials.user, let password = credentials.password,
+            !user.isEmpty, !password.isEmpty, !(user + password).utf8.contains(0)
+        else { throw ConsoleProblem(.needsLogin, "a user and a password are needed") }
+        return ClientLogin(user: user, password: password, mechanism: mechanism)
+    }
+}
