@@ -112,6 +112,12 @@ let package = Package(
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
                 "CPCRE2", logging, bytes, deque,
             ]),
+        module(
+            "AdminHandlers",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
+                "Replication", "ClusterMetadata", "Storage", "Gateway", bytes,
+            ]),
         module("NetworkErrors", [bytes, nioPosix]),
         module(
             "Platform",
@@ -131,7 +137,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "PeerProtocol", bytes,
+                "Gateway", "AdminHandlers", "PeerProtocol", bytes,
             ]),
         module(
             "AdminAPI",
@@ -205,7 +211,7 @@ let package = Package(
             [
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", bytes,
+                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(

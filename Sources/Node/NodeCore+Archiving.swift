@@ -64,7 +64,7 @@ extension NodeCore {
     private func discardArchives(from store: any ObjectStore, at now: Instant) {
         guard now >= archiving.pausedUntil, let place = archiving.discarded.first else { return }
         archiving.pausedUntil = .distantFuture
-        gateway.offCore(on: node.environment.archivingLane) { _ in
+        gateway.runtime.runOnLane(node.environment.archivingLane) { _ in
             Partition.remove(place, from: store) { _ in true }
         } done: { [weak self] failure in
             guard let self else { return }

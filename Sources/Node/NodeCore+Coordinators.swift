@@ -64,7 +64,7 @@ extension NodeCore {
             group: group, logic: logic, image: checkpoint?.image ?? GroupsImage(), environment: node.environment,
             mutant: node.configuration.mutant)
         logic.findDeleted = { [weak self, weak shard] topics, askedAt in
-            self?.gateway.onController { image in
+            self?.gateway.controllerClient.perform { image in
                 MetadataDecision([], image.ends(ofDeleted: topics, at: askedAt))
             } done: { result in
                 // Whoever cannot be asked now is asked again when offsets are looked at next.
@@ -103,7 +103,7 @@ extension NodeCore {
         let others = topics.subtracting(known)
         guard gateway.coordinators.all.contains(where: { $0.logic.hasOffsets(ofAny: others) }) else { return }
         // Perhaps it is only this node that has not heard of new ones.
-        gateway.onController { image in
+        gateway.controllerClient.perform { image in
             MetadataDecision([], image.ends(ofDeleted: others, at: now))
         } done: { [weak self] result in
             let ends = if case .success(let ends) = result { ends } else { [String: WallTime]() }

@@ -36,7 +36,7 @@ extension NodeCore {
         }
         guard !files.isEmpty else { return offsetCopying.next }
         offsetCopying.isBusy = true
-        gateway.offCore(on: node.environment.archivingLane) { [files] _ in
+        gateway.runtime.runOnLane(node.environment.archivingLane) { [files] _ in
             Self.write(files, to: store)
         } done: { [weak self] (left: (files: ArraySlice<OffsetFile>, failure: ObjectStoreError?)) in
             self?.copied(allBut: left.files, left.failure, isMore: files.count == OffsetCopying.togetherMax)

@@ -21,7 +21,7 @@ extension NodeCore {
         let shard = TransactionShard(
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), environment: node.environment,
             mutant: node.configuration.mutant)
-        logic.takeProducerID = { [weak gateway] in gateway?.takeProducerID() }
+        logic.takeProducerID = { [weak gateway] in gateway?.producerIDs.take() }
         logic.tell = { [weak self, weak shard] outcomes in
             guard let self, let shard else { return }
             for outcome in outcomes { tell(outcome, of: shard) }
@@ -67,14 +67,14 @@ extension NodeCore {
     private func hasOpenTransaction(of producer: Int64, in participant: RaftGroupID, done: @escaping (Bool?) -> Void) {
         askLeader(
             of: participant, gone: false, OpenTransactionCoding.question(producer, in: participant), read: OpenTransactionCoding.isOpen,
-            here: { gateway.hasOpenTransaction(of: producer, in: participant, done: $0) }, done: done)
+            here: { gateway.transactionParticipants.hasOpenTransaction(of: producer, in: participant, done: $0) }, done: done)
     }
 
     private func write(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Bool) -> Void) {
         askLeader(
             of: partition, gone: true, TransactionEndCoding.question(end, in: partition),
             read: { answer throws(EntryCodingError) in try TransactionEndCoding.isWritten(answer) },
-            here: { done in gateway.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
+            here: { done in gateway.transactionParticipants.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
     }
 
     /// Asks whoever leads what takes part in a transaction.
@@ -92,7 +92,7 @@ extension NodeCore {
         }
         guard leader != node.configuration.id else { return here(done) }
         let question = question()
-        gateway.ask(for: Transactions.retryPause) { [questions = node.questions] answer in
+        gateway.runtime.ask(for: Transactions.retryPause) { [questions = node.questions] answer in
             let number = questions.ask(leader, question, read: read, done: { answer($0 ?? nil) })
             return { questions.close(number) }
         } done: { (told: Bool??) in
@@ -113,7 +113,7 @@ extension Node {
     func take(end question: ByteBuffer, number: UInt64, from peer: NodeID) {
         guard let (partition, end) = understood(question, from: peer, TransactionEndCoding.end) else { return }
         inboxes[gateway.owner(of: partition)].post { [questions] core in
-            core.gateway.endTransaction(end, in: partition) { isWritten in
+            core.gateway.transactionParticipants.endTransaction(end, in: partition) { isWritten in
                 questions.answer(number, of: peer, TransactionEndCoding.answer(isWritten))
             }
         }

@@ -64,7 +64,7 @@ public final class NodeCore: CoreBody {
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
             mutant: node.configuration.mutant)
         selfRepair = SelfRepair(node, core: index, replication: replication)
-        gateway = GatewayCore(index: index, shared: node.gateway, engine: engine, budget: node.budget)
+        gateway = GatewayCore(index: index, shared: node.gateway, engine: engine, budget: node.budget, router: .allAPIs)
         segmentEraser = SegmentEraser(node, replication, engine, at: nextSteering)
         if isHome { (diskWatch, journalEraser) = (DiskWatch(node), JournalEraser(node, at: nextSteering)) }
         if index == GatewayShared.owner(of: .metadata, cores: node.environment.cores.coreCount) {

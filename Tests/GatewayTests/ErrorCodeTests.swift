@@ -1,3 +1,4 @@
+import Node
 import ClusterMetadata
 import Coordination
 import KafkaProtocol
@@ -139,11 +140,11 @@ import Testing
 
     @Test func everyServedAPIIsLookedAt() {
         let known = Self.fromMemory.union(Self.rows.map(\.api)).union(Self.ofAdministrators.flatMap(\.apis))
-        for api in ApiKey.allCases where Router.versions(of: api) != nil { #expect(known.contains(api), "\(api)") }
+        for api in ApiKey.allCases where Router.allAPIs.versions(of: api) != nil { #expect(known.contains(api), "\(api)") }
     }
 
     @Test(arguments: ofClients) func whatClientsAskStandsInTheTableOnceItIsServed(api: ApiKey) {
         let isInTable = Self.rows.contains { $0.api == api }
-        #expect(isInTable == (Router.versions(of: api) != nil))
+        #expect(isInTable == (Router.allAPIs.versions(of: api) != nil))
     }
 }

@@ -1,3 +1,4 @@
+import Node
 import Foundation
 import KafkaProtocol
 import Testing
@@ -16,7 +17,9 @@ struct ProtocolDocumentTests {
         let table = try #require(document.range(of: Self.heads))
         let byHand = Self.byHand(document[table.upperBound...])
         let rows = ApiKey.allCases.sorted().map { key in
-            let served = Router.versions(of: key).map { $0.count == 1 ? "v\($0.lowerBound)" : "v\($0.lowerBound) to v\($0.upperBound)" }
+            let served = Router.allAPIs.versions(of: key).map {
+                $0.count == 1 ? "v\($0.lowerBound)" : "v\($0.lowerBound) to v\($0.upperBound)"
+            }
             return "| \(key) | \(key.rawValue) | \(served ?? "") | \(byHand["\(key)"] ?? "? |  |")\n"
         }
         let whole = document[..<table.upperBound] + rows.joined()

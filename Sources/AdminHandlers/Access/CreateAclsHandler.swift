@@ -1,41 +1,46 @@
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// CreateAcls, v1-v3: new rules of who may do what. Each is made or refused by itself.
 ///
 /// - v1: kinds of patterns (KIP-290). v2: flexible. v3: users as resources (KIP-373).
-enum CreateAclsHandler: RequestHandler {
+struct CreateAclsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...3
+
+    let accessControl: AccessControl
+    let controllerClient: ControllerClient
 
     static func admit(_ message: inout CreateAclsRequest, for access: Access) -> Admission<CreateAclsResponse> {
         let count = message.creations.count
         return access.toCluster(.alter) { answer(Array(repeating: ($0, $0.message), count: count)) }
     }
 
-    static func handle(_ message: CreateAclsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: CreateAclsRequest, _ request: Request) {
         let isWhole = message.creations.allSatisfy { rule in
             ![rule.resourceType, rule.resourcePatternType, rule.operation, rule.permissionType].contains(0)
         }
         guard isWhole else { return request.connection.close(.server("CreateAcls has an ACL with a field of type 0 (UNKNOWN)")) }
         func refuse(_ code: ErrorCode, _ text: String) {
-            request.respond(answer(Array(repeating: (code, text), count: message.creations.count)))
+            request.respond(Self.answer(Array(repeating: (code, text), count: message.creations.count)))
         }
         guard request.context.take(work: message.creations.count) else {
             return refuse(.policyViolation, ErrorCode.policyViolation.message)
         }
-        if let refusal = core.rulesRefusal { return refuse(refusal, GatewayCore.rulesRefusalText) }
+        if let refusal = accessControl.rulesRefusal { return refuse(refusal, AccessControl.rulesRefusalText) }
         let wanted = message.creations.map { rule in
             WantedRule(
                 resourceType: rule.resourceType, resourceName: rule.resourceName, patternType: rule.resourcePatternType,
                 principal: rule.principal, host: rule.host, operation: rule.operation, permission: rule.permissionType)
         }
-        core.onController { image in
+        controllerClient.perform { image in
             image.createRules(wanted)
         } done: { result in
             switch result {
             case .failure(let error): refuse(ErrorCode(error), ErrorCode(error).message)
-            case .success(let outcomes): request.respond(answer(outcomes.map { ($0.map { ErrorCode($0.kind) } ?? .none, $0?.message) }))
+            case .success(let outcomes):
+                request.respond(Self.answer(outcomes.map { ($0.map { ErrorCode($0.kind) } ?? .none, $0?.message) }))
             }
         }
     }

@@ -1,13 +1,18 @@
 import Authorization
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// DeleteAcls, v1-v3: takes back all rules that some filters mean, and tells which they were.
 ///
 /// - v1: kinds of patterns (KIP-290). v2: flexible. v3: users as resources (KIP-373).
-enum DeleteAclsHandler: RequestHandler {
+struct DeleteAclsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...3
+
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let controllerClient: ControllerClient
 
     private typealias FilterResult = DeleteAclsResponse.DeleteAclsFilterResult
 
@@ -16,24 +21,24 @@ enum DeleteAclsHandler: RequestHandler {
         return access.toCluster(.alter) { code in .with { $0.filterResults = Array(repeating: failure(code, code.message), count: count) } }
     }
 
-    static func handle(_ message: DeleteAclsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DeleteAclsRequest, _ request: Request) {
         let isWhole = message.filters.allSatisfy { filter in
             ![filter.resourceTypeFilter, filter.patternTypeFilter, filter.operation, filter.permissionType].contains(0)
         }
         guard isWhole else { return request.connection.close(.server("DeleteAcls has a filter with a field of type 0 (UNKNOWN)")) }
         func respond(_ results: [FilterResult]) { request.respond(DeleteAclsResponse.with { $0.filterResults = results }) }
-        func refuse(_ code: ErrorCode, _ text: String) { respond(Array(repeating: failure(code, text), count: message.filters.count)) }
+        func refuse(_ code: ErrorCode, _ text: String) { respond(Array(repeating: Self.failure(code, text), count: message.filters.count)) }
         // Each filter is held against all rules.
-        guard request.context.take(work: message.filters.count * (1 + core.metadata.rules.count / 100)) else {
+        guard request.context.take(work: message.filters.count * (1 + cluster.metadata.rules.count / 100)) else {
             return refuse(.policyViolation, ErrorCode.policyViolation.message)
         }
-        if let refusal = core.rulesRefusal { return refuse(refusal, GatewayCore.rulesRefusalText) }
+        if let refusal = accessControl.rulesRefusal { return refuse(refusal, AccessControl.rulesRefusalText) }
         let filters = message.filters.map { filter in
             RuleFilter(
                 type: filter.resourceTypeFilter, name: filter.resourceNameFilter, pattern: filter.patternTypeFilter,
                 principal: filter.principalFilter, host: filter.hostFilter, operation: filter.operation, permission: filter.permissionType)
         }
-        core.onController { image in
+        controllerClient.perform { image in
             image.deleteRules(filters.compactMap(\.self))
         } done: { result in
             switch result {
@@ -43,7 +48,7 @@ enum DeleteAclsHandler: RequestHandler {
                 respond(
                     filters.map { filter in
                         guard filter != nil, let rules = next.next() else {
-                            return failure(.invalidRequest, "Unknown patternFilter or entryFilter: no ACL can match it")
+                            return Self.failure(.invalidRequest, "Unknown patternFilter or entryFilter: no ACL can match it")
                         }
                         return .with { $0.matchingAcls = rules.map(describe) }
                     })

@@ -1,32 +1,36 @@
 import Authorization
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// DescribeAcls, v1-v3: the rules of who may do what.
 ///
 /// - v1: kinds of patterns (KIP-290). v2: flexible. v3: users as resources (KIP-373).
-enum DescribeAclsHandler: RequestHandler {
+struct DescribeAclsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...3
+
+    let cluster: ClusterState
+    let accessControl: AccessControl
 
     static func admit(_ message: inout DescribeAclsRequest, for access: Access) -> Admission<DescribeAclsResponse> {
         access.toCluster(.describe) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
     }
 
-    static func handle(_ message: DescribeAclsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeAclsRequest, _ request: Request) {
         guard ![message.resourceTypeFilter, message.patternTypeFilter, message.operation, message.permissionType].contains(0) else {
             return request.connection.close(.server("DescribeAcls has a filter with a field of type 0 (UNKNOWN)"))
         }
         var response = DescribeAclsResponse()
-        if let refusal = core.rulesRefusal {
-            (response.errorCode, response.errorMessage) = (refusal, GatewayCore.rulesRefusalText)
+        if let refusal = accessControl.rulesRefusal {
+            (response.errorCode, response.errorMessage) = (refusal, AccessControl.rulesRefusalText)
             return request.respond(response)
         }
         let filter = RuleFilter(
             type: message.resourceTypeFilter, name: message.resourceNameFilter, pattern: message.patternTypeFilter,
             principal: message.principalFilter, host: message.hostFilter, operation: message.operation, permission: message.permissionType)
         var latest: ResourcePattern?
-        for rule in filter.map(core.metadata.rules.matching) ?? [] {
+        for rule in filter.map(cluster.metadata.rules.matching) ?? [] {
             if rule.resource != latest {
                 latest = rule.resource
                 response.resources.append(

@@ -1,4 +1,5 @@
 import Authorization
+import Gateway
 import KafkaProtocol
 
 extension RuleFilter {
@@ -20,9 +21,9 @@ extension RuleFilter {
     }
 }
 
-extension GatewayCore {
-    /// Rules can be made only where they are gone by: an owner who makes some believes in them.
-    var rulesRefusal: ErrorCode? { authorizer == nil ? .securityDisabled : nil }
+extension AccessControl {
+    /// A node without an authorizer rejects ACL requests, because an administrator would expect the ACLs to be enforced.
+    var rulesRefusal: ErrorCode? { isEnabled ? nil : .securityDisabled }
 
     static let rulesRefusalText = "No Authorizer is configured on the broker: set authorizer.class.name (docs/security.md)"
 }

@@ -1,13 +1,16 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// AlterPartitionReassignments, v0-v1 (KIP-455): other replicas for partitions. Answers when the move is begun; ListPartitionReassignments tells when it is done.
 ///
 /// - v1: whether the number of replicas may change (KIP-860).
-enum AlterPartitionReassignmentsHandler: RequestHandler {
+struct AlterPartitionReassignmentsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+
+    let controllerClient: ControllerClient
 
     static func admit(_ message: inout AlterPartitionReassignmentsRequest, for access: Access) -> Admission<
         AlterPartitionReassignmentsResponse
@@ -29,7 +32,7 @@ enum AlterPartitionReassignmentsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: AlterPartitionReassignmentsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: AlterPartitionReassignmentsRequest, _ request: Request) {
         let moves = message.topics.flatMap { topic in
             topic.partitions.map { partition in
                 PartitionMove(
@@ -45,7 +48,7 @@ enum AlterPartitionReassignmentsHandler: RequestHandler {
                     $0.errorMessage = ErrorCode.policyViolation.message
                 })
         }
-        core.onController({ image in image.movePartitions(moves, changesFactor: changesFactor) }) { result in
+        controllerClient.perform({ image in image.movePartitions(moves, changesFactor: changesFactor) }) { result in
             var response = AlterPartitionReassignmentsResponse()
             response.allowReplicationFactorChange = changesFactor
             response.errorMessage = nil

@@ -1,24 +1,28 @@
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// AlterReplicaLogDirs, v0-v2 (KIP-113): moves replicas between the log directories of a node. A node has one, so what is to go there is there, and there is no other.
 ///
 /// - v2: flexible.
-enum AlterReplicaLogDirsHandler: RequestHandler {
+struct AlterReplicaLogDirsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let shared: GatewayShared
+    let cluster: ClusterState
 
     static func admit(_ message: inout AlterReplicaLogDirsRequest, for access: Access) -> Admission<AlterReplicaLogDirsResponse> {
         let directories = message.dirs
         return access.toCluster(.alter) { code in answer(directories) { _, _, _ in code } }
     }
 
-    static func handle(_ message: AlterReplicaLogDirsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: AlterReplicaLogDirsRequest, _ request: Request) {
         let named = message.dirs.reduce(0) { $0 + $1.topics.reduce(0) { $0 + 1 + $1.partitions.count } }
         let isAdmitted = request.context.take(work: named)
         request.respond(
-            answer(message.dirs) { path, topic, index in
-                isAdmitted ? outcome(path, core.metadata.topics[topic], index, core.shared) : .policyViolation
+            Self.answer(message.dirs) { path, topic, index in
+                isAdmitted ? Self.outcome(path, cluster.metadata.topics[topic], index, shared) : .policyViolation
             })
     }
 

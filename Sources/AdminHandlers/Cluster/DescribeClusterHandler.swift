@@ -1,6 +1,7 @@
 import ClusterHealth
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Quotas
@@ -10,8 +11,12 @@ import Quotas
 /// - v1: brokers or controllers (KIP-919); every node of ours is both, and is reached as a broker.
 /// - v2: also fenced brokers, if asked for (KIP-1073): nodes that have not been heard from for long.
 /// - For those who ask for it: what this node knows of itself (`IncludeNode`, ours).
-enum DescribeClusterHandler: RequestHandler {
+struct DescribeClusterHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let accessControl: AccessControl
 
     static func admit(_ message: inout DescribeClusterRequest, for access: Access) -> Admission<DescribeClusterResponse> {
         // Everybody may know where the nodes are, and few how they are.
@@ -19,16 +24,17 @@ enum DescribeClusterHandler: RequestHandler {
         return .served
     }
 
-    static func handle(_ message: DescribeClusterRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeClusterRequest, _ request: Request) {
         var response = DescribeClusterResponse()
         switch message.endpointType {
         case 1: break
-        case 2: return refuse(.mismatchedEndpointType, "This is an endpoint of type BROKER; Martlet has no other endpoint type", request)
-        default: return refuse(.unsupportedEndpointType, "Unsupported endpoint type \(message.endpointType)", request)
+        case 2:
+            return Self.refuse(.mismatchedEndpointType, "This is an endpoint of type BROKER; Martlet has no other endpoint type", request)
+        default: return Self.refuse(.unsupportedEndpointType, "Unsupported endpoint type \(message.endpointType)", request)
         }
-        response.clusterId = "\(core.metadata.clusterID)"
-        response.controllerId = core.listedController
-        response.brokers = core.nodes(listedFor: request, withAbsent: message.includeFencedBrokers).map { node in
+        response.clusterId = "\(cluster.metadata.clusterID)"
+        response.controllerId = cluster.listedController
+        response.brokers = cluster.nodes(listedFor: request, withAbsent: message.includeFencedBrokers).map { node in
             .with {
                 $0.brokerId = node.record.id.rawValue
                 $0.host = node.endpoint.host
@@ -38,9 +44,9 @@ enum DescribeClusterHandler: RequestHandler {
             }
         }
         if message.includeClusterAuthorizedOperations {
-            response.clusterAuthorizedOperations = core.access(of: request).operationsOnCluster
+            response.clusterAuthorizedOperations = accessControl.access(of: request).operationsOnCluster
         }
-        if message.includeNode { describe(core.shared, core.metadata, in: &response) }
+        if message.includeNode { Self.describe(shared, cluster.metadata, in: &response) }
         request.respond(response)
     }
 

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Storage
@@ -9,14 +10,19 @@ import Storage
 /// - v1: throttle time. v2: flexible. v3: an error code for the whole answer.
 /// - v4: size and free bytes of the volume (KIP-827).
 /// - For those who ask for it: how compaction stands (`IncludeCompaction`, ours).
-enum DescribeLogDirsHandler: RequestHandler {
+struct DescribeLogDirsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let partitions: PartitionClient
 
     static func admit(_ message: inout DescribeLogDirsRequest, for access: Access) -> Admission<DescribeLogDirsResponse> {
         access.toCluster(.describe) { code in .with { $0.errorCode = code } }
     }
 
-    static func handle(_ message: DescribeLogDirsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeLogDirsRequest, _ request: Request) {
         guard request.context.take(work: (message.topics ?? []).reduce(0) { $0 + 1 + $1.partitions.count }) else {
             return request.respond(
                 DescribeLogDirsResponse.with {
@@ -25,20 +31,16 @@ enum DescribeLogDirsHandler: RequestHandler {
                     $0.results = [.with { $0.errorCode = .policyViolation }]
                 })
         }
-        let places = places(message, core)
+        let places = places(message)
         var byCore: [Int: [RaftGroupID]] = [:]
-        for place in places { byCore[core.shared.owner(of: place.group), default: []].append(place.group) }
+        for place in places { byCore[shared.owner(of: place.group), default: []].append(place.group) }
         let survey = LogDirSurvey(open: byCore.count + 1) { usages, space in
-            respond(places, usages, space, message.includeCompaction, request, core)
+            respond(places, usages, space, message.includeCompaction, request)
         }
         for (owner, groups) in byCore.sorted(by: { $0.key < $1.key }) {
-            core.on(owner) { owner, done in
-                done(groups.map { owner.engine.usage(of: $0) })
-            } done: { (usages: [PartitionUsage?]) in
-                survey.add(zip(groups, usages))
-            }
+            partitions.usage(of: groups, onCore: owner) { survey.add(zip(groups, $0)) }
         }
-        core.volumeSpace { survey.add($0) }
+        runtime.runOnLane(work: { VolumeSpace.read(in: $0) }, done: { survey.add($0) })
     }
 
     private struct Place {
@@ -48,8 +50,8 @@ enum DescribeLogDirsHandler: RequestHandler {
     }
 
     /// The partitions asked for that have a replica here: all if none are named.
-    private static func places(_ message: DescribeLogDirsRequest, _ core: GatewayCore) -> [Place] {
-        let image = core.metadata
+    private func places(_ message: DescribeLogDirsRequest) -> [Place] {
+        let image = cluster.metadata
         let asked: [(String, Set<Int32>?)] =
             message.topics.map { topics in
                 // In place: a topic may be named again and again.
@@ -60,18 +62,17 @@ enum DescribeLogDirsHandler: RequestHandler {
         return asked.flatMap { name, indices -> [Place] in
             guard let topic = image.topics[name] else { return [] }
             return topic.partitions.enumerated().compactMap { index, partition in
-                guard partition.replicas.contains(core.shared.node), indices?.contains(Int32(index)) ?? true else { return nil }
+                guard partition.replicas.contains(shared.node), indices?.contains(Int32(index)) ?? true else { return nil }
                 return Place(topic: name, index: Int32(index), group: partition.group)
             }
         }
     }
 
-    private static func respond(
-        _ places: [Place], _ usages: [RaftGroupID: PartitionUsage], _ space: VolumeSpace, _ withCompaction: Bool, _ request: Request,
-        _ core: GatewayCore
+    private func respond(
+        _ places: [Place], _ usages: [RaftGroupID: PartitionUsage], _ space: VolumeSpace, _ withCompaction: Bool, _ request: Request
     ) {
         var directory = DescribeLogDirsResponse.DescribeLogDirsResult()
-        directory.logDir = core.shared.logDirectory
+        directory.logDir = shared.logDirectory
         directory.totalBytes = space.total
         directory.usableBytes = space.usable
         for place in places {

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Raft
@@ -11,38 +12,43 @@ import Storage
 /// - v1: when each was heard from (KIP-836). v2: data directories, addresses and error texts (KIP-853).
 ///
 /// Any node answers, whether it leads or not: it asks every node that lives.
-enum DescribeQuorumHandler: RequestHandler {
+struct DescribeQuorumHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
 
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+
     private typealias Partition = DescribeQuorumResponse.PartitionData
-    private static let topic = "__cluster_metadata"
+    private static let topic = LostMajority.metadataTopic
 
     static func admit(_ message: inout DescribeQuorumRequest, for access: Access) -> Admission<DescribeQuorumResponse> {
         access.toCluster(.describe) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
     }
 
-    static func handle(_ message: DescribeQuorumRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeQuorumRequest, _ request: Request) {
         guard request.context.take(work: message.topics.reduce(0) { $0 + 1 + $1.partitions.count }) else {
             return request.respond(DescribeQuorumResponse.with { $0.errorCode = .policyViolation })
         }
-        guard message.topics.count == 1, message.topics[0].topicName == topic, message.topics[0].partitions.map(\.partitionIndex) == [0]
+        guard message.topics.count == 1, message.topics[0].topicName == Self.topic,
+            message.topics[0].partitions.map(\.partitionIndex) == [0]
         else {
-            return refuse(message, request)
+            return Self.refuse(message, request)
         }
-        if core.shared.leaders.leader(of: .metadata) == nil, let lost = core.shared.recovery.lostMajority {
-            return request.respond(describe(lost, for: request))
+        if shared.leaders.leader(of: .metadata) == nil, let lost = shared.recovery.lostMajority {
+            return request.respond(lost.quorumResponse(for: request))
         }
-        QuorumSurvey.begin(on: core) { reports in
+        QuorumSurvey(runtime: runtime, shared: shared, cluster: cluster) { reports in
             var response = DescribeQuorumResponse()
-            let partition = describe(reports, core)
+            let partition = describe(reports)
             response.topics = [
                 .with {
-                    $0.topicName = topic
+                    $0.topicName = Self.topic
                     $0.partitions = [partition]
                 }
             ]
             let members = Set((partition.currentVoters + partition.observers).map(\.replicaId))
-            response.nodes = core.nodes(listedFor: request, withAbsent: true).filter { members.contains($0.record.id.rawValue) }.map {
+            response.nodes = cluster.nodes(listedFor: request, withAbsent: true).filter { members.contains($0.record.id.rawValue) }.map {
                 node in
                 .with {
                     $0.nodeId = node.record.id.rawValue
@@ -52,34 +58,7 @@ enum DescribeQuorumHandler: RequestHandler {
                 }
             }
             request.respond(response)
-        }
-    }
-
-    /// A quorum that waits for `martlet cluster recover`. The nodes that lost their data are listed as voters with their former directories, and
-    /// as observers with their new ones. The only node with an address is the one to send the recovery to.
-    static func describe(_ lost: LostMajority, for request: Request) -> DescribeQuorumResponse {
-        func state(_ member: VoterID) -> DescribeQuorumResponse.ReplicaState {
-            .with {
-                ($0.replicaId, $0.logEndOffset) = (member.node.rawValue, -1)
-                $0.replicaDirectoryId = KafkaUUID(high: 0, low: member.directory)
-            }
-        }
-        var partition = Partition()
-        (partition.errorCode, partition.errorMessage, partition.leaderId) = (.leaderNotAvailable, lost.text, -1)
-        (partition.currentVoters, partition.observers) = (lost.voters.map(state), lost.emptied.map(state))
-        var response = DescribeQuorumResponse()
-        response.topics = [.with { ($0.topicName, $0.partitions) = (topic, [partition]) }]
-        guard let survivor = lost.survivor else { return response }
-        let endpoints = lost.survivorEndpoints.filter { $0.listener == request.context.listener.rawValue }
-        response.nodes = [
-            .with {
-                $0.nodeId = survivor.rawValue
-                $0.listeners = endpoints.map { endpoint in
-                    .with { ($0.name, $0.host, $0.port) = (endpoint.listener, endpoint.host, endpoint.port) }
-                }
-            }
-        ]
-        return response
+        }.survey([.metadata])
     }
 
     /// Whatever else is asked for has no quorum.
@@ -96,9 +75,9 @@ enum DescribeQuorumHandler: RequestHandler {
         request.respond(DescribeQuorumResponse.with { $0.topics = topics })
     }
 
-    private static func describe(_ reports: [MemberReport], _ core: GatewayCore) -> Partition {
+    private func describe(_ reports: [MemberReport]) -> Partition {
         var partition = Partition()
-        guard let leader = core.shared.leaders.leader(of: .metadata) else {
+        guard let leader = shared.leaders.leader(of: .metadata) else {
             (partition.errorCode, partition.leaderId) = (.leaderNotAvailable, -1)
             partition.errorMessage = "the metadata quorum has no leader: a majority of nodes is needed"
             return partition
@@ -106,7 +85,7 @@ enum DescribeQuorumHandler: RequestHandler {
         (partition.leaderId, partition.leaderEpoch) = (leader.node.rawValue, leader.term.leaderEpoch)
         let own = reports.first { $0.member.node == leader.node }
         let voters = (own ?? reports.first)?.voters ?? []
-        let now = core.environment.clock.wallTime.milliseconds
+        let now = runtime.environment.clock.wallTime.milliseconds
 
         func state(_ member: VoterID) -> DescribeQuorumResponse.ReplicaState {
             .with {

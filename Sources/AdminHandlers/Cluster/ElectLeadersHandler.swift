@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
@@ -8,8 +9,13 @@ import KafkaProtocol
 /// - v1: the kind of election. v2: flexible.
 ///
 /// Leaders go there by themselves within a second or two, so there is nothing to begin. An unclean election is another matter: ``UncleanElection``.
-enum ElectLeadersHandler: RequestHandler {
+struct ElectLeadersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let leaderWaits: LeaderWaits
 
     private typealias Place = UncleanElection.Place
 
@@ -20,18 +26,18 @@ enum ElectLeadersHandler: RequestHandler {
         return access.toCluster(.alter) { refusal(of: asked, $0, $0.message) }
     }
 
-    static func handle(_ message: ElectLeadersRequest, _ request: Request, on core: GatewayCore) {
-        guard (0...1).contains(message.electionType) else { return refuse(message, request) }
-        guard let places = places(message, core.metadata, request.context) else {
+    func handle(_ message: ElectLeadersRequest, _ request: Request) {
+        guard (0...1).contains(message.electionType) else { return Self.refuse(message, request) }
+        guard let places = Self.places(message, cluster.metadata, request.context) else {
             return request.respond(ElectLeadersResponse.with { $0.errorCode = .policyViolation })
         }
         let listsAll = message.topicPartitions != nil
-        let wait = core.leaderWait(message.timeoutMs)
+        let wait = leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)
         if message.electionType == 0 {
-            finish(places, places.map { state(of: $0, core) }, listsAll: listsAll, until: core.now + wait, request, core)
+            finish(places, places.map { state(of: $0) }, listsAll: listsAll, until: runtime.now + wait, request)
         } else {
-            UncleanElection(places, within: wait, on: core) { outcomes in
-                respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)
+            UncleanElection(places, within: wait, runtime: runtime, shared: shared, cluster: cluster) { outcomes in
+                Self.respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)
             }.start()
         }
     }
@@ -70,24 +76,23 @@ enum ElectLeadersHandler: RequestHandler {
     }
 
     /// Nobody leads but who shall: not needed. Else whether it still may come to that.
-    private static func state(of place: Place, _ core: GatewayCore) -> ErrorCode {
-        guard let partition = core.metadata.partition(place.topic, place.index) else { return .unknownTopicOrPartition }
-        guard let wanted = core.metadata.leader(among: partition.replicas), !core.shared.nodes.isLost(wanted) else {
+    private func state(of place: Place) -> ErrorCode {
+        guard let partition = cluster.metadata.partition(place.topic, place.index) else { return .unknownTopicOrPartition }
+        guard let wanted = cluster.metadata.leader(among: partition.replicas), !shared.nodes.isLost(wanted) else {
             return .preferredLeaderNotAvailable
         }
-        return core.shared.leaders.leader(of: partition.group)?.node == wanted ? .electionNotNeeded : .none
+        return shared.leaders.leader(of: partition.group)?.node == wanted ? .electionNotNeeded : .none
     }
 
     /// - Parameter listsAll: whether those are named too that needed no election.
-    private static func finish(
-        _ places: [Place], _ before: [ErrorCode], listsAll: Bool, until deadline: Instant, _ request: Request, _ core: GatewayCore
+    private func finish(
+        _ places: [Place], _ before: [ErrorCode], listsAll: Bool, until deadline: Instant, _ request: Request
     ) {
-        let now = zip(places, before).map { place, code in code == .none ? state(of: place, core) : code }
+        let now = zip(places, before).map { place, code in code == .none ? state(of: place) : code }
         let isOpen = zip(before, now).contains { $0 == .none && $1 == .none }
-        guard !isOpen || core.now >= deadline else {
-            _ = core.setTimer(at: core.now + retry) { [weak core] in
-                guard let core else { return }
-                finish(places, before, listsAll: listsAll, until: deadline, request, core)
+        guard !isOpen || runtime.now >= deadline else {
+            _ = runtime.setTimer(at: runtime.now + Self.retry) {
+                finish(places, before, listsAll: listsAll, until: deadline, request)
             }
             return
         }
@@ -95,10 +100,10 @@ enum ElectLeadersHandler: RequestHandler {
             let (old, new) = states
             // Elected while we waited: success.
             let code: ErrorCode = old == .none ? (new == .electionNotNeeded ? .none : .preferredLeaderNotAvailable) : old
-            let message = code == .unknownTopicOrPartition ? place.unknown(in: core.metadata) : code.message
+            let message = code == .unknownTopicOrPartition ? place.unknown(in: cluster.metadata) : code.message
             return UncleanElection.Outcome(topic: place.topic, index: place.index, code: code, message: code == .none ? nil : message)
         }
-        respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)
+        Self.respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)
     }
 
     private static func respond(_ outcomes: [UncleanElection.Outcome], _ request: Request) {

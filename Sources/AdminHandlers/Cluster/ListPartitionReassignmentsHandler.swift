@@ -1,11 +1,14 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// ListPartitionReassignments, v0 (KIP-455): the partitions that are on their way to other replicas.
-enum ListPartitionReassignmentsHandler: RequestHandler {
+struct ListPartitionReassignmentsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+
+    let cluster: ClusterState
 
     static func admit(_ message: inout ListPartitionReassignmentsRequest, for access: Access) -> Admission<
         ListPartitionReassignmentsResponse
@@ -13,8 +16,8 @@ enum ListPartitionReassignmentsHandler: RequestHandler {
         access.toCluster(.describe) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
     }
 
-    static func handle(_ message: ListPartitionReassignmentsRequest, _ request: Request, on core: GatewayCore) {
-        let image = core.metadata
+    func handle(_ message: ListPartitionReassignmentsRequest, _ request: Request) {
+        let image = cluster.metadata
         var response = ListPartitionReassignmentsResponse()
         response.errorMessage = nil
         guard request.context.take(work: (message.topics ?? []).reduce(0) { $0 + 1 + $1.partitionIndexes.count }) else {
@@ -26,7 +29,7 @@ enum ListPartitionReassignmentsHandler: RequestHandler {
         response.topics = asked.compactMap { name, indexes in
             guard let topic = image.topics[name] else { return nil }
             let moving = (indexes ?? topic.partitions.indices.map { Int32($0) }).compactMap { index in
-                topic.partitions.indices.contains(Int(index)) ? describe(index, topic.partitions[Int(index)], image) : nil
+                topic.partitions.indices.contains(Int(index)) ? Self.describe(index, topic.partitions[Int(index)], image) : nil
             }
             return moving.isEmpty
                 ? nil

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import Storage
 
 /// Gathers what several cores and the disk tell. Confined to the core that asks.
@@ -36,19 +37,14 @@ struct VolumeSpace: Sendable {
     var total: Int64 = -1
     /// What this node may still write.
     var usable: Int64 = -1
-}
 
-extension GatewayCore {
-    /// Asks the disk, which may block, on a lane.
-    func volumeSpace(_ done: @escaping (VolumeSpace) -> Void) {
-        offCore(
-            { environment in
-                do throws(DiskError) {
-                    return VolumeSpace(total: try environment.disk.totalBytes(), usable: try environment.disk.freeBytes())
-                } catch {
-                    environment.log(.warning, "cannot read the size of the disk: \(error)")
-                    return VolumeSpace()
-                }
-            }, done: done)
+    /// May block, so call it on a worker thread.
+    static func read(in environment: any NodeEnvironment) -> VolumeSpace {
+        do throws(DiskError) {
+            return VolumeSpace(total: try environment.disk.totalBytes(), usable: try environment.disk.freeBytes())
+        } catch {
+            environment.log(.warning, "cannot read the size of the disk: \(error)")
+            return VolumeSpace()
+        }
     }
 }

@@ -1,34 +1,32 @@
 import Environment
+import Gateway
 import Replication
 
 /// Asks every node that lives what it has of some Raft groups. Confined to its core.
 final class QuorumSurvey {
-    private unowned let core: GatewayCore
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
     private let done: ([MemberReport]) -> Void
     private var reports: [MemberReport] = []
     private var open: Set<NodeID>
-    /// Gives up the questions asked.
-    private var giveUp: [() -> Void] = []
+    /// Cancel the requests and the timer.
+    private var cancellations: [() -> Void] = []
 
     /// How long nodes have to answer. Then those count that did.
     private static let patience: Duration = .seconds(2)
 
-    private init(on core: GatewayCore, _ done: @escaping ([MemberReport]) -> Void) {
-        (self.core, self.done) = (core, done)
-        open = core.presence.living.union([core.shared.node])
-    }
-
     /// - Parameter done: gets the reports in order of nodes.
-    static func begin(of groups: [RaftGroupID] = [.metadata], on core: GatewayCore, _ done: @escaping ([MemberReport]) -> Void) {
-        QuorumSurvey(on: core, done).ask(groups)
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, done: @escaping ([MemberReport]) -> Void) {
+        (self.runtime, self.shared, self.done) = (runtime, shared, done)
+        open = cluster.presence.living.union([shared.node])
     }
 
-    private func ask(_ groups: [RaftGroupID]) {
-        let timer = core.setTimer(at: core.now + Self.patience) { [self] in end() }
-        giveUp.append { [unowned core] in core.cancelTimer(timer) }
+    func survey(_ groups: [RaftGroupID]) {
+        let timer = runtime.setTimer(at: runtime.now + Self.patience) { [self] in end() }
+        cancellations.append { [unowned runtime] in runtime.cancelTimer(timer) }
         for node in open.sorted() {
-            giveUp.append(
-                core.ask({ core.shared.members.askMembers(of: groups, on: node, $0) }) { [self] reports in
+            cancellations.append(
+                runtime.ask({ shared.members.askMembers(of: groups, on: node, $0) }) { [self] reports in
                     self.reports += reports
                     open.remove(node)
                     if open.isEmpty { end() }
@@ -37,8 +35,8 @@ final class QuorumSurvey {
     }
 
     private func end() {
-        for question in giveUp { question() }
-        giveUp = []
+        for cancel in cancellations { cancel() }
+        cancellations = []
         done(reports.sorted { $0.member.node < $1.member.node })
     }
 }

@@ -1,35 +1,41 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Replication
 
 /// UnregisterBroker, v0: takes a node that is gone for good out of the cluster's books. It must hold nothing any more.
-enum UnregisterBrokerHandler: RequestHandler {
+struct UnregisterBrokerHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let controllerClient: ControllerClient
 
     static func admit(_ message: inout UnregisterBrokerRequest, for access: Access) -> Admission<UnregisterBrokerResponse> {
         access.toCluster(.alter) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
     }
 
-    static func handle(_ message: UnregisterBrokerRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: UnregisterBrokerRequest, _ request: Request) {
         let node = NodeID(message.brokerId)
         // The metadata says only where the coordinators should be. Their Raft groups follow later, and until then they count on the node.
         // The same holds for a partition whose reassignment was cancelled: its Raft group may already have moved to the former target.
-        let moving: [RaftGroupID] = core.metadata.moves.keys.sorted()
-        let groups: [RaftGroupID] = [RaftGroupID.metadata] + core.metadata.coordinators.flatMap(\.groups) + moving
-        QuorumSurvey.begin(of: groups, on: core) { [unowned core] reports in
+        let moving: [RaftGroupID] = cluster.metadata.moves.keys.sorted()
+        let groups: [RaftGroupID] = [RaftGroupID.metadata] + cluster.metadata.coordinators.flatMap(\.groups) + moving
+        QuorumSurvey(runtime: runtime, shared: shared, cluster: cluster) { reports in
             let reports = Dictionary(grouping: reports, by: \.group)
-            let votes = zip(groups, core.shared.leaders.leaders(of: groups)).count { group, leader in
+            let votes = zip(groups, shared.leaders.leaders(of: groups)).count { group, leader in
                 guard let leader, let reports = reports[group] else { return true }
                 return !reports.provesNoVote(of: node, leader: leader.node)
             }
-            unregister(node, votes: votes, request, on: core)
-        }
+            unregister(node, votes: votes, request)
+        }.survey(groups)
     }
 
-    private static func unregister(_ node: NodeID, votes: Int, _ request: Request, on core: GatewayCore) {
-        core.onController({ image in image.unregister(node, votes: votes) }) { result in
+    private func unregister(_ node: NodeID, votes: Int, _ request: Request) {
+        controllerClient.perform({ image in image.unregister(node, votes: votes) }) { result in
             request.respond(
                 UnregisterBrokerResponse.with {
                     switch result {

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
@@ -7,27 +8,31 @@ import KafkaProtocol
 /// - v1: kinds of updates, and asking only (KIP-778). v2: no results for each.
 ///
 /// The level rises by itself once every node knows the next, and never goes back.
-enum UpdateFeaturesHandler: RequestHandler {
+struct UpdateFeaturesHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let controllerClient: ControllerClient
 
     static func admit(_ message: inout UpdateFeaturesRequest, for access: Access) -> Admission<UpdateFeaturesResponse> {
         access.toCluster(.alter) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
     }
 
-    static func handle(_ message: UpdateFeaturesRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: UpdateFeaturesRequest, _ request: Request) {
         let updates = message.featureUpdates
-        guard request.context.take(work: updates.count) else { return fail(.policyViolation, ErrorCode.policyViolation.message, request) }
-        guard Set(updates.map(\.feature)).count == updates.count else {
-            return fail(.invalidRequest, "the request names a feature more than once", request)
+        guard request.context.take(work: updates.count) else {
+            return Self.fail(.policyViolation, ErrorCode.policyViolation.message, request)
         }
-        core.onController { image in
+        guard Set(updates.map(\.feature)).count == updates.count else {
+            return Self.fail(.invalidRequest, "the request names a feature more than once", request)
+        }
+        controllerClient.perform { image in
             let decisions = updates.map { image.updateFeature($0.feature, to: $0.maxVersionLevel) }
             let isRefused = decisions.contains { $0.value != nil }
             return MetadataDecision(message.validateOnly || isRefused ? [] : decisions.flatMap(\.commands), decisions.map(\.value))
         } done: { result in
             switch result {
-            case .failure(let error): fail(ErrorCode(error), ErrorCode(error).message, request)
-            case .success(let outcomes): answer(updates.map(\.feature), outcomes, request)
+            case .failure(let error): Self.fail(ErrorCode(error), ErrorCode(error).message, request)
+            case .success(let outcomes): Self.answer(updates.map(\.feature), outcomes, request)
             }
         }
     }

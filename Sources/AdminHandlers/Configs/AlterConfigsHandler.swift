@@ -1,12 +1,15 @@
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// AlterConfigs, v0-v2: the settings named become all that a resource has.
 ///
 /// - v1: throttle time as in v0. v2: flexible.
-enum AlterConfigsHandler: RequestHandler {
+struct AlterConfigsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let configAlterer: ConfigAlterer
 
     static func admit(_ message: inout AlterConfigsRequest, for access: Access) -> Admission<AlterConfigsResponse> {
         .without(access.withheld(from: &message.resources, .alterConfigs) { ($0.resourceType, $0.resourceName) }) { answer, withheld in
@@ -19,13 +22,13 @@ enum AlterConfigsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: AlterConfigsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: AlterConfigsRequest, _ request: Request) {
         let resources = message.resources.map { resource in
             AlteredResource(type: resource.resourceType, name: resource.resourceName, replacesAll: true) {
                 resource.configs.map { ConfigOperation(name: $0.name, verb: .set, value: $0.value) }
             }
         }
-        core.alterConfigs(resources, for: request, validateOnly: message.validateOnly) { outcomes in
+        configAlterer.alterConfigs(resources, for: request, validateOnly: message.validateOnly) { outcomes in
             request.respond(
                 AlterConfigsResponse.with {
                     $0.responses = zip(message.resources, outcomes).map { resource, outcome in

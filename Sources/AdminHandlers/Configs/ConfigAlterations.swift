@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaProtocol
 
 /// One resource of a request that alters settings, and what became of it: what AlterConfigs and IncrementalAlterConfigs have in common.
@@ -23,7 +24,12 @@ struct AlteredResource {
     fileprivate var key: [Name] { [Name("\(type)"), Name(name)] }
 }
 
-extension GatewayCore {
+/// Validates and authorizes changes of settings, and passes them to the controller.
+struct ConfigAlterer {
+    let shared: GatewayShared
+    let accessControl: AccessControl
+    let controllerClient: ControllerClient
+
     /// Lets the controller decide; `done` gets code and message for each resource, in order.
     func alterConfigs(
         _ resources: [AlteredResource], for request: Request, validateOnly: Bool, done: @escaping ([(ErrorCode, String?)]) -> Void
@@ -34,7 +40,7 @@ extension GatewayCore {
         let times = Dictionary(resources.map { ($0.key, 1) }, uniquingKeysWith: +)
         var outcomes: [(ErrorCode, String?)] = []
         var wanted: [(place: Int, alteration: ConfigAlteration)] = []
-        let targets = PublishingTargets(access: access(of: request))
+        let targets = PublishingTargets(access: accessControl.access(of: request))
         for (place, resource) in resources.enumerated() {
             outcomes.append((.none, nil))
             if times[resource.key] != 1 {
@@ -57,8 +63,8 @@ extension GatewayCore {
         guard !wanted.isEmpty else { return done(outcomes) }
         let alterations = wanted.map(\.alteration)
         let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
-        let hasArchive = environment.archive != nil
-        onController({ image in
+        let hasArchive = shared.environment.archive != nil
+        controllerClient.perform({ image in
             image.alterConfigs(
                 alterations, node: node, staticConfigs: statics, hasArchive: hasArchive, limits: limits, validateOnly: validateOnly)
         }) { result in

@@ -1,5 +1,7 @@
+import Authorization
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaProtocol
 
 /// The kinds of things that have settings, as the protocol numbers them.
@@ -28,6 +30,33 @@ extension ConfigTarget {
             throw OperationError(.invalidRequest, "client metrics subscriptions are not supported")
         case nil:
             throw OperationError(.invalidRequest, "Unknown resource type \(type)")
+        }
+    }
+}
+
+extension Access {
+    /// Removes the config resources on which the client may not perform the operation.
+    /// - Returns: the removed elements, each with its error code.
+    func withheld<Element>(
+        from list: inout [Element], _ operation: AccessOperation, resource: (Element) -> (type: Int8, name: String)
+    ) -> [(Element, ErrorCode)] {
+        guard needsCheck(ofNames: list.count) else { return [] }
+        var withheld: [(Element, ErrorCode)] = []
+        list.removeAll { element in
+            let (type, name) = resource(element)
+            guard let code = refusal(of: type, name, operation) else { return false }
+            withheld.append((element, code))
+            return true
+        }
+        return withheld
+    }
+
+    /// nil: the operation is allowed.
+    private func refusal(of resourceType: Int8, _ name: String, _ operation: AccessOperation) -> ErrorCode? {
+        switch ConfigResourceType(rawValue: resourceType) {
+        case .topic: allows(operation, on: .topic, name) ? nil : .topicAuthorizationFailed
+        case .group: allows(operation, on: .group, name) ? nil : .groupAuthorizationFailed
+        case .broker, .brokerLogger, .clientMetrics, nil: allowsOnCluster(operation) ? nil : .clusterAuthorizationFailed
         }
     }
 }

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
@@ -7,8 +8,11 @@ import KafkaProtocol
 ///
 /// - v1: where a value comes from, and what would stand in for it (KIP-226).
 /// - v3: types and documentation (KIP-569). v4: flexible.
-enum DescribeConfigsHandler: RequestHandler {
+struct DescribeConfigsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+
+    let shared: GatewayShared
+    let cluster: ClusterState
 
     private typealias Entry = DescribeConfigsResponse.DescribeConfigsResourceResult
 
@@ -23,7 +27,7 @@ enum DescribeConfigsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: DescribeConfigsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeConfigsRequest, _ request: Request) {
         var response = DescribeConfigsResponse()
         let isTooMuch = !request.context.take(work: message.resources.count)
         // Most topics have the same settings: each set is worked out once.
@@ -33,8 +37,8 @@ enum DescribeConfigsHandler: RequestHandler {
                 $0.resourceType = resource.resourceType
                 $0.resourceName = resource.resourceName
                 do throws(OperationError) {
-                    if isTooMuch { throw tooMuch }
-                    $0.configs = try entries(of: resource, message, &known, request.context, core)
+                    if isTooMuch { throw Self.tooMuch }
+                    $0.configs = try entries(of: resource, message, &known, request.context)
                 } catch {
                     $0.errorCode = ErrorCode(error.kind)
                     $0.errorMessage = error.message
@@ -47,33 +51,33 @@ enum DescribeConfigsHandler: RequestHandler {
     private static let tooMuch = OperationError(
         .limitExceeded, "the response would be too large: request fewer resources at a time")
 
-    private static func entries(
+    private func entries(
         of resource: DescribeConfigsRequest.DescribeConfigsResource, _ message: DescribeConfigsRequest,
-        _ known: inout [[String: String]: [Entry]], _ context: RequestContext, _ core: GatewayCore
+        _ known: inout [[String: String]: [Entry]], _ context: RequestContext
     ) throws(OperationError) -> [Entry] {
-        guard context.answerBytesMax > 0 else { throw tooMuch }
+        guard context.answerBytesMax > 0 else { throw Self.tooMuch }
         let keys = resource.configurationKeys.flatMap { $0.isEmpty ? nil : Set($0) }
         let isTopic = ConfigResourceType(rawValue: resource.resourceType) == .topic
-        let configs = isTopic && keys == nil ? core.metadata.topics[resource.resourceName]?.configs : nil
+        let configs = isTopic && keys == nil ? cluster.metadata.topics[resource.resourceName]?.configs : nil
         let entries: [Entry]
         if let configs, let same = known[configs] {
             entries = same
         } else {
-            entries = try values(of: resource, core).filter { keys?.contains($0.definition.name) ?? true }.map { entry($0, message) }
+            entries = try values(of: resource).filter { keys?.contains($0.definition.name) ?? true }.map { Self.entry($0, message) }
             if let configs { known[configs] = entries }
         }
         guard context.take(answerBytes: entries.reduce(0) { $0 + $1.wireBytes }) else {
             // What is left would let others in, each of which had to be described first.
             _ = context.take(answerBytes: context.answerBytesMax)
-            throw tooMuch
+            throw Self.tooMuch
         }
         return entries
     }
 
-    private static func values(
-        of resource: DescribeConfigsRequest.DescribeConfigsResource, _ core: GatewayCore
+    private func values(
+        of resource: DescribeConfigsRequest.DescribeConfigsResource
     ) throws(OperationError) -> [ConfigValue] {
-        let (image, node, statics) = (core.metadata, core.shared.node, core.shared.staticConfigs)
+        let (image, node, statics) = (cluster.metadata, shared.node, shared.staticConfigs)
         let name = resource.resourceName
         switch ConfigResourceType(rawValue: resource.resourceType) {
         case .topic:

@@ -1,12 +1,15 @@
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// IncrementalAlterConfigs, v0-v1 (KIP-339): sets, resets, appends to and subtracts from single settings.
 ///
 /// - v1: flexible.
-enum IncrementalAlterConfigsHandler: RequestHandler {
+struct IncrementalAlterConfigsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+
+    let configAlterer: ConfigAlterer
 
     static func admit(_ message: inout IncrementalAlterConfigsRequest, for access: Access) -> Admission<IncrementalAlterConfigsResponse> {
         .without(access.withheld(from: &message.resources, .alterConfigs) { ($0.resourceType, $0.resourceName) }) { answer, withheld in
@@ -19,7 +22,7 @@ enum IncrementalAlterConfigsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: IncrementalAlterConfigsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: IncrementalAlterConfigsRequest, _ request: Request) {
         let resources = message.resources.map { resource in
             AlteredResource(type: resource.resourceType, name: resource.resourceName, replacesAll: false) { () throws(OperationError) in
                 var operations: [ConfigOperation] = []
@@ -34,7 +37,7 @@ enum IncrementalAlterConfigsHandler: RequestHandler {
                 return operations
             }
         }
-        core.alterConfigs(resources, for: request, validateOnly: message.validateOnly) { outcomes in
+        configAlterer.alterConfigs(resources, for: request, validateOnly: message.validateOnly) { outcomes in
             request.respond(
                 IncrementalAlterConfigsResponse.with {
                     $0.responses = zip(message.resources, outcomes).map { resource, outcome in

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
@@ -6,14 +7,16 @@ import KafkaProtocol
 ///
 /// - v0: client metrics subscriptions only, of which we have none (KIP-714).
 /// - v1: the kinds asked for; all if none are.
-enum ListConfigResourcesHandler: RequestHandler {
+struct ListConfigResourcesHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+
+    let cluster: ClusterState
 
     static func admit(_ message: inout ListConfigResourcesRequest, for access: Access) -> Admission<ListConfigResourcesResponse> {
         access.toCluster(.describeConfigs) { code in .with { $0.errorCode = code } }
     }
 
-    static func handle(_ message: ListConfigResourcesRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: ListConfigResourcesRequest, _ request: Request) {
         var response = ListConfigResourcesResponse()
         let asked = request.version == 0 ? [ConfigResourceType.clientMetrics.rawValue] : message.resourceTypes
         let types = asked.isEmpty ? ConfigResourceType.allCases : asked.compactMap(ConfigResourceType.init)
@@ -21,7 +24,7 @@ enum ListConfigResourcesHandler: RequestHandler {
             response.errorCode = .unsupportedVersion
             return request.respond(response)
         }
-        let image = core.metadata
+        let image = cluster.metadata
         for type in Set(types).sorted(by: { $0.rawValue < $1.rawValue }) {
             let names: [String] =
                 switch type {

@@ -1,5 +1,6 @@
 import Authorization
 import ClusterMetadata
+import Gateway
 import KafkaProtocol
 
 /// Decides who may name a SeaweedMQ topic in `seaweedmq.topic`. The nodes publish there on the client's behalf, so rights on the Kafka topic are not enough.
@@ -19,7 +20,7 @@ struct PublishingTargets {
         for config in configs where config.name == Self.setting {
             // A value that is no target is rejected with the other invalid settings.
             guard let value = config.value, let target = NamespacedName(setting: value) else { continue }
-            let current = topic.flatMap { access.core.metadata.topics[$0]?.configs[Self.setting] }.flatMap { NamespacedName($0) }
+            let current = topic.flatMap { access.metadata.topics[$0]?.configs[Self.setting] }.flatMap { NamespacedName($0) }
             let resource = "/seaweedmq/\(target.namespace)/\(target.name)"
             if target == current || access.hasOnCluster(.alterConfigs) || access.allows(.write, on: .topic, resource) { continue }
             return

@@ -1,5 +1,6 @@
 import Authorization
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Quotas
@@ -7,8 +8,10 @@ import Quotas
 /// AlterClientQuotas, v0 and v1: how much clients may use up (KIP-546). Each entity is changed or refused by itself.
 ///
 /// - v1: flexible.
-enum AlterClientQuotasHandler: RequestHandler {
+struct AlterClientQuotasHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+
+    let controllerClient: ControllerClient
 
     private typealias Parts = [AlterClientQuotasResponse.EntityData]
 
@@ -27,16 +30,16 @@ enum AlterClientQuotasHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: AlterClientQuotasRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: AlterClientQuotasRequest, _ request: Request) {
         guard request.context.take(work: message.entries.reduce(0) { $0 + 1 + $1.ops.count }) else {
             return request.respond(
-                answer(
+                Self.answer(
                     message.entries.map {
-                        Outcome(parts: parts($0.entity), code: .policyViolation, message: ErrorCode.policyViolation.message)
+                        Outcome(parts: Self.parts($0.entity), code: .policyViolation, message: ErrorCode.policyViolation.message)
                     }))
         }
-        let (decided, changes) = decide(message.entries)
-        core.onController { [validateOnly = message.validateOnly] image in
+        let (decided, changes) = Self.decide(message.entries)
+        controllerClient.perform { [validateOnly = message.validateOnly] image in
             image.alterQuotas(changes, validateOnly: validateOnly)
         } done: { result in
             var outcomes = decided
@@ -49,7 +52,7 @@ enum AlterClientQuotasHandler: RequestHandler {
                     (outcomes[index].code, outcomes[index].message) = (ErrorCode(refusal.kind), refusal.message)
                 }
             }
-            request.respond(answer(outcomes))
+            request.respond(Self.answer(outcomes))
         }
     }
 
@@ -116,13 +119,5 @@ extension QuotaEntity {
             throw OperationError(
                 .invalidRequest, "Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId")
         }
-    }
-}
-
-extension QuotaEntity.Part {
-    /// The same with its address as sockets tell it; nil: its name is none.
-    var asAddress: QuotaEntity.Part? {
-        guard let name else { return self }
-        return IPAddress(name.text).map { .named(Name("\($0)")) }
     }
 }

@@ -1,3 +1,4 @@
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Quotas
@@ -5,8 +6,10 @@ import Quotas
 /// DescribeClientQuotas, v0 and v1: how much clients may use up (KIP-546).
 ///
 /// - v1: flexible.
-enum DescribeClientQuotasHandler: RequestHandler {
+struct DescribeClientQuotasHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+
+    let cluster: ClusterState
 
     private struct Refusal: Error {
         var code = ErrorCode.invalidRequest
@@ -17,12 +20,12 @@ enum DescribeClientQuotasHandler: RequestHandler {
         access.toCluster(.describeConfigs) { refuse($0, $0.message) }
     }
 
-    static func handle(_ message: DescribeClientQuotasRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeClientQuotasRequest, _ request: Request) {
         guard request.context.take(work: message.components.count) else {
-            return request.respond(refuse(.policyViolation, ErrorCode.policyViolation.message))
+            return request.respond(Self.refuse(.policyViolation, ErrorCode.policyViolation.message))
         }
         do throws(Refusal) {
-            let found = core.metadata.quotas.matching(try filter(message))
+            let found = cluster.metadata.quotas.matching(try Self.filter(message))
             request.respond(
                 DescribeClientQuotasResponse.with {
                     $0.entries = found.map { entity, quotas in
@@ -37,7 +40,7 @@ enum DescribeClientQuotasHandler: RequestHandler {
                     }
                 })
         } catch {
-            request.respond(refuse(error.code, error.message))
+            request.respond(Self.refuse(error.code, error.message))
         }
     }
 

@@ -1,10 +1,13 @@
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// AlterUserScramCredentials, v0 (KIP-554): what users log in with. Passwords arrive salted.
-enum AlterUserScramCredentialsHandler: RequestHandler {
+struct AlterUserScramCredentialsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+
+    let controllerClient: ControllerClient
 
     static func admit(_ message: inout AlterUserScramCredentialsRequest, for access: Access) -> Admission<AlterUserScramCredentialsResponse>
     {
@@ -16,7 +19,7 @@ enum AlterUserScramCredentialsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: AlterUserScramCredentialsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: AlterUserScramCredentialsRequest, _ request: Request) {
         let changes =
             message.deletions.map { CredentialChange(user: $0.name, mechanism: $0.mechanism) }
             + message.upsertions.map { new in
@@ -37,7 +40,7 @@ enum AlterUserScramCredentialsHandler: RequestHandler {
         guard request.context.take(work: changes.count) else {
             return answer(changes.prefix(1).map { ($0.user, .policyViolation, ErrorCode.policyViolation.message) })
         }
-        core.onController { image in
+        controllerClient.perform { image in
             image.alterCredentials(changes)
         } done: { result in
             switch result {

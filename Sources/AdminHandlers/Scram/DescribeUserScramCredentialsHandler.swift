@@ -1,10 +1,13 @@
 import Authentication
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// DescribeUserScramCredentials, v0 (KIP-554): who can log in, and by which mechanisms. Nothing of their passwords.
-enum DescribeUserScramCredentialsHandler: RequestHandler {
+struct DescribeUserScramCredentialsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+
+    let cluster: ClusterState
 
     private typealias Result = DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult
 
@@ -21,8 +24,8 @@ enum DescribeUserScramCredentialsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: DescribeUserScramCredentialsRequest, _ request: Request, on core: GatewayCore) {
-        let users = core.metadata.users
+    func handle(_ message: DescribeUserScramCredentialsRequest, _ request: Request) {
+        let users = cluster.metadata.users
         var counts = NameTable<Int>()
         for user in message.users ?? [] { counts[user.name, default: 0] += 1 }
         let names = counts.isEmpty ? users.names : counts.names
@@ -37,10 +40,10 @@ enum DescribeUserScramCredentialsHandler: RequestHandler {
             DescribeUserScramCredentialsResponse.with {
                 $0.results = names.map { name in
                     counts[name, default: 1] > 1
-                        ? failure(
+                        ? Self.failure(
                             name, .duplicateResource,
                             "Cannot describe SCRAM credentials for the same user twice in a single request: \(name)")
-                        : describe(name, users[name] ?? [:])
+                        : Self.describe(name, users[name] ?? [:])
                 }
             })
     }

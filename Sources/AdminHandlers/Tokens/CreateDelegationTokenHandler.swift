@@ -1,5 +1,6 @@
 import Authentication
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
@@ -7,41 +8,48 @@ import NIOCore
 /// CreateDelegationToken, v0-v3 (KIP-48): a name and password that programs log in with for a while.
 ///
 /// - v2: flexible. v3: for somebody else (KIP-373).
-enum CreateDelegationTokenHandler: RequestHandler {
+struct CreateDelegationTokenHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
+
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let accessControl: AccessControl
+    let workers: RequestWorkers
+    let controllerClient: ControllerClient
+    let delegationTokens: DelegationTokens
 
     static func admit(_ message: inout CreateDelegationTokenRequest, for access: Access) -> Admission<CreateDelegationTokenResponse> {
         // Whoever has logged in may make one for himself: the rest is asked below.
         .served
     }
 
-    static func handle(_ message: CreateDelegationTokenRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: CreateDelegationTokenRequest, _ request: Request) {
         let requester = request.context.principal
         var owner = requester
         if let (type, name) = message.owner { owner = Principal(type: type, name: name) }
         func refuse(_ code: ErrorCode) {
             request.respond(
-                response(owner, requester) {
+                Self.response(owner, requester) {
                     ($0.errorCode, $0.issueTimestampMs, $0.expiryTimestampMs, $0.maxTimestampMs) = (code, -1, -1, -1)
                 })
         }
         guard request.context.take(work: message.renewers.count) else { return refuse(.policyViolation) }
         let rules: TokenRules
-        switch core.tokenRules(for: request) {
+        switch delegationTokens.rules(for: request) {
         case .failure(let refusal): return refuse(refusal)
         case .success(let known): rules = known
         }
-        guard owner == requester || core.access(of: request).allows(.createTokens, on: .user, "\(owner)") else {
+        guard owner == requester || accessControl.access(of: request).allows(.createTokens, on: .user, "\(owner)") else {
             return refuse(.delegationTokenAuthorizationFailed)
         }
         guard message.renewers.allSatisfy({ $0.principalType == "User" }) else { return refuse(.invalidPrincipalType) }
         let renewers = message.renewers.map { Name("\($0.principalType):\($0.principalName)") }
-        var random = core.environment.random(for: "delegation tokens")
+        var random = runtime.environment.random(for: "delegation tokens")
         let id = "\(KafkaUUID.random(using: &random))"
-        let now = core.environment.clock.wallTime
+        let now = runtime.environment.clock.wallTime
         let end = now.later(by: message.maxLifetimeMs > 0 ? min(message.maxLifetimeMs, rules.lifetimeMax) : rules.lifetimeMax)
         // Deriving the keys takes milliseconds, so it waits for its client's turn and counts towards its quota.
-        core.shared.validationWorkers.run(for: request, on: core) { [owner] () -> (DelegationToken, [UInt8]) in
+        workers.run(for: request) { [owner] () -> (DelegationToken, [UInt8]) in
             let password = rules.secret.password(of: id)
             let credentials = ScramMechanism.allCases.map { ($0, TokenSecret.credential(for: password, $0)) }
             let token = DelegationToken(
@@ -51,21 +59,21 @@ enum CreateDelegationTokenHandler: RequestHandler {
             return (token, password)
         } done: { [owner] created, _ in
             let (token, password) = created
-            core.onController { image in
+            controllerClient.perform { image in
                 image.createToken(token)
             } done: { result in
                 switch result {
                 case .failure(let error): refuse(ErrorCode(error))
                 case .success(let refusal?):
                     if refusal.kind == .limitExceeded, let reason = refusal.message {
-                        core.shared.limitRejections.note(
+                        shared.limitRejections.note(
                             "a delegation token", of: "\(requester)", limit: "tokens", reason: "\(requester): \(reason)",
-                            in: core.environment)
+                            in: runtime.environment)
                     }
                     refuse(ErrorCode(refusal.kind))
                 case .success(nil):
                     request.respond(
-                        response(owner, requester) {
+                        Self.response(owner, requester) {
                             ($0.tokenId, $0.hmac) = (id, ByteBuffer(bytes: password))
                             $0.issueTimestampMs = token.issued.milliseconds
                             $0.expiryTimestampMs = token.expires.milliseconds

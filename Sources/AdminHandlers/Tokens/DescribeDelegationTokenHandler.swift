@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
@@ -6,8 +7,13 @@ import NIOCore
 /// DescribeDelegationToken, v0-v3 (KIP-48): the tokens that a client owns, has made or may prolong, and those that a rule lets it see.
 ///
 /// - v2: flexible. v3: who made them (KIP-373).
-enum DescribeDelegationTokenHandler: RequestHandler {
+struct DescribeDelegationTokenHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
+
+    let runtime: CoreRuntime
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let delegationTokens: DelegationTokens
 
     private typealias Token = DescribeDelegationTokenResponse.DescribedDelegationToken
 
@@ -16,23 +22,25 @@ enum DescribeDelegationTokenHandler: RequestHandler {
         .served
     }
 
-    static func handle(_ message: DescribeDelegationTokenRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeDelegationTokenRequest, _ request: Request) {
         func refuse(_ code: ErrorCode) { request.respond(DescribeDelegationTokenResponse.with { $0.errorCode = code }) }
         guard request.context.take(work: message.owners?.count ?? 0) else { return refuse(.policyViolation) }
         let rules: TokenRules
-        switch core.tokenRules(for: request) {
+        switch delegationTokens.rules(for: request) {
         case .failure(let refusal): return refuse(refusal)
         case .success(let known): rules = known
         }
         let asked = message.owners.map { Set($0.map { Name("\($0.principalType):\($0.principalName)") }) }
-        let (access, principal, now) = (core.access(of: request), Name("\(request.context.principal)"), core.environment.clock.wallTime)
-        let tokens = core.metadata.tokens.inOrder.map(\.value).filter { token in
+        let (access, principal, now) = (
+            accessControl.access(of: request), Name("\(request.context.principal)"), runtime.environment.clock.wallTime
+        )
+        let tokens = cluster.metadata.tokens.inOrder.map(\.value).filter { token in
             guard token.expires >= now, asked?.contains(where: token.concerns) ?? true else { return false }
             return token.concerns(principal) || access.shows(.delegationToken, token.id)
                 || access.shows(.user, token.owner.text, for: .describeTokens)
         }
         request.respond(
-            DescribeDelegationTokenResponse.with { $0.tokens = tokens.map { describe($0, rules.secret.password(of: $0.id)) } })
+            DescribeDelegationTokenResponse.with { $0.tokens = tokens.map { Self.describe($0, rules.secret.password(of: $0.id)) } })
     }
 
     private static func describe(_ token: DelegationToken, _ password: [UInt8]) -> Token {

@@ -1,19 +1,22 @@
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// ExpireDelegationToken, v0-v2 (KIP-48): ends a token, at once or later.
 ///
 /// - v2: flexible.
-enum ExpireDelegationTokenHandler: RequestHandler {
+struct ExpireDelegationTokenHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let delegationTokens: DelegationTokens
 
     static func admit(_ message: inout ExpireDelegationTokenRequest, for access: Access) -> Admission<ExpireDelegationTokenResponse> {
         .served
     }
 
-    static func handle(_ message: ExpireDelegationTokenRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: ExpireDelegationTokenRequest, _ request: Request) {
         let period = message.expiryTimePeriodMs
-        core.changeToken(Array(message.hmac.readableBytesView), request) { _, now in
+        delegationTokens.changeExpiry(Array(message.hmac.readableBytesView), request) { _, now in
             period < 0 ? nil : now.later(by: period)
         } done: { code, end in
             request.respond(ExpireDelegationTokenResponse.with { ($0.errorCode, $0.expiryTimestampMs) = (code, end) })

@@ -1,19 +1,22 @@
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// RenewDelegationToken, v0-v2 (KIP-48): lets a token last longer.
 ///
 /// - v2: flexible.
-enum RenewDelegationTokenHandler: RequestHandler {
+struct RenewDelegationTokenHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let delegationTokens: DelegationTokens
 
     static func admit(_ message: inout RenewDelegationTokenRequest, for access: Access) -> Admission<RenewDelegationTokenResponse> {
         // Who owns a token may do it, and whom he has named.
         .served
     }
 
-    static func handle(_ message: RenewDelegationTokenRequest, _ request: Request, on core: GatewayCore) {
-        core.changeToken(Array(message.hmac.readableBytesView), request) { rules, now in
+    func handle(_ message: RenewDelegationTokenRequest, _ request: Request) {
+        delegationTokens.changeExpiry(Array(message.hmac.readableBytesView), request) { rules, now in
             rules.end(at: now, after: message.renewPeriodMs)
         } done: { code, end in
             request.respond(RenewDelegationTokenResponse.with { ($0.errorCode, $0.expiryTimestampMs) = (code, end) })

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
@@ -8,8 +9,14 @@ import KafkaProtocol
 /// - v2: flexible. v3: as v2.
 ///
 /// Answers when the new partitions have leaders, at the latest after the request's timeout.
-enum CreatePartitionsHandler: RequestHandler {
+struct CreatePartitionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let quotas: QuotaEnforcer
+    let leaderWaits: LeaderWaits
+    let controllerClient: ControllerClient
 
     static func admit(_ message: inout CreatePartitionsRequest, for access: Access) -> Admission<CreatePartitionsResponse> {
         .without(access.withhold(from: &message.topics, .alter, on: .topic, name: \.name)) { answer, withheld in
@@ -17,7 +24,7 @@ enum CreatePartitionsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: CreatePartitionsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: CreatePartitionsRequest, _ request: Request) {
         guard request.context.take(work: message.topics.count) else {
             return request.respond(
                 CreatePartitionsResponse.with { $0.results = message.topics.map { Self.result($0.name, .policyViolation, nil) } })
@@ -28,10 +35,10 @@ enum CreatePartitionsHandler: RequestHandler {
             PartitionIncrease(
                 topic: topic.name, count: topic.count, assignments: topic.assignments.map { $0.map { $0.brokerIds.map { NodeID($0) } } })
         }
-        let (limits, validateOnly) = (core.shared.limits.metadata, message.validateOnly)
-        let charge = MutationCharge(request, on: core, strictSince: 3, validateOnly: validateOnly)
-        let throttled = charge.reserve(&wanted) { core.metadata.partitionsCreated(by: $0, limits: limits) }
-        core.onController { [wanted] image in
+        let (limits, validateOnly) = (shared.limits.metadata, message.validateOnly)
+        let charge = MutationCharge(request, quotas: quotas, strictSince: 3, validateOnly: validateOnly)
+        let throttled = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, limits: limits) }
+        controllerClient.perform { [wanted] image in
             image.createPartitions(wanted, limits: limits, validateOnly: validateOnly)
         } done: { [wanted] result in
             charge.settle(result) { $0.count }
@@ -55,7 +62,7 @@ enum CreatePartitionsHandler: RequestHandler {
             }
             response.results += throttled.map { Self.result($0.topic, .throttlingQuotaExceeded, nil) }
             guard !validateOnly else { return request.respond(response) }
-            core.whenLed(groups, within: core.leaderWait(message.timeoutMs)) { request.respond(response) }
+            leaderWaits.whenLed(groups, within: leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)) { request.respond(response) }
         }
     }
 

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
@@ -12,8 +13,15 @@ import KafkaProtocol
 /// - v7: topic ids.
 ///
 /// Answers when the partitions have leaders, so that a client may produce at once; at the latest after the request's timeout.
-enum CreateTopicsHandler: RequestHandler {
+struct CreateTopicsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...7
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let quotas: QuotaEnforcer
+    let leaderWaits: LeaderWaits
+    let topicCreator: TopicCreator
 
     static func admit(_ message: inout CreateTopicsRequest, for access: Access) -> Admission<CreateTopicsResponse> {
         let withheld = access.hasOnCluster(.create) ? [] : access.withhold(from: &message.topics, .create, on: .topic, name: \.name)
@@ -27,50 +35,50 @@ enum CreateTopicsHandler: RequestHandler {
         return .without(denied) { answer, denied in answer.topics += denied }
     }
 
-    static func handle(_ message: CreateTopicsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: CreateTopicsRequest, _ request: Request) {
         let names = message.topics.map(\.name)
         // Each is as much work as ten that are only looked up.
         guard request.context.take(work: 10 * names.count) else {
-            return request.respond(CreateTopicsResponse.with { $0.topics = names.map { failure($0, .policyViolation, nil) } })
+            return request.respond(CreateTopicsResponse.with { $0.topics = names.map { Self.failure($0, .policyViolation, nil) } })
         }
         let counts = Dictionary(names.map { ($0, 1) }, uniquingKeysWith: +)
-        var wanted = message.topics.filter { counts[$0.name] == 1 }.map { TopicCreation($0, id: core.newTopicID()) }
+        var wanted = message.topics.filter { counts[$0.name] == 1 }.map { TopicCreation($0, id: topicCreator.newTopicID()) }
         let repeated = Set(names.filter { counts[$0] != 1 }).sorted()
-        let (validateOnly, access) = (message.validateOnly, core.access(of: request))
-        let charge = MutationCharge(request, on: core, strictSince: 6, validateOnly: validateOnly)
-        let defaults = core.topicDefaults
+        let (validateOnly, access) = (message.validateOnly, accessControl.access(of: request))
+        let charge = MutationCharge(request, quotas: quotas, strictSince: 6, validateOnly: validateOnly)
+        let defaults = topicCreator.topicDefaults
         let throttled = charge.reserve(&wanted) {
-            core.metadata.partitionsCreated(by: $0, defaults: defaults, limits: core.shared.limits.metadata)
+            cluster.metadata.partitionsCreated(by: $0, defaults: defaults, limits: shared.limits.metadata)
         }
-        core.createTopics(wanted, validateOnly: validateOnly) { [wanted] result in
+        topicCreator.createTopics(wanted, validateOnly: validateOnly) { [wanted] result in
             charge.settle(result) { $0.partitions.count }
             var response = CreateTopicsResponse()
             var groups: [RaftGroupID] = []
             switch result {
             case .failure(let error):
-                response.topics = wanted.map { failure($0.name, ErrorCode(error), nil) }
+                response.topics = wanted.map { Self.failure($0.name, ErrorCode(error), nil) }
             case .success(let outcomes):
                 for (topic, outcome) in zip(wanted, outcomes) {
                     switch outcome {
                     case .success(let record):
-                        response.topics.append(success(record, for: access, core))
+                        response.topics.append(success(record, for: access))
                         groups += record.partitions.map(\.group)
                     case .failure(let error):
-                        response.topics.append(failure(topic.name, ErrorCode(error.kind), error.message))
+                        response.topics.append(Self.failure(topic.name, ErrorCode(error.kind), error.message))
                     }
                 }
             }
             response.topics += repeated.map {
-                failure($0, .invalidRequest, "Duplicate topic name: the request names '\($0)' more than once")
+                Self.failure($0, .invalidRequest, "Duplicate topic name: the request names '\($0)' more than once")
             }
-            response.topics += throttled.map { failure($0.name, .throttlingQuotaExceeded, nil) }
+            response.topics += throttled.map { Self.failure($0.name, .throttlingQuotaExceeded, nil) }
             guard !validateOnly else { return request.respond(response) }
-            core.whenLed(groups, within: core.leaderWait(message.timeoutMs)) { request.respond(response) }
+            leaderWaits.whenLed(groups, within: leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)) { request.respond(response) }
         }
     }
 
-    private static func success(
-        _ record: TopicRecord, for access: Access, _ core: GatewayCore
+    private func success(
+        _ record: TopicRecord, for access: Access
     ) -> CreateTopicsResponse.CreatableTopicResult {
         .with {
             $0.name = record.name
@@ -82,8 +90,8 @@ enum CreateTopicsHandler: RequestHandler {
             }
             $0.numPartitions = Int32(record.partitions.count)
             $0.replicationFactor = Int16(record.partitions.first?.replicas.count ?? 0)
-            $0.configs = core.metadata.describe(
-                topicConfigs: record.configs, node: core.shared.node, staticConfigs: core.shared.staticConfigs
+            $0.configs = cluster.metadata.describe(
+                topicConfigs: record.configs, node: shared.node, staticConfigs: shared.staticConfigs
             ).map { config in
                 .with {
                     $0.name = config.definition.name

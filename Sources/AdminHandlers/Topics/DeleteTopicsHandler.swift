@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
@@ -9,8 +10,13 @@ import KafkaProtocol
 /// - v6: topics by name or by id (KIP-516).
 ///
 /// Answers when the deletion is committed: from then on nobody finds the topic. Its files go in the background.
-enum DeleteTopicsHandler: RequestHandler {
+struct DeleteTopicsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let quotas: QuotaEnforcer
+    let controllerClient: ControllerClient
 
     private typealias TopicResult = DeleteTopicsResponse.DeletableTopicResult
 
@@ -22,7 +28,7 @@ enum DeleteTopicsHandler: RequestHandler {
                 answer.responses += withheld.map { name in .with { ($0.name, $0.errorCode, $0.errorMessage) = (name, code, code.message) } }
             }
         }
-        let names = access.core.metadata.topicNames
+        let names = access.metadata.topicNames
         let withheld = access.withhold(from: &message.topics, .delete, on: .topic) { topic in
             // Both or neither is refused as such.
             topic.topicId.isZero ? topic.name : topic.name == nil ? names[topic.topicId] : nil
@@ -37,31 +43,30 @@ enum DeleteTopicsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: DeleteTopicsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DeleteTopicsRequest, _ request: Request) {
         let asked =
             request.version >= 6
             ? message.topics
             : message.topicNames.map { name in
                 .with { $0.name = name }
             }
-        let shared = core.shared
-        guard core.metadata.brokerValue("delete.topic.enable", node: shared.node, staticConfigs: shared.staticConfigs) != "false" else {
+        guard cluster.metadata.brokerValue("delete.topic.enable", node: shared.node, staticConfigs: shared.staticConfigs) != "false" else {
             let code: ErrorCode = request.version >= 3 ? .topicDeletionDisabled : .invalidRequest
-            return respond(asked.map { failure($0, OperationError(.deletionDisabled), code) }, request)
+            return Self.respond(asked.map { Self.failure($0, OperationError(.deletionDisabled), code) }, request)
         }
         guard request.context.take(work: asked.count) else {
-            return respond(asked.map { failure($0, OperationError(.limitExceeded), .policyViolation) }, request)
+            return Self.respond(asked.map { Self.failure($0, OperationError(.limitExceeded), .policyViolation) }, request)
         }
-        var (selectors, refused) = select(asked, in: core.metadata)
-        let charge = MutationCharge(request, on: core, strictSince: 5)
-        let throttled = charge.reserve(&selectors) { core.metadata.topic($0)?.partitions.count ?? 0 }
-        refused += throttled.map { failure($0, nil, .throttlingQuotaExceeded) }
-        core.onController { [selectors] image in
+        var (selectors, refused) = Self.select(asked, in: cluster.metadata)
+        let charge = MutationCharge(request, quotas: quotas, strictSince: 5)
+        let throttled = charge.reserve(&selectors) { cluster.metadata.topic($0)?.partitions.count ?? 0 }
+        refused += throttled.map { Self.failure($0, nil, .throttlingQuotaExceeded) }
+        controllerClient.perform { [selectors] image in
             image.deleteTopics(selectors)
         } done: { [selectors, refused] result in
             charge.settle(result) { $0.partitions.count }
             switch result {
-            case .failure(let error): respond(selectors.map { failure($0, nil, ErrorCode(error)) } + refused, request)
+            case .failure(let error): Self.respond(selectors.map { Self.failure($0, nil, ErrorCode(error)) } + refused, request)
             case .success(let outcomes):
                 let results = zip(selectors, outcomes).map { selector, outcome -> TopicResult in
                     switch outcome {
@@ -70,10 +75,10 @@ enum DeleteTopicsHandler: RequestHandler {
                             $0.name = topic.name
                             $0.topicId = topic.id
                         }
-                    case .failure(let error): failure(selector, error, ErrorCode(error.kind))
+                    case .failure(let error): Self.failure(selector, error, ErrorCode(error.kind))
                     }
                 }
-                respond(results + refused, request)
+                Self.respond(results + refused, request)
             }
         }
     }

@@ -1,12 +1,17 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 
 /// DescribeTopicPartitions, v0 (KIP-966): topics in order of name, so many partitions at a time; the cursor of an answer says where the next
 /// one begins.
-enum DescribeTopicPartitionsHandler: RequestHandler {
+struct DescribeTopicPartitionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let accessControl: AccessControl
 
     private typealias Topic = DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic
 
@@ -15,22 +20,22 @@ enum DescribeTopicPartitionsHandler: RequestHandler {
         .served
     }
 
-    static func handle(_ message: DescribeTopicPartitionsRequest, _ request: Request, on core: GatewayCore) {
-        let image = core.metadata
-        guard request.context.take(work: message.topics.count) else { return refuse(message, .policyViolation, request) }
+    func handle(_ message: DescribeTopicPartitionsRequest, _ request: Request) {
+        let image = cluster.metadata
+        guard request.context.take(work: message.topics.count) else { return Self.refuse(message, .policyViolation, request) }
         let asked = Set(message.topics.map { Name($0.name) }).sorted().map(\.text)
         if let cursor = message.cursor, cursor.partitionIndex < 0 || !(asked.isEmpty || asked.contains(cursor.topicName)) {
-            return refuse(message, .invalidRequest, request)
+            return Self.refuse(message, .invalidRequest, request)
         }
-        let access = core.access(of: request)
+        let access = accessControl.access(of: request)
         let names = asked.isEmpty ? image.topicNamesInOrder.filter { access.shows(.topic, $0) } : asked
-        let describer = TopicDescriber(core, request, operations: true)
-        var left = max(1, min(Int(message.responsePartitionLimit), core.shared.limits.metadata.describedPartitionsMax))
+        let describer = TopicDescriber(request, access: access, shared: shared, cluster: cluster)
+        var left = max(1, min(Int(message.responsePartitionLimit), shared.limits.metadata.describedPartitionsMax))
         var response = DescribeTopicPartitionsResponse()
         for name in names where message.cursor.map({ Name(name) >= Name($0.topicName) }) ?? true {
             let first = message.cursor.flatMap { $0.topicName.hasSameBytes(as: name) ? Int($0.partitionIndex) : nil } ?? 0
             guard left > 0 else {
-                response.nextCursor = cursor(name, first)
+                response.nextCursor = Self.cursor(name, first)
                 break
             }
             guard asked.isEmpty || access.allows(.describe, on: .topic, name) else {
@@ -38,14 +43,14 @@ enum DescribeTopicPartitionsHandler: RequestHandler {
                 continue
             }
             guard let topic = image.topics[name] else {
-                response.topics.append(unknown(name, access))
+                response.topics.append(Self.unknown(name, access))
                 continue
             }
             let range = min(first, topic.partitions.count)..<min(first + left, topic.partitions.count)
-            response.topics.append(describe(topic, describer, range, access))
+            response.topics.append(Self.describe(topic, describer, range, access))
             left -= range.count
             guard range.upperBound == topic.partitions.count else {
-                response.nextCursor = cursor(name, range.upperBound)
+                response.nextCursor = Self.cursor(name, range.upperBound)
                 break
             }
         }

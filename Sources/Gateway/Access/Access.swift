@@ -1,67 +1,73 @@
-import Authorization
-import ClusterMetadata
-import KafkaProtocol
+package import Authorization
+package import ClusterMetadata
+package import KafkaProtocol
 
 /// What the client of a request may do, by the newest rules that this node has heard of. Handlers take all rights from here.
-struct Access {
-    let request: Request
-    let core: GatewayCore
+package struct Access {
+    package let request: Request
+    private let control: AccessControl
     private let rights: Rights
 
-    init(_ request: Request, _ rights: Rights, on core: GatewayCore) {
+    fileprivate init(_ request: Request, _ rights: Rights, control: AccessControl) {
         self.request = request
         self.rights = rights
-        self.core = core
+        self.control = control
     }
 
+    /// The newest published metadata.
+    package var metadata: MetadataImage { control.cluster.metadata }
+
     /// Whether it may be done. What is refused is noted for the cluster's owner.
-    func allows(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
+    package func allows(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
         rights.areAll || rights.allow(operation, on: type, name) || !refuses(operation, on: type, name)
     }
 
-    func allowsOnCluster(_ operation: AccessOperation) -> Bool { allows(operation, on: .cluster, ResourceType.clusterName) }
+    package func allowsOnCluster(_ operation: AccessOperation) -> Bool { allows(operation, on: .cluster, ResourceType.clusterName) }
 
     /// Whether a right on the cluster spares the client others, which are asked for if not.
-    func hasOnCluster(_ operation: AccessOperation) -> Bool { rights.allow(operation, on: .cluster, ResourceType.clusterName) }
+    package func hasOnCluster(_ operation: AccessOperation) -> Bool { rights.allow(operation, on: .cluster, ResourceType.clusterName) }
 
     /// The same of a right on some resource of a type.
     func hasSomewhere(_ operation: AccessOperation, on type: ResourceType) -> Bool { rights.allowSomewhere(operation, on: type) }
 
     /// Whether an answer has what was not asked for by name. What is left out is no refusal.
-    func shows(_ type: ResourceType, _ name: String, for operation: AccessOperation = .describe) -> Bool {
-        rights.areAll || rights.allow(operation, on: type, name) || core.shared.refusals.isTrial
+    package func shows(_ type: ResourceType, _ name: String, for operation: AccessOperation = .describe) -> Bool {
+        rights.areAll || rights.allow(operation, on: type, name) || control.shared.refusals.isTrial
     }
 
     /// All that the client may do to a resource, as it is told (KIP-430).
-    func operations(on type: ResourceType, _ name: String) -> Int32 {
+    package func operations(on type: ResourceType, _ name: String) -> Int32 {
         type.operations.intersection(rights.operations(on: type, name)).rawValue
     }
 
     /// The same of the cluster; nothing for who may not describe it.
-    var operationsOnCluster: Int32 {
+    package var operationsOnCluster: Int32 {
         rights.allow(.describe, on: .cluster, ResourceType.clusterName) ? operations(on: .cluster, ResourceType.clusterName) : 0
     }
 
     private func refuses(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
-        let isTrial = core.shared.refusals.isTrial
+        let isTrial = control.shared.refusals.isTrial
         if !isTrial { request.context.refusedNames.count += 1 }
         guard request.context.refusedNames.takeRecord() else { return !isTrial }
-        return core.shared.refusals.note(
+        return control.shared.refusals.note(
             Refusal(
                 principal: Name("\(request.context.principal)"), address: request.connection.address, operation: operation, type: type,
-                name: Name(name)), in: core.environment)
+                name: Name(name)), in: control.shared.environment)
     }
 }
 
 extension Access {
+    /// False if the client may do everything, or if the names exceed the request's work limit, so that none of them is served.
+    package func needsCheck(ofNames count: Int) -> Bool { !rights.areAll && !request.context.refusesAll(names: count) }
+
     /// Takes out of a list what the client may not do something to. A list that exceeds the request's work limit is left unchecked: the
     /// handler must call ``RequestContext/take(work:)`` before it acts, and that call fails.
     /// - Parameter name: of the resource that an element is about; nil: none, and it stays.
     /// - Returns: what was taken out.
-    func withhold<Element>(
+    package func withhold<Element>(
         from list: inout [Element], _ operation: AccessOperation, on type: ResourceType, name: (Element) -> String?
     ) -> [Element] {
-        guard !rights.areAll, !request.context.refusesAll(names: list.count) else { return [] }
+        guard needsCheck(ofNames: list.count) else { return [] }
         var withheld: [Element] = []
         list.removeAll { element in
             guard let name = name(element), !allows(operation, on: type, name) else { return false }
@@ -71,23 +77,8 @@ extension Access {
         return withheld
     }
 
-    /// The same of resources that have settings, each with the error that tells it.
-    func withheld<Element>(
-        from list: inout [Element], _ operation: AccessOperation, resource: (Element) -> (type: Int8, name: String)
-    ) -> [(Element, ErrorCode)] {
-        guard !rights.areAll, !request.context.refusesAll(names: list.count) else { return [] }
-        var withheld: [(Element, ErrorCode)] = []
-        list.removeAll { element in
-            let (type, name) = resource(element)
-            guard let code = refusal(of: type, name, operation) else { return false }
-            withheld.append((element, code))
-            return true
-        }
-        return withheld
-    }
-
     /// For requests that need a right on the cluster as a whole.
-    func toCluster<Answer>(_ operation: AccessOperation, else refusal: (ErrorCode) -> Answer) -> Admission<Answer> {
+    package func toCluster<Answer>(_ operation: AccessOperation, else refusal: (ErrorCode) -> Answer) -> Admission<Answer> {
         allowsOnCluster(operation) ? .served : .refused(refusal(.clusterAuthorizationFailed))
     }
 
@@ -99,34 +90,42 @@ extension Access {
     /// Whether offsets may be committed for a group. Who is no member moves them from outside, and the cluster's owner may ask more of him.
     /// - Parameter generation: that the client names; below 0: none.
     func allowsCommit(for group: String, in generation: Int32) -> Bool {
-        let shared = core.shared
+        let shared = control.shared
         let needed =
             generation < 0
-            ? core.metadata.brokerValue("group.reset.operation", node: shared.node, staticConfigs: shared.staticConfigs) : nil
+            ? metadata.brokerValue("group.reset.operation", node: shared.node, staticConfigs: shared.staticConfigs) : nil
         return allows(needed.flatMap(AccessOperation.init(name:)) ?? .read, on: .group, group)
-    }
-
-    /// nil: it is not refused.
-    private func refusal(of resourceType: Int8, _ name: String, _ operation: AccessOperation) -> ErrorCode? {
-        switch ConfigResourceType(rawValue: resourceType) {
-        case .topic: allows(operation, on: .topic, name) ? nil : .topicAuthorizationFailed
-        case .group: allows(operation, on: .group, name) ? nil : .groupAuthorizationFailed
-        case .broker, .brokerLogger, .clientMetrics, nil: allowsOnCluster(operation) ? nil : .clusterAuthorizationFailed
-        }
     }
 }
 
-extension GatewayCore {
-    func access(of request: Request) -> Access { Access(request, rights(of: request.connection), on: self) }
+/// Determines the permissions of clients from the newest ACLs, and caches them in their connections. Confined to its core.
+package final class AccessControl {
+    fileprivate let shared: GatewayShared
+    fileprivate let cluster: ClusterState
+    /// nil: every client may do everything.
+    private var authorizer: Authorizer?
+    /// The ``MetadataImage/rulesVersion`` for which `authorizer` has its settings.
+    private var authorizerVersion: UInt64?
+
+    init(shared: GatewayShared, cluster: ClusterState) {
+        self.shared = shared
+        self.cluster = cluster
+        authorizer = shared.authorization.map { Authorizer($0) }
+    }
+
+    /// Whether the node has an authorizer.
+    package var isEnabled: Bool { authorizer != nil }
+
+    package func access(of request: Request) -> Access { Access(request, rights(of: request.connection), control: self) }
 
     private func rights(of connection: Connection) -> Rights {
         guard authorizer != nil else { return .all }
-        let metadata = metadata
+        let metadata = cluster.metadata
         if let known = connection.rights, known.version == metadata.rulesVersion || shared.mutant == .rightsKept { return known.rights }
         if authorizerVersion != metadata.rulesVersion {
             (authorizer, authorizerVersion) = (shared.authorization(in: metadata).map { Authorizer($0) }, metadata.rulesVersion)
         }
-        // In place: it remembers.
+        // The authorizer is mutated in place, because it caches its results.
         let rights = authorizer?.rights(
             of: Name("\(connection.principal)"), at: connection.address, by: metadata.rules, version: metadata.rulesVersion)
         connection.rights = rights.map { (metadata.rulesVersion, $0) }

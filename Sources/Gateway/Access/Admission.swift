@@ -1,7 +1,7 @@
-import KafkaProtocol
+package import KafkaProtocol
 
 /// What is served of a request, given what its client may do.
-enum Admission<Answer: ResponseMessage> {
+package enum Admission<Answer: ResponseMessage> {
     /// All that the message names, perhaps less than it did.
     case served
     /// Nothing; the client gets this answer.
@@ -12,7 +12,7 @@ enum Admission<Answer: ResponseMessage> {
     /// - Parameters:
     ///   - withheld: what the client may not have.
     ///   - add: answers it.
-    static func without<Element>(_ withheld: [Element], _ add: @escaping (inout Answer, [Element]) -> Void) -> Admission {
+    package static func without<Element>(_ withheld: [Element], _ add: @escaping (inout Answer, [Element]) -> Void) -> Admission {
         withheld.isEmpty ? .served : .partly { add(&$0, withheld) }
     }
 }

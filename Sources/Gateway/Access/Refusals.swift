@@ -1,24 +1,24 @@
-import Authorization
-import Environment
-import KafkaProtocol
+package import Authorization
+package import Environment
+package import KafkaProtocol
 import Synchronization
 
 /// Something that a client may not do, and wanted to.
-struct Refusal: Hashable, Sendable {
-    var principal: Name
-    var address: String
-    var operation: AccessOperation
-    var type: ResourceType
-    var name: Name
+package struct Refusal: Hashable, Sendable {
+    package var principal: Name
+    package var address: String
+    package var operation: AccessOperation
+    package var type: ResourceType
+    package var name: Name
 }
 
 /// The recent denials of a node, so that an operator sees who lacks an ACL. Any thread.
 ///
 /// A full list drops the oldest denials of the principals that have the most, so one busy client cannot hide the others.
-final class Refusals: Sendable {
-    struct Count: Sendable {
-        var times = 0
-        var last = WallTime(milliseconds: 0)
+package final class Refusals: Sendable {
+    package struct Count: Sendable {
+        package var times = 0
+        package var last = WallTime(milliseconds: 0)
         /// Orders denials within one millisecond.
         fileprivate var serial = 0
     }
@@ -43,7 +43,7 @@ final class Refusals: Sendable {
     static let nameBytesMax = 512
 
     /// Whether nothing is refused yet (``Authorizer/Settings/isTrial``).
-    let isTrial: Bool
+    package let isTrial: Bool
     private let state = Mutex(State())
 
     init(isTrial: Bool) { self.isTrial = isTrial }
@@ -69,12 +69,12 @@ final class Refusals: Sendable {
     }
 
     /// The latest first.
-    var all: [(refusal: Refusal, count: Count)] {
+    package var all: [(refusal: Refusal, count: Count)] {
         state.withLock { state in state.counts.map { ($0.key, $0.value) } }.sorted { $0.1.serial > $1.1.serial }
     }
 
     /// How many entries were dropped from the list since the node started.
-    var dropped: Int { state.withLock { $0.dropped } }
+    package var dropped: Int { state.withLock { $0.dropped } }
 
     private static func kind(of refusal: Refusal) -> Kind {
         Kind(principal: refusal.principal, operation: refusal.operation, type: refusal.type)

@@ -15,9 +15,9 @@ public final class Connection {
     public let listener: ListenerName
     /// Set by authentication.
     public var principal: Principal = .anonymous { didSet { identify() } }
-    /// What it may do, by one version of the rules. See `GatewayCore.access(of:)`.
+    /// What it may do, by one version of the rules. See `AccessControl.access(of:)`.
     var rights: (version: UInt64, rights: Rights)?
-    /// What its client may use up. See `GatewayCore.beginQuotas(of:)`.
+    /// What its client may use up. See `QuotaEnforcer.chargeArrival(of:)`.
     var quotas: ClientQuotas?
     /// How far its client is with its login; nil: the listener asks for none.
     var login: Login?
@@ -74,7 +74,10 @@ public final class Connection {
     var isAwaitingHearing = false
     var index = 0
 
-    init(id: ConnectionID, remote: String, listener: ListenerName, coreConnections: CoreConnections, output: any ConnectionOutput, at now: Instant) {
+    init(
+        id: ConnectionID, remote: String, listener: ListenerName, coreConnections: CoreConnections, output: any ConnectionOutput,
+        at now: Instant
+    ) {
         self.id = id
         self.remote = remote
         self.listener = listener

@@ -1,4 +1,4 @@
-import KafkaProtocol
+package import KafkaProtocol
 
 /// Who makes a request, as ACLs name them (`User:alice`). Every request carries one.
 public struct Principal: Hashable, Sendable, CustomStringConvertible {
@@ -11,7 +11,7 @@ public struct Principal: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// - Parameter name: with the type, as rules have it.
-    init(_ name: Name) {
+    package init(_ name: Name) {
         // By bytes: a colon and a combining accent after it are one `Character`.
         let parts = name.text.utf8.split(separator: UInt8(ascii: ":"), maxSplits: 1, omittingEmptySubsequences: false)
         self.init(type: String(decoding: parts[0], as: UTF8.self), name: parts.count == 2 ? String(decoding: parts[1], as: UTF8.self) : "")

@@ -11,21 +11,21 @@ import NIOCore
 /// A request is charged to its quotas when it is read. Throttling stops the reading, but never delays a request that holds memory here.
 final class RequestBacklog {
     private let connection: Connection
-    private unowned let core: GatewayCore
+    private unowned let starter: any RequestStarter
     private var requests: Deque<Request> = []
     /// Bytes of the request that the others wait for; nil: there is none.
     private var blockingBytes: Int?
     /// What the backlog of a closed connection holds of the budget.
     private var charged: (share: ClientShare, bytes: Int)?
 
-    private init(_ connection: Connection, on core: GatewayCore) {
+    private init(_ connection: Connection, starter: any RequestStarter) {
         self.connection = connection
-        self.core = core
+        self.starter = starter
     }
 
     /// Makes the later requests of the connection wait until ``unblock()``.
-    static func block(after request: Request, on core: GatewayCore) -> RequestBacklog {
-        let backlog = request.connection.backlog ?? RequestBacklog(request.connection, on: core)
+    static func block(after request: Request, starter: any RequestStarter) -> RequestBacklog {
+        let backlog = request.connection.backlog ?? RequestBacklog(request.connection, starter: starter)
         backlog.blockingBytes = request.body.readableBytes
         request.connection.backlog = backlog
         return backlog
@@ -48,7 +48,7 @@ final class RequestBacklog {
         blockingBytes = nil
         while blockingBytes == nil, let request = requests.first {
             requests.removeFirst()
-            if connection.isOpen || request.apiKey == .produce { core.start(request, isCharged: true) }
+            if connection.isOpen || request.apiKey == .produce { starter.start(request, isCharged: true) }
         }
         guard blockingBytes == nil else { return }
         connection.backlog = nil

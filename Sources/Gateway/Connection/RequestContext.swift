@@ -29,7 +29,7 @@ public final class RequestContext {
     /// Takes work from the budget, before it is done.
     /// - Parameter work: names to be looked up.
     /// - Returns: false if there is not so much left: the work is not to be done. What needs less may still be.
-    func take(work: Int) -> Bool {
+    package func take(work: Int) -> Bool {
         guard work <= workLeft else {
             hasRefusedWork = true
             refusedNames.count += work
@@ -49,14 +49,14 @@ public final class RequestContext {
 
     /// Takes a part of the answer from the budget, before it is added.
     /// - Returns: false if there is not so much left: the part is to be left out, and the client told.
-    func take(answerBytes: Int) -> Bool {
+    package func take(answerBytes: Int) -> Bool {
         guard answerBytes <= answerBytesLeft else { return false }
         answerBytesLeft -= answerBytes
         return true
     }
 
     /// For who collects a part elsewhere, and takes it when it comes.
-    var answerBytesMax: Int { answerBytesLeft }
+    package var answerBytesMax: Int { answerBytesLeft }
 }
 
 /// The name of a listener in the node's configuration, as Kafka's `listeners` and `advertised.listeners` pair them.

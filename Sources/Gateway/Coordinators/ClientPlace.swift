@@ -53,21 +53,3 @@ struct LatestCloses {
         closes.contains { $0.client == client && $0.at - time <= Self.moment && time - $0.at <= Self.moment }
     }
 }
-
-extension GatewayCore {
-    /// What this core knows of each.
-    public func traces(of clients: [LostClient]) -> [ClientTrace] {
-        let now = now
-        guard let longest = clients.map(\.ago).max() else { return [] }
-        var latest: [ClientPlace: Duration] = [:]
-        for connection in connections.all where now - connection.openedAt <= longest {
-            let client = ClientPlace(connection)
-            latest[client] = min(now - connection.openedAt, latest[client] ?? longest)
-        }
-        return clients.map { lost in
-            ClientTrace(
-                hasLostOthers: disconnects.latest.contain(lost.client, around: now + (.zero - lost.ago)),
-                isBack: latest[lost.client].map { $0 <= lost.ago } ?? false)
-        }
-    }
-}

@@ -7,15 +7,15 @@ import TransactionCoordinator
 
 /// What decides for a kind of coordinator that this node hosts.
 protocol HostedLogic: CoordinatorLogic, SendableMetatype {
-    static func shards(of core: GatewayCore) -> OwnedShards<Self>
+    static func shards(in client: CoordinatorClient) -> OwnedShards<Self>
 }
 
 extension ConsumerGroups: HostedLogic {
-    static func shards(of core: GatewayCore) -> OwnedShards<ConsumerGroups> { core.coordinators }
+    static func shards(in client: CoordinatorClient) -> OwnedShards<ConsumerGroups> { client.groupShards }
 }
 
 extension Transactions: HostedLogic {
-    static func shards(of core: GatewayCore) -> OwnedShards<Transactions> { core.transactions }
+    static func shards(in client: CoordinatorClient) -> OwnedShards<Transactions> { client.transactionShards }
 }
 
 /// An operation of a coordinator: see `ConsumerGroups` and `Transactions`.
@@ -35,33 +35,53 @@ struct CoordinatorCall<Logic: HostedLogic, Value: Sendable> {
     var again: CoordinatorOperation<Logic, Value>?
 }
 
-extension GatewayCore {
-    /// Lets the coordinator of `group` decide on an operation; `done` gets its answer here. During an election it is asked again, for
-    /// `GroupLimits.electionWaitMax` and while the client waits: what a member had asked over a connection that it has given up would be taken for its
-    /// newest request.
+/// Passes operations to the group and transaction coordinators of this node, on the cores that own them. Confined to its core.
+package final class CoordinatorClient: CorePart {
+    let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let cluster: ClusterState
+    fileprivate let groupShards: OwnedShards<ConsumerGroups>
+    fileprivate let transactionShards: OwnedShards<Transactions>
+
+    init(
+        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, groupShards: OwnedShards<ConsumerGroups>,
+        transactionShards: OwnedShards<Transactions>
+    ) {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+        self.groupShards = groupShards
+        self.transactionShards = transactionShards
+    }
+
+    static func part(of core: GatewayCore) -> CoordinatorClient { core.coordinatorClient }
+
+    /// Lets the coordinator of `group` decide on an operation. `done` gets the result on this core.
     ///
+    /// During an election the operation is retried for `GroupLimits.electionWaitMax`, but only while the connection is open. Otherwise the
+    /// coordinator would take a request from an abandoned connection for the member's newest.
     /// - Parameters:
-    ///   - request: of the client that waits; nil: it is to be done whether anybody waits or not.
-    ///   - again: what is asked in its place from the second time on; nil: the same.
+    ///   - request: the request that waits; nil: the operation runs even if no client waits.
+    ///   - again: replaces the operation in retries; nil: the same operation is retried.
     func onGroup<Value: Sendable>(
         _ group: String, for request: Request?, bytes: Int = 0, onFullDisk: Bool = true, again: GroupOperation<Value>? = nil,
         _ operation: @escaping GroupOperation<Value>, done: @escaping (Result<Value, CoordinatorError>) -> Void
     ) {
-        guard let shard = metadata.shards?.group(for: group) else { return done(.failure(.notCoordinator(leader: nil))) }
+        guard let shard = cluster.metadata.shards?.group(for: group) else { return done(.failure(.notCoordinator(leader: nil))) }
         let call = CoordinatorCall(shard: shard, bytes: bytes, onFullDisk: onFullDisk, operation: operation, again: again)
         ask(call, for: request, until: nil, done)
     }
 
-    /// The same of the coordinator of a transactional id.
+    /// Lets the coordinator of a transactional id decide on an operation, with the same retries.
     func onTransaction<Value: Sendable>(
         _ name: String, for request: Request?, onFullDisk: Bool = true, _ operation: @escaping CoordinatorOperation<Transactions, Value>,
         done: @escaping (Result<Value, CoordinatorError>) -> Void
     ) {
-        guard let shard = metadata.transactionShards?.group(for: name) else { return done(.failure(.notCoordinator(leader: nil))) }
+        guard let shard = cluster.metadata.transactionShards?.group(for: name) else { return done(.failure(.notCoordinator(leader: nil))) }
         ask(CoordinatorCall(shard: shard, onFullDisk: onFullDisk, operation: operation), for: request, until: nil, done)
     }
 
-    /// How long after a coordinator was not to be found it is asked again.
+    /// The pause before a retry when no coordinator was found.
     static let electionRetry: Duration = .milliseconds(10)
 
     func ask<Logic, Value: Sendable>(
@@ -69,40 +89,60 @@ extension GatewayCore {
         _ done: @escaping (Result<Value, CoordinatorError>) -> Void
     ) {
         on(
-            shared.owner(of: call.shard), { core, done in core.perform(call, done) },
+            shared.owner(of: call.shard), { owner, done in owner.perform(call, done) },
             done: { [unowned self] result in
                 guard case .failure(.notCoordinator(let leader)) = result else { return done(result) }
                 if let leader, leader != shared.node { return done(result) }
-                let deadline = deadline ?? now + shared.limits.groups.electionWaitMax
-                guard now < deadline, request?.connection.isOpen ?? true else { return done(result) }
+                let deadline = deadline ?? runtime.now + shared.limits.groups.electionWaitMax
+                guard runtime.now < deadline, request?.connection.isOpen ?? true else { return done(result) }
                 var call = call
                 call.operation = call.again ?? call.operation
-                _ = setTimer(at: now + Self.electionRetry) { [weak self] in self?.ask(call, for: request, until: deadline, done) }
+                _ = runtime.setTimer(at: runtime.now + Self.electionRetry) { [weak self] in
+                    self?.ask(call, for: request, until: deadline, done)
+                }
             })
     }
 
-    /// On the core that owns the shard.
+    /// Runs an operation that may give a transactional producer a new id. It is retried while the coordinator waits for the controller to
+    /// allocate producer ids.
+    func onProducer(
+        of name: String, for request: Request, onFullDisk: Bool, until deadline: Instant? = nil,
+        _ operation: @escaping CoordinatorOperation<Transactions, ProducerAnswer>,
+        done: @escaping (Result<ProducerAnswer, CoordinatorError>) -> Void
+    ) {
+        let deadline = deadline ?? runtime.now + shared.limits.groups.electionWaitMax
+        onTransaction(name, for: request, onFullDisk: onFullDisk, operation) { [unowned self] result in
+            guard case .success(.failure(.coordinatorLoadInProgress)) = result, runtime.now < deadline, request.connection.isOpen else {
+                return done(result)
+            }
+            _ = runtime.setTimer(at: runtime.now + Self.electionRetry) { [weak self] in
+                self?.onProducer(of: name, for: request, onFullDisk: onFullDisk, until: deadline, operation, done: done)
+            }
+        }
+    }
+
+    /// Runs on the core that owns the shard.
     private func perform<Logic, Value>(_ call: CoordinatorCall<Logic, Value>, _ done: @escaping Reply<Value>) {
-        guard let shard = Logic.shards(of: self)[call.shard] else { return done(.failure(.notCoordinator(leader: nil))) }
+        guard let shard = Logic.shards(in: self)[call.shard] else { return done(.failure(.notCoordinator(leader: nil))) }
         shard.perform(bytes: call.bytes, onFullDisk: call.onFullDisk, reply: done) { logic, decision in
             call.operation(logic, done, &decision)
         }
     }
 
-    /// Those of a kind of coordinator that this node leads, as far as it has heard.
+    /// The shards of one kind of coordinator that this node leads, according to the leader table.
     func shardsLedHere(of placement: ShardPlacement?) -> [RaftGroupID] {
         guard let shards = placement?.groups else { return [] }
         return zip(shards, shared.leaders.leaders(of: shards)).filter { $1?.node == shared.node }.map(\.0)
     }
 
-    /// Tells the coordinator of `group` something that nobody waits for.
-    func tellGroup(_ group: String, _ news: @escaping @Sendable (ConsumerGroups, inout Decision<GroupRecord>) -> Void) {
-        guard let shard = metadata.shards?.group(for: group) else { return }
+    /// Notifies the coordinator of `group` of an event. There is no response.
+    func notifyGroup(_ group: String, _ event: @escaping @Sendable (ConsumerGroups, inout Decision<GroupRecord>) -> Void) {
+        guard let shard = cluster.metadata.shards?.group(for: group) else { return }
         let owner = shared.owner(of: shard)
-        guard owner != index else {
-            coordinators[shard]?.tell(news)
+        guard owner != runtime.index else {
+            groupShards[shard]?.tell(event)
             return
         }
-        shared.inboxes[owner].post { $0.coordinators[shard]?.tell(news) }
+        shared.inboxes[owner].post { $0.coordinators[shard]?.tell(event) }
     }
 }

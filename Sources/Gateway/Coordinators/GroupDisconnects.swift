@@ -1,100 +1,121 @@
 import Environment
 import GroupCoordinator
 
-// What coordinators are told of connections: that another request came while a heartbeat was held open, and that a client has gone.
-
-/// The connections that clients closed lately, and the members that spoke over them.
-struct Disconnects {
-    /// Connections of this core that speak for members now. Others, as those of admins and producers, come and go as they like.
-    var speaking = 0
-    /// How many of them closed since then.
-    var closed = 0
-    var since = Instant.origin
-    /// Told when it is clear that not everybody goes.
-    var news: [Disconnect] = []
-    var isTimerSet = false
-    /// Those without members that clients closed lately on this core.
-    var latest = LatestCloses()
-}
-
-/// A connection that spoke for members, and was closed by its client, or by something between.
-struct Disconnect: Sendable {
-    var connection: ConnectionID
-    var members: [GroupSession.Member]
-    var client: ClientPlace
-    var closedAt: Instant
-    /// The client has no other that it needs: it fetched over this one too.
-    var wasForAll: Bool
-}
-
-extension GatewayCore {
-    /// Answers leave in the order of requests, so nothing may wait behind a heartbeat that is held open.
-    func releaseHeldHeartbeat(before request: Request) {
-        guard let session = request.connection.groupSession, let held = session.held else { return }
-        session.held = nil
-        let member = held.member
-        tellGroup(member.group) { groups, decision in groups.releaseHeartbeat(of: member.id, in: member.group, &decision) }
+/// Tracks the connections of group members on one core. Notifies a member's coordinator when a held heartbeat must be released, and when
+/// the member's client is gone. Confined to its core.
+final class GroupDisconnects {
+    /// A connection of group members that was closed by its client, or by something in between.
+    private struct Disconnect: Sendable {
+        var connection: ConnectionID
+        var members: [GroupSession.Member]
+        var client: ClientPlace
+        var closedAt: Instant
+        /// The client also fetched over this connection, so it needs no other.
+        var wasForAll: Bool
     }
 
-    /// How long news of closed connections is kept back: when many go at once (a network or a proxy failed, a rack went dark), that says nothing
-    /// about each.
+    /// How long closed connections are collected before they are reported. When many close at once, a network, a proxy or a rack has
+    /// failed, which says nothing about each client.
     private static let disconnectDelay: Duration = .milliseconds(250)
     private static let stormWindow: Duration = .seconds(1)
 
-    func groupConnectionClosed(_ connection: Connection, _ reason: CloseReason) {
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let coordinatorClient: CoordinatorClient
+    private let clientTracer: ClientTracer
+
+    /// Open connections that members use. Other connections, such as those of admin clients and producers, may close at any time.
+    private(set) var memberConnectionCount = 0
+    /// How many connections of members have closed since `windowStart`.
+    private var closedInWindow = 0
+    private var windowStart = Instant.origin
+    /// A timer is set while there are any.
+    private var unreported: [Disconnect] = []
+
+    init(runtime: CoreRuntime, shared: GatewayShared, coordinatorClient: CoordinatorClient, clientTracer: ClientTracer) {
+        (self.runtime, self.shared, self.coordinatorClient, self.clientTracer) = (runtime, shared, coordinatorClient, clientTracer)
+    }
+
+    /// Notes that a member uses the request's connection.
+    /// - Returns: the client, as its coordinator knows it.
+    func noteMember(_ member: String, of group: String, on request: Request) -> GroupClient {
+        let session = request.groupSession
+        // Clients that are no members also commit offsets. An empty id stands for a future member only in JoinGroup.
+        if !member.isEmpty || request.apiKey == .joinGroup, group.utf8.count + member.utf8.count <= GroupSession.memberBytesMax {
+            if session.members.isEmpty { memberConnectionCount += 1 }
+            session.spoke(for: member, of: group, max: shared.limits.groups.membersPerConnectionMax)
+        }
+        return session.client
+    }
+
+    /// Forgets members that have left their group.
+    func forgetMembers(_ members: [String], of group: String, in session: GroupSession) {
+        guard !session.members.isEmpty else { return }
+        session.left(members, of: group)
+        if session.members.isEmpty { memberConnectionCount -= 1 }
+    }
+
+    /// Responses are sent in request order, so a held heartbeat must not delay a later request.
+    func releaseHeldHeartbeat(before request: Request) {
+        guard let session = request.connection.groupSession, let held = session.held else { return }
+        session.held = nil
+        releaseHeartbeat(of: held.member)
+    }
+
+    func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
         let session = connection.groupSession
         connection.groupSession = nil
-        let now = now
-        if reason.isByClient, session?.members.isEmpty ?? true { disconnects.latest.note(ClientPlace(connection), at: now) }
-        if let held = session?.held?.member {
-            tellGroup(held.group) { groups, decision in groups.releaseHeartbeat(of: held.id, in: held.group, &decision) }
-        }
+        let now = runtime.now
+        if reason.isByClient, session?.members.isEmpty ?? true { clientTracer.noteClose(of: connection, at: now) }
+        if let held = session?.held { releaseHeartbeat(of: held.member) }
         guard let session, !session.members.isEmpty else { return }
-        disconnects.speaking -= 1
+        memberConnectionCount -= 1
         guard reason.isByClient else { return }
-        if now - disconnects.since > Self.stormWindow {
-            disconnects.since = now
-            disconnects.closed = 0
+        if now - windowStart > Self.stormWindow {
+            windowStart = now
+            closedInWindow = 0
         }
-        disconnects.closed += 1
-        disconnects.news.append(
+        closedInWindow += 1
+        unreported.append(
             Disconnect(
                 connection: connection.id, members: session.members, client: ClientPlace(connection), closedAt: now,
                 wasForAll: connection.hasFetched))
-        guard !disconnects.isTimerSet else { return }
-        disconnects.isTimerSet = true
-        _ = setTimer(at: now + Self.disconnectDelay) { [weak self] in self?.tellDisconnects() }
+        guard unreported.count == 1 else { return }
+        _ = runtime.setTimer(at: now + Self.disconnectDelay) { [weak self] in self?.reportDisconnects() }
     }
 
-    private func tellDisconnects() {
-        disconnects.isTimerSet = false
-        let news = disconnects.news
-        disconnects.news = []
-        let closed = disconnects.closed
-        if closed > shared.limits.groups.disconnectStormMin, closed * 5 > disconnects.speaking + closed {
-            return environment.log(
+    private func releaseHeartbeat(of member: GroupSession.Member) {
+        coordinatorClient.notifyGroup(member.group) { groups, decision in
+            groups.releaseHeartbeat(of: member.id, in: member.group, &decision)
+        }
+    }
+
+    private func reportDisconnects() {
+        let disconnects = unreported
+        unreported = []
+        let closed = closedInWindow
+        if closed > shared.limits.groups.disconnectStormMin, closed * 5 > memberConnectionCount + closed {
+            return runtime.environment.log(
                 .info, "\(closed) connections of group members closed within a second: no member is considered dead because of that")
         }
-        for disconnect in news { tell(disconnect, isGone: false) }
-        _ = setTimer(at: now + max(.zero, shared.limits.groups.disconnectNotice - Self.disconnectDelay)) { [weak self] in
-            self?.lookForClients(of: news)
-        }
+        for disconnect in disconnects { report(disconnect, isGone: false) }
+        let delay = max(.zero, shared.limits.groups.disconnectNotice - Self.disconnectDelay)
+        _ = runtime.setTimer(at: runtime.now + delay) { [weak self] in self?.reportGoneClients(among: disconnects) }
     }
 
-    /// Says which of these clients are gone altogether.
-    private func lookForClients(of disconnects: [Disconnect]) {
-        let now = now
-        ClientSearch.begin(disconnects.map { LostClient($0.client, ago: now - $0.closedAt) }, on: self) { [weak self] traces in
+    private func reportGoneClients(among disconnects: [Disconnect]) {
+        let now = runtime.now
+        clientTracer.search(for: disconnects.map { LostClient($0.client, ago: now - $0.closedAt) }) { [weak self] traces in
             for (disconnect, trace) in zip(disconnects, traces) where trace.hasLostOthers || disconnect.wasForAll {
                 let isBack = trace.isBack && !ProvenClients.connectsAllTheTime(clientID: disconnect.client.clientID)
-                if !isBack { self?.tell(disconnect, isGone: true) }
+                if !isBack { self?.report(disconnect, isGone: true) }
             }
         }
     }
 
-    private func tell(_ disconnect: Disconnect, isGone: Bool) {
+    private func report(_ disconnect: Disconnect, isGone: Bool) {
         for member in disconnect.members {
-            tellGroup(member.group) { groups, decision in
+            coordinatorClient.notifyGroup(member.group) { groups, decision in
                 groups.disconnected(
                     disconnect.connection, member: member.id, of: member.group, closedAt: disconnect.closedAt, isGone: isGone, &decision)
             }
@@ -103,7 +124,7 @@ extension GatewayCore {
 }
 
 extension CloseReason {
-    /// Whether it was the client that closed the connection, or its system when the process died.
+    /// Whether the client closed the connection, or its operating system did when the process died.
     var isByClient: Bool {
         switch self {
         case .peer: true

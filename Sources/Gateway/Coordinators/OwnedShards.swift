@@ -9,7 +9,7 @@ public typealias GroupShard = CoordinatorShard<ConsumerGroups>
 public typealias TransactionShard = CoordinatorShard<Transactions>
 
 /// The shards of one kind of coordinator that a core owns. Confined to the core.
-public struct OwnedShards<Logic: CoordinatorLogic> {
+public final class OwnedShards<Logic: CoordinatorLogic> {
     public typealias Shard = CoordinatorShard<Logic>
 
     /// In order of group.
@@ -28,7 +28,7 @@ public struct OwnedShards<Logic: CoordinatorLogic> {
         return byNumber[Int(group.rawValue - first.rawValue)]
     }
 
-    public mutating func insert(_ shard: Shard) {
+    public func insert(_ shard: Shard) {
         let number = Int(shard.group.rawValue - first.rawValue)
         if byNumber.count <= number { byNumber += Array(repeating: nil, count: number + 1 - byNumber.count) }
         byNumber[number] = shard
@@ -38,7 +38,7 @@ public struct OwnedShards<Logic: CoordinatorLogic> {
         all.sort { $0.group < $1.group }
     }
 
-    public mutating func remove(_ group: RaftGroupID) {
+    public func remove(_ group: RaftGroupID) {
         guard self[group] != nil else { return }
         byNumber[Int(group.rawValue - first.rawValue)] = nil
         all.removeAll { $0.group == group }

@@ -1,4 +1,4 @@
-import KafkaMessages
+package import KafkaMessages
 public import Storage
 import Synchronization
 
@@ -14,7 +14,7 @@ public final class ArchiveStanding: Sendable {
     public func note(_ partitions: Reports, ofCore core: Int) { cores.withLock { $0[core] = partitions } }
 
     /// In order of name.
-    var topics: [DescribeClusterResponse.TopicArchive] {
+    package var topics: [DescribeClusterResponse.TopicArchive] {
         let partitions = cores.withLock { $0 }.sorted { $0.key < $1.key }.flatMap(\.value)
         return Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }.map { name, partitions in
             .with { topic in

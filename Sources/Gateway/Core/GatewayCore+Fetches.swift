@@ -1,8 +1,13 @@
+import Environment
 import KafkaProtocol
 
 // Fetches that wait: found again by a ticket when a partition has news, and dropped with their connection.
 
-extension GatewayCore {
+final class FetchWaits {
+    var fetchesByTicket: [UInt64: PendingFetch] = [:]
+    var nextFetchTicket: UInt64 = 0
+    var waitingFetches: [ConnectionID: [PendingFetch]] = [:]
+
     func fetchTicket(for fetch: PendingFetch) -> UInt64 {
         nextFetchTicket += 1
         fetchesByTicket[nextFetchTicket] = fetch
@@ -34,8 +39,8 @@ extension GatewayCore {
     /// A node has fallen silent. Its clients wait for its answers until a time-out, 30 to 60 s later, unless they hear that it is away: librdkafka then looks
     /// for its coordinator at once, and every consumer goes on reading where others lead now. Nobody can tell them unasked; but whoever fetches here asks for
     /// metadata when a partition is said to be led elsewhere.
-    public func haveClientsAskAnew() {
-        for connection in connections.all where connection.hasFetched { connection.isToAskAnew = true }
+    func haveClientsAskAnew(_ all: [Connection]) {
+        for connection in all where connection.hasFetched { connection.isToAskAnew = true }
         for (_, fetches) in waitingFetches.sorted(by: { $0.key < $1.key }) { for fetch in fetches { fetch.answerNow() } }
     }
 
@@ -43,11 +48,7 @@ extension GatewayCore {
         for fetch in waitingFetches.removeValue(forKey: connection.id) ?? [] { fetch.abandon() }
     }
 
-    /// Begins to stop: no further requests, long polls are answered, each connection closes when its last answer has left.
-    public func drain() {
-        connections.drain(.shutdown)
-        for shard in coordinators.all { shard.stop() }
-        for shard in transactions.all { shard.stop() }
+    func answerAll() {
         for (_, fetches) in waitingFetches.sorted(by: { $0.key < $1.key }) { for fetch in fetches { fetch.answerNow() } }
     }
 }

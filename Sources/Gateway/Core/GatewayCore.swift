@@ -1,241 +1,170 @@
-import Authorization
 public import ClusterMetadata
 public import Environment
 public import GroupCoordinator
 public import KafkaProtocol
-import Quotas
-public import Replication
+public import NIOCore
 public import Storage
 public import TransactionCoordinator
 
-/// The gateway on one core: its connections' requests, the partitions it owns, what it waits for. Confined to its core.
+/// The gateway on one core: creates and connects its parts, and calls them in order for each turn and request. Confined to its core.
 ///
-/// A request flows: `Connection` -> ``serve(_:)`` -> `Router` -> a handler -> ``onStorage(of:_:done:)`` or ``onController(_:done:)`` (which hop to
-/// the owner's core if that is another) -> `Request.respond`.
+/// A request goes from its `Connection` to ``serve(_:)``, and from there to the handler that the ``Router`` has for its API. A handler
+/// holds only the parts that it uses.
 public final class GatewayCore {
-    public let index: Int
     public let shared: GatewayShared
-    public let engine: any StorageEngine
-    /// The coordinators of consumer groups that this core owns, and those of transactions.
-    public var coordinators = OwnedShards<ConsumerGroups>()
-    public var transactions = OwnedShards<Transactions>(first: .firstOfTransactions)
-    public let inbox: Inbox<GatewayCore>
-    /// The metadata group's machine, on the core that owns it.
-    public weak var controller: MetadataMachine?
     public private(set) var connections: CoreConnections!
+    /// The shards of the group coordinator that this core owns.
+    public let coordinators = OwnedShards<ConsumerGroups>()
+    /// The shards of the transaction coordinator that this core owns.
+    public let transactions = OwnedShards<Transactions>(first: .firstOfTransactions)
 
-    private var timers = Timers()
-    /// When the next turn comes at the latest; nil in the midst of one, whose end looks at all timers.
-    private var turnBy: Instant? = .distantFuture
-    var tickets = Tickets()
-    private var cachedImage: MetadataImage
-    var leaderWaits = LeaderWaits()
-    var policies = TopicPolicies()
-    var allowances = TurnAllowances()
-    let searches = SearchSlots()
-    let decodingLimits: DecodingLimits
-    let producerIDs = ProducerIDBlock()
-    var fetchesByTicket: [UInt64: PendingFetch] = [:]
-    var nextFetchTicket: UInt64 = 0
-    var waitingFetches: [ConnectionID: [PendingFetch]] = [:]
-    var disconnects = Disconnects()
-    var transactionalAppends = TransactionalAppends()
-    /// nil: everybody may do everything.
-    var authorizer: Authorizer?
-    /// The ``MetadataImage/rulesVersion`` for which ``authorizer`` has its settings.
-    var authorizerVersion: UInt64?
+    package let runtime: CoreRuntime
+    package let cluster: ClusterState
+    package let leaderWaits: LeaderWaits
+    package let partitions: PartitionClient
+    package let controllerClient: ControllerClient
+    package let coordinatorClient: CoordinatorClient
+    package let topicCreator: TopicCreator
+
+    let authenticator: Authenticator
+    package let accessControl: AccessControl
+    package let quotas: QuotaEnforcer
+    package let workers: RequestWorkers
+    let allowances = TurnAllowances()
+
+    package let producerIDs: ProducerIDBlock
+    package let transactionJoiner: TransactionJoiner
+    let transactionalAppends: TransactionalAppends
+    package let transactionParticipants: TransactionParticipants
+
+    let fetchWaits = FetchWaits()
+    // These two need `connections`, which needs `self`.
+    package private(set) lazy var clientTracer = ClientTracer(runtime: runtime, shared: shared, connections: connections)
+    private(set) lazy var disconnects = GroupDisconnects(
+        runtime: runtime, shared: shared, coordinatorClient: coordinatorClient, clientTracer: clientTracer)
+
+    let router: Router
+    /// Indexed by API key.
+    private var handlers: [(any RequestHandler)?] = []
+    private let decodingLimits: DecodingLimits
     private var securityGate = SecurityGate()
 
-    public init(index: Int, shared: GatewayShared, engine: any StorageEngine, budget: NodeBudget) {
-        self.index = index
+    package init(index: Int, shared: GatewayShared, engine: any StorageEngine, budget: NodeBudget, router: Router) {
         self.shared = shared
-        self.engine = engine
-        self.inbox = shared.inboxes[index]
-        self.cachedImage = shared.metadata.current
-        self.decodingLimits = DecodingLimits(requests: shared.limits.connections)
-        self.authorizer = shared.authorization.map { Authorizer($0) }
-        self.connections = CoreConnections(
+        self.router = router
+        decodingLimits = DecodingLimits(requests: shared.limits.connections)
+
+        runtime = CoreRuntime(index: index, environment: shared.environment, inboxes: shared.inboxes)
+        cluster = ClusterState(shared: shared)
+        leaderWaits = LeaderWaits(runtime: runtime, leaders: shared.leaders, requestedWaitMax: shared.limits.metadata.leaderWaitMax)
+        authenticator = Authenticator(runtime: runtime, shared: shared, cluster: cluster)
+        accessControl = AccessControl(shared: shared, cluster: cluster)
+        quotas = QuotaEnforcer(runtime: runtime, shared: shared, cluster: cluster)
+        workers = RequestWorkers(runtime: runtime, quotas: quotas, ordinary: shared.validationWorkers, large: shared.largeBatchWorker)
+
+        partitions = PartitionClient(runtime: runtime, shared: shared, cluster: cluster, engine: engine)
+        controllerClient = ControllerClient(runtime: runtime, owner: shared.owner(of: .metadata))
+        coordinatorClient = CoordinatorClient(
+            runtime: runtime, shared: shared, cluster: cluster, groupShards: coordinators, transactionShards: transactions)
+        topicCreator = TopicCreator(
+            shared: shared, cluster: cluster, controllerClient: controllerClient, leaderWaits: leaderWaits, quotas: quotas)
+
+        producerIDs = ProducerIDBlock(controllerClient: controllerClient, node: shared.node, mutant: shared.mutant)
+        transactionJoiner = TransactionJoiner(
+            runtime: runtime, shared: shared, cluster: cluster, leaderWaits: leaderWaits, coordinatorClient: coordinatorClient)
+        transactionalAppends = TransactionalAppends(runtime: runtime, engine: engine, transactionJoiner: transactionJoiner)
+        transactionParticipants = TransactionParticipants(
+            runtime: runtime, shared: shared, engine: engine, groupShards: coordinators, transactionalAppends: transactionalAppends)
+
+        connections = CoreConnections(
             core: index, environment: shared.environment, limits: shared.limits.connections, budget: budget, server: self)
+        handlers = router.makeHandlers(from: self)
     }
 
-    public var environment: any NodeEnvironment { shared.environment }
-    public var now: Instant { shared.environment.clock.now }
-
     /// The newest published metadata.
-    public var metadata: MetadataImage {
-        if shared.metadata.version != cachedImage.version {
-            cachedImage = shared.metadata.current
-            shared.quotas.adopt(cachedImage.quotas, version: cachedImage.quotasVersion, at: now)
-        }
-        return cachedImage
+    public var metadata: MetadataImage { cluster.metadata }
+
+    /// The metadata group's machine, on the core that owns it.
+    public var controller: MetadataMachine? {
+        get { controllerClient.machine }
+        set { controllerClient.machine = newValue }
     }
 
     // MARK: - The turn
 
-    /// Before replication's part of the turn: what other cores sent, and what is due.
+    /// Runs what other cores have sent, and the timers that are due. Call it before replication's part of the turn.
     public func beginTurn(at now: Instant) {
-        turnBy = nil
+        runtime.beginTurn()
         connections.beginTurn()
         allowances.beginTurn()
-        inbox.drain(for: self)
-        for action in timers.due(at: now) { action() }
+        runtime.inbox.drain(for: self)
+        runtime.fireTimers(at: now)
     }
 
-    /// After it: answers leave.
+    /// Sends the responses. Call it after replication's part of the turn.
     /// - Returns: when the next turn is due at the latest.
     public func endTurn(at now: Instant) -> Instant? {
-        checkLeaderWaits()
-        let next = Instant.earliest(connections.endTurn(at: now), timers.next)
-        turnBy = next ?? .distantFuture
-        return next
+        leaderWaits.checkLeaders()
+        return runtime.endTurn(nextBy: connections.endTurn(at: now))
     }
 
-    // MARK: - Timers
-
-    /// Runs `action` in the first turn at or after `deadline`.
-    func setTimer(at deadline: Instant, _ action: @escaping () -> Void) -> Timers.ID {
-        if let turnBy, deadline < turnBy {
-            // Only a turn tells the core's host of an earlier deadline.
-            self.turnBy = deadline
-            environment.cores.wake(core: index)
-        }
-        return timers.set(at: deadline, action)
+    /// Begins to stop: reads no further requests, responds to long polls, and closes each connection after its last response.
+    public func drain() {
+        connections.drain(.shutdown)
+        for shard in coordinators.all { shard.stop() }
+        for shard in transactions.all { shard.stop() }
+        fetchWaits.answerAll()
     }
 
-    func cancelTimer(_ id: Timers.ID) { timers.cancel(id) }
-
-    /// False once it has fired or was cancelled.
-    func isTimerSet(_ id: Timers.ID) -> Bool { timers.isSet(id) }
-
-    /// A producer id that nobody has had; nil: there is none at hand, but soon will be.
-    public func takeProducerID() -> Int64? { producerIDs.take(on: self) }
-
-    // MARK: - Other cores
-
-    /// Runs `body` with the storage engine of the core that owns the partition; `done` gets its answer here.
-    func onStorage<Value: Sendable>(
-        of group: RaftGroupID, _ body: @escaping @Sendable (any StorageEngine, @escaping (Value) -> Void) -> Void,
-        done: @escaping (Value) -> Void
-    ) {
-        on(shared.owner(of: group), { core, done in body(core.engine, done) }, done: done)
-    }
-
-    /// Lets the controller decide on an operation and answers when it is committed.
-    public func onController<Value: Sendable>(
-        _ decide: @escaping @Sendable (MetadataImage) -> MetadataDecision<Value>,
-        done: @escaping (Result<Value, MetadataError>) -> Void
-    ) {
-        on(
-            shared.owner(of: .metadata),
-            { core, done in
-                guard let controller = core.controller else { return done(.failure(.notController(leader: nil))) }
-                controller.perform(decide, done: done)
-            }, done: done)
-    }
-
-    /// Runs `body` on another core, or at once if it is this one.
-    func on<Value: Sendable>(
-        _ core: Int, _ body: @escaping @Sendable (GatewayCore, @escaping (Value) -> Void) -> Void, done: @escaping (Value) -> Void
-    ) {
-        guard core != index else { return body(self, done) }
-        let ticket = tickets.issue(done)
-        let home = inbox
-        shared.inboxes[core].post { owner in
-            body(owner) { answer in home.post { $0.redeem(ticket, answer) } }
-        }
-    }
-
-    /// Runs work that takes long on a lane, that for reads unless another is given; `done` gets its answer here.
-    public func offCore<Value: Sendable>(
-        on lane: (any Lane)? = nil, _ work: @escaping @Sendable (any NodeEnvironment) -> Value, done: @escaping (Value) -> Void
-    ) {
-        let ticket = tickets.issue(done)
-        let (home, environment) = (inbox, environment)
-        (lane ?? environment.readLane).run {
-            let answer = work(environment)
-            home.post { $0.redeem(ticket, answer) }
-        }
-    }
-
-    /// Asks what is answered on any thread, or never; `done` gets the answer here.
-    /// - Parameter question: asks, and returns how it is given up.
-    /// - Returns: gives it up.
-    func ask<Value: Sendable>(
-        _ question: (@escaping @Sendable (Value) -> Void) -> @Sendable () -> Void, done: @escaping (Value) -> Void
-    ) -> () -> Void {
-        let ticket = tickets.issue(done)
-        let home = inbox
-        let giveUp = question { answer in home.post { $0.redeem(ticket, answer) } }
-        return { [unowned self] in
-            giveUp()
-            _ = tickets.redeem(ticket)
-        }
-    }
-
-    /// The same, and gives up after a while.
-    /// - Parameters:
-    ///   - question: see ``ask(_:done:)``.
-    ///   - done: gets the answer here; nil: there was none in time.
-    public func ask<Value: Sendable>(
-        for patience: Duration, _ question: (@escaping @Sendable (Value) -> Void) -> @Sendable () -> Void, done: @escaping (Value?) -> Void
-    ) {
-        var giveUp: (() -> Void)?
-        let timer = setTimer(at: now + patience) {
-            giveUp?()
-            done(nil)
-        }
-        giveUp = ask(question) { [weak self] (answer: Value) in
-            self?.cancelTimer(timer)
-            done(answer)
-        }
-    }
-
-    func redeem(_ ticket: UInt64, _ answer: any Sendable) {
-        tickets.redeem(ticket)?(answer)
-    }
+    public func haveClientsAskAnew() { fetchWaits.haveClientsAskAnew(connections.all) }
 }
 
-extension GatewayCore: RequestServer {
+extension GatewayCore: RequestServer, RequestStarter {
     public func serve(_ request: Request) {
         if let shortfall = securityGate.shortfall(on: shared) {
             return request.connection.close(.server("this node serves no client: \(shortfall.text)"))
         }
-        guard isAdmitted(request) else { return }
+        guard authenticator.isAdmitted(request) else { return }
         if let (offence, text) = request.connection.rates.count(request.apiKey, at: request.receivedAt) {
             connections.report(offence, of: request.connection, text)
         }
-        guard let backlog = request.connection.backlog else { return start(request) }
-        beginQuotas(of: request)
+        guard let backlog = request.connection.backlog else { return start(request, isCharged: false) }
+        quotas.chargeArrival(of: request)
         backlog.add(request)
     }
 
-    /// Passes an admitted request to its handler.
-    /// - Parameter isCharged: whether `beginQuotas(of:)` was called for it already.
-    func start(_ request: Request, isCharged: Bool = false) {
-        releaseHeldHeartbeat(before: request)
-        endLongPolls(before: request)
-        if !isCharged { beginQuotas(of: request) }
-        let start = request.context.quotas.map { _ in now }
-        Router.serve(request, on: self)
-        if let start { endQuotas(of: request, since: start) }
+    func start(_ request: Request, isCharged: Bool) {
+        disconnects.releaseHeldHeartbeat(before: request)
+        fetchWaits.endLongPolls(before: request)
+        if !isCharged { quotas.chargeArrival(of: request) }
+        let start = request.context.quotas.map { _ in runtime.now }
+        guard let handler = handlers[Int(request.apiKey.rawValue)] else { violated("the connection must reject unsupported APIs") }
+        if !shared.recovery.intercepts(request, on: shared.node) {
+            handler.serve(request, limits: decodingLimits, accessControl: accessControl)
+        }
+        if let start { quotas.chargeTime(of: request, since: start) }
         if let pause = request.context.refusedNames.pause, request.connection.isOpen {
             connections.report(
                 .oversizedRequests, of: request.connection,
                 "\(request.apiKey) has \(request.context.refusedNames.count) refused names; the connection pauses for \(pause.milliseconds) ms"
             )
-            rest(request.connection, for: pause)
+            quotas.pause(request.connection, for: pause)
         }
     }
 
-    public func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { Router.versions(of: apiKey) }
+    public func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
+        authenticator.serveBareToken(token, slot, of: connection)
+    }
+
+    public func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { router.versions(of: apiKey) }
 
     public func connectionOpened(_ connection: Connection) {
-        connection.login = shared.logins[connection.listener].map { Login($0) }
-        if !takeConnection(connection) { connection.close(.server("the client's address exceeded its connection rate quota")) }
+        authenticator.connectionOpened(connection)
+        if !quotas.admit(connection) { connection.close(.server("the client's address exceeded its connection rate quota")) }
     }
 
     public func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
-        abandonFetches(of: connection)
-        groupConnectionClosed(connection, reason)
+        fetchWaits.abandonFetches(of: connection)
+        disconnects.connectionClosed(connection, reason)
     }
 }

@@ -15,8 +15,8 @@ public final class GatewayShared: Sendable {
     public let leaders: LeaderTable
     public let sync = SyncTable()
     /// The other nodes, as this one hears them.
-    let nodes: PeerTable
-    let members: any PeerClient
+    package let nodes: PeerTable
+    package let members: any PeerClient
     /// The node's static settings (Kafka's names), as given at start.
     public let staticConfigs: [String: String]
     public let certificates = NodeCertificates()
@@ -34,9 +34,9 @@ public final class GatewayShared: Sendable {
     let authorization: Authorizer.Settings?
     /// The node's listeners and security settings; nil if it registers none.
     public let security: NodeSecurity?
-    let refusals: Refusals
+    package let refusals: Refusals
     /// nil: delegation tokens are not switched on.
-    let tokens: TokenRules?
+    package let tokens: TokenRules?
     public let quotas: QuotaMeter
     private let metadataHeard = Mutex<Instant?>(nil)
     let fetchSessions: FetchSessions
@@ -96,7 +96,7 @@ public final class GatewayShared: Sendable {
     }
 
     /// Where the node keeps its data: its one log directory.
-    var logDirectory: String { staticConfigs["log.dirs"] ?? staticConfigs["log.dir"] ?? "" }
+    package var logDirectory: String { staticConfigs["log.dirs"] ?? staticConfigs["log.dir"] ?? "" }
 
     /// The core that drives a group. Groups are numbered as they are made, so the partitions of a topic spread evenly.
     public func owner(of group: RaftGroupID) -> Int { Self.owner(of: group, cores: inboxes.count) }

@@ -1,7 +1,7 @@
 import ClusterMetadata
-import Environment
+package import Environment
 import KafkaProtocol
-import Storage
+package import Storage
 
 /// What an operation on one partition came to, for a handler.
 enum PartitionOutcome<Value: Sendable>: Sendable {
@@ -20,9 +20,38 @@ enum PartitionOutcome<Value: Sendable>: Sendable {
     }
 }
 
-extension GatewayCore {
-    /// Runs an operation on many partitions, each on its owner's core, and hands over the outcomes in the order asked. All are refused if they are more than the
-    /// request may cost.
+/// Passes operations on partitions to the storage engine of the core that owns them. Confined to its core.
+package final class PartitionClient: CorePart {
+    let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let cluster: ClusterState
+    package let engine: any StorageEngine
+    private let searches = SearchSlots()
+
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, engine: any StorageEngine) {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+        self.engine = engine
+    }
+
+    static func part(of core: GatewayCore) -> PartitionClient { core.partitions }
+
+    /// Runs `body` with the storage engine of the core that owns the partition. `done` gets the result on this core.
+    func onStorage<Value: Sendable>(
+        of group: RaftGroupID, _ body: @escaping @Sendable (any StorageEngine, @escaping (Value) -> Void) -> Void,
+        done: @escaping (Value) -> Void
+    ) {
+        on(shared.owner(of: group), { owner, done in body(owner.engine, done) }, done: done)
+    }
+
+    /// The disk usage of partitions that one core owns; nil for a partition that has no replica there.
+    package func usage(of groups: [RaftGroupID], onCore core: Int, done: @escaping ([PartitionUsage?]) -> Void) {
+        on(core, { owner, done in done(groups.map { owner.engine.usage(of: $0) }) }, done: done)
+    }
+
+    /// Runs an operation on many partitions, each on its owner's core. `done` gets the outcomes in the order of `items`. All items are
+    /// rejected if they exceed the request's work limit.
     /// - Parameter isSearch: whether the operation reads records, and so needs one of the client's ``SearchSlots``.
     func fanOut<Item: Sendable, Value: Sendable>(
         _ items: [Item], for request: Request, partition: (Item) -> (topic: String, index: Int32),
@@ -31,7 +60,7 @@ extension GatewayCore {
         done: @escaping ([PartitionOutcome<Value>]) -> Void
     ) {
         guard request.context.take(work: items.count) else { return done(items.map { _ in .unknown(.policyViolation) }) }
-        let metadata = metadata
+        let metadata = cluster.metadata
         let collector = Collector(count: items.count, done)
         for (position, item) in items.enumerated() {
             let place = partition(item)

@@ -1,7 +1,7 @@
 public import ClusterHealth
-import ClusterMetadata
+package import ClusterMetadata
 import Environment
-import KafkaMessages
+package import KafkaMessages
 import Replication
 
 // The facts of the health verdict, as this node knows them without asking another. DescribeCluster returns the same to commands. Any thread.
@@ -61,12 +61,14 @@ extension GatewayShared {
         return report
     }
 
-    func leaderlessShards(_ image: MetadataImage) -> Int { leaders.leaders(of: image.coordinators.flatMap(\.groups)).count { $0 == nil } }
+    package func leaderlessShards(_ image: MetadataImage) -> Int {
+        leaders.leaders(of: image.coordinators.flatMap(\.groups)).count { $0 == nil }
+    }
 
     /// Coordinator shards, including the metadata group, whose leaders miss a replica.
-    var underReplicatedShards: Int { sync.view.count({ !$0.isPartition }, ledBy: { leaders.leader(of: $0)?.node }) }
+    package var underReplicatedShards: Int { sync.view.count({ !$0.isPartition }, ledBy: { leaders.leader(of: $0)?.node }) }
 
-    func compactionFailures(_ image: MetadataImage) -> [DescribeClusterResponse.CompactionTrouble] {
+    package func compactionFailures(_ image: MetadataImage) -> [DescribeClusterResponse.CompactionTrouble] {
         let causes = Dictionary(uniqueKeysWithValues: compaction.all.prefix(Self.compactionFailuresMax).map { ($0.partition, $0.trouble) })
         guard !causes.isEmpty else { return [] }
         return image.topicNamesInOrder.flatMap { name in
@@ -79,7 +81,7 @@ extension GatewayShared {
     /// Bytes that the disk accepts before records are rejected; nil if the file system does not say.
     ///
     /// Like the journal, this queries the file system on the caller's thread. A lane may be blocked by the very disk that is to be reported.
-    var diskRoomBytes: Int64? {
+    package var diskRoomBytes: Int64? {
         do throws(DiskError) {
             return max(0, try environment.disk.freeBytes() - limits.journal.freeBytesReserve)
         } catch {

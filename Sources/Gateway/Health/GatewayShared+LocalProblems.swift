@@ -1,6 +1,6 @@
 import Authorization
-import ClusterHealth
-import ClusterMetadata
+package import ClusterHealth
+package import ClusterMetadata
 import Environment
 import KafkaProtocol
 import Quotas
@@ -16,7 +16,7 @@ extension GatewayShared {
     /// Entries of `node.problems` that are listed for each kind. The last one says how many more there are.
     private static let problemsPerKindMax = 100
 
-    func localProblems(_ image: MetadataImage, diskRoomBytes: Int64?) -> [NodeReport.Problem] {
+    package func localProblems(_ image: MetadataImage, diskRoomBytes: Int64?) -> [NodeReport.Problem] {
         let findings = health.findings
         var problems = notedProblems
         if let warning = security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: image) }) { problems.append(warning) }

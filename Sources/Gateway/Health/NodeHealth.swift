@@ -20,7 +20,7 @@ public final class NodeHealth: Sendable {
     public static let moveStallMax: Duration = .seconds(120)
 
     /// The version of the program.
-    let release: String
+    package let release: String
     let problems: NodeProblems
     private let byCore = Mutex<[Int: CoreFindings]>([:])
 

@@ -3,15 +3,29 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
-public import NIOCore
+import NIOCore
 
-extension GatewayCore {
-    /// Whether a request may be served: where clients log in, most need that before. Who comes too early is cut off.
+/// Runs the SASL authentication of connections, and rejects the requests that arrive before it. Confined to its core.
+final class Authenticator {
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let cluster: ClusterState
+
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState) {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+    }
+
+    /// Prepares the authentication of a new connection, if its listener uses SASL.
+    func connectionOpened(_ connection: Connection) { connection.login = shared.logins[connection.listener].map { Login($0) } }
+
+    /// Whether a request may be served. Closes the connection if the request needs an authentication that is missing or has expired.
     func isAdmitted(_ request: Request) -> Bool {
         let connection = request.connection
         switch request.apiKey {
         case _ where connection.login == nil, .saslHandshake: return true
-        case _ where connection.login?.hasExpired(at: now) ?? false: break
+        case _ where connection.login?.hasExpired(at: runtime.now) ?? false: break
         case .saslAuthenticate: return true
         case .apiVersions:
             if connection.login?.asksVersions() ?? true { return true }
@@ -19,7 +33,7 @@ extension GatewayCore {
                 request.respond(ApiVersionsResponse.with { $0.errorCode = .illegalSaslState })
             }
         default:
-            if connection.login?.isLoggedIn(at: now) ?? true { return true }
+            if connection.login?.isLoggedIn(at: runtime.now) ?? true { return true }
         }
         let isLate = connection.login?.hasEnded ?? false
         let when = isLate ? "after the client's SASL session had ended" : "before the client had authenticated"
@@ -31,25 +45,25 @@ extension GatewayCore {
     /// - Returns: the reason with which to close the connection.
     func noteFailedLogin(of connection: Connection, _ cause: String) -> CloseReason {
         let (isLogged, opensWindow) = shared.failedLogins.note(cause, from: connection.address)
-        if isLogged { environment.log(.info, "client \(connection.remote) (connection \(connection.id)): \(cause)") }
+        if isLogged { runtime.environment.log(.info, "client \(connection.remote) (connection \(connection.id)): \(cause)") }
         if opensWindow {
-            _ = setTimer(at: now + FailedLogins.window) { [unowned self] in
-                for line in shared.failedLogins.endWindow() { environment.log(.info, line) }
+            _ = runtime.setTimer(at: runtime.now + FailedLogins.window) { [unowned self] in
+                for line in shared.failedLogins.endWindow() { runtime.environment.log(.info, line) }
             }
         }
         return .authentication(cause)
     }
 
-    /// Characters of a name that the log has: it is the client's.
+    /// How many characters of a user name are logged. The client chooses the name.
     private static let userShownMax = 100
 
-    /// Takes a token of a client that logs in. Who fails is told so late, and then cut off.
+    /// Checks a SASL token on a worker thread. After a failure the response is delayed, and the connection is closed.
     /// - Parameter done: gets nil if no mechanism was chosen.
-    func logIn(_ connection: Connection, _ token: ByteBuffer, done: @escaping (Result<[UInt8], LoginRefusal>?) -> Void) {
+    func authenticate(_ connection: Connection, _ token: ByteBuffer, done: @escaping (Result<[UInt8], LoginRefusal>?) -> Void) {
         guard let login = connection.login else { return done(nil) }
         connection.isBeingChecked = true
-        let (now, wallTime, metadata, settings) = (now, environment.clock.wallTime, metadata, shared.staticConfigs)
-        offCore(on: environment.loginLane) { _ in
+        let (now, wallTime, metadata, settings) = (runtime.now, runtime.environment.clock.wallTime, cluster.metadata, shared.staticConfigs)
+        runtime.runOnLane(runtime.environment.loginLane) { _ in
             var login = login
             let step = login.check(Array(token.readableBytesView), at: now, wallTime, by: metadata, settings)
             return (login, step)
@@ -69,15 +83,17 @@ extension GatewayCore {
     }
 
     private func refuse(_ connection: Connection, _ refusal: LoginRefusal, _ done: @escaping () -> Void) {
-        // Nothing more of it is heard meanwhile.
+        // No further request is read during the delay.
         let user = connection.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
         connection.finish(noteFailedLogin(of: connection, "\(refusal.cause)\(user)"))
-        _ = setTimer(at: now + (connection.login?.rules.refusalDelay ?? .zero), done)
+        _ = runtime.setTimer(at: runtime.now + (connection.login?.rules.refusalDelay ?? .zero), done)
     }
 
-    public func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
-        logIn(connection, token) { [unowned self] result in
+    /// Serves a SASL token that has no request around it, as before Kafka 1.0.
+    func serveBareToken(_ token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
+        authenticate(connection, token) { [unowned self] result in
             guard case .success(let answer) = result else { return connection.close(.authentication("authentication failed")) }
+            let connections = connection.coreConnections
             connections.writer.beginFrame()
             connections.writer.raw(ByteBuffer(bytes: answer))
             do {

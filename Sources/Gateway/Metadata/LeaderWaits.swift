@@ -1,32 +1,30 @@
-import Environment
+package import Environment
 import Replication
 
 /// A request that waits until some groups have leaders, or for a deadline. Confined to its core.
-final class LeaderWait {
-    fileprivate let number: UInt64
-    fileprivate let groups: [RaftGroupID]
+private final class LeaderWait {
+    let number: UInt64
+    let groups: [RaftGroupID]
     /// Of the group that is looked for; those before it have been found.
-    fileprivate var place: Int
-    fileprivate var timer: Timers.ID?
-    fileprivate let done: () -> Void
+    var place: Int
+    var timer: Timers.ID?
+    let done: () -> Void
 
-    fileprivate init(_ number: UInt64, _ groups: [RaftGroupID], at place: Int, _ done: @escaping () -> Void) {
+    init(_ number: UInt64, _ groups: [RaftGroupID], at place: Int, _ done: @escaping () -> Void) {
         (self.number, self.groups, self.place, self.done) = (number, groups, place, done)
     }
 }
 
 /// The waits of one core, by the group that each looks for: the first of its groups that has no leader. An election so costs as much as there are waits
 /// that it moves on, however many there are.
-struct LeaderWaits {
+private struct WaitsByGroup {
     private var sought: [RaftGroupID: [UInt64: LeaderWait]] = [:]
     private var nextNumber: UInt64 = 0
-    /// Whether the core hears of new leaders.
-    fileprivate var isWatching = false
 
-    fileprivate var isEmpty: Bool { sought.isEmpty }
-    fileprivate var groupsSought: [RaftGroupID] { sought.keys.sorted() }
+    var isEmpty: Bool { sought.isEmpty }
+    var groupsSought: [RaftGroupID] { sought.keys.sorted() }
 
-    fileprivate mutating func add(_ groups: [RaftGroupID], at place: Int, _ done: @escaping () -> Void) -> LeaderWait {
+    mutating func add(_ groups: [RaftGroupID], at place: Int, _ done: @escaping () -> Void) -> LeaderWait {
         nextNumber += 1
         let wait = LeaderWait(nextNumber, groups, at: place, done)
         seek(wait)
@@ -36,7 +34,7 @@ struct LeaderWaits {
     private mutating func seek(_ wait: LeaderWait) { sought[wait.groups[wait.place], default: [:]][wait.number] = wait }
 
     /// - Returns: false if it waits no more.
-    fileprivate mutating func remove(_ wait: LeaderWait) -> Bool {
+    mutating func remove(_ wait: LeaderWait) -> Bool {
         let group = wait.groups[wait.place]
         guard sought[group]?.removeValue(forKey: wait.number) != nil else { return false }
         if sought[group]?.isEmpty ?? false { sought[group] = nil }
@@ -45,7 +43,7 @@ struct LeaderWaits {
 
     /// A group may have a leader: those that look for it look on.
     /// - Returns: those that have no other to look for, the oldest first.
-    fileprivate mutating func found(_ group: RaftGroupID, in leaders: LeaderTable) -> [LeaderWait] {
+    mutating func found(_ group: RaftGroupID, in leaders: LeaderTable) -> [LeaderWait] {
         guard let waits = sought.removeValue(forKey: group) else { return [] }
         return waits.sorted { $0.key < $1.key }.map(\.value).filter { wait in
             // When all were found, one of them may have been lost again.
@@ -58,28 +56,45 @@ struct LeaderWaits {
     }
 }
 
-extension GatewayCore {
-    /// Calls `done` once every group has a leader that serves, at the latest after `timeout`. What it then finds it must tell its client.
-    func whenLed(_ groups: [RaftGroupID], within timeout: Duration, _ done: @escaping () -> Void) {
-        guard shared.leaders.firstWithoutLeader(in: groups) != nil else { return done() }
-        shared.leaders.watch(core: index)
-        leaderWaits.isWatching = true
-        // A leader may have come between the look and the watch.
-        guard let place = shared.leaders.firstWithoutLeader(in: groups) else { return done() }
-        let wait = leaderWaits.add(groups, at: place, done)
-        wait.timer = setTimer(at: now + timeout) { [weak self] in
-            if self?.leaderWaits.remove(wait) ?? false { wait.done() }
+/// Delays requests until Raft groups have leaders. Confined to its core.
+package final class LeaderWaits {
+    private let runtime: CoreRuntime
+    private let leaders: LeaderTable
+    private let requestedWaitMax: Duration
+    private var waits = WaitsByGroup()
+    /// Whether the leader table notifies this core of new leaders.
+    private var isWatching = false
+
+    init(runtime: CoreRuntime, leaders: LeaderTable, requestedWaitMax: Duration) {
+        (self.runtime, self.leaders, self.requestedWaitMax) = (runtime, leaders, requestedWaitMax)
+    }
+
+    /// How long a request with this timeout may wait for leaders.
+    package func timeout(requestedMilliseconds: Int32) -> Duration {
+        min(.milliseconds(Int64(max(0, requestedMilliseconds))), requestedWaitMax)
+    }
+
+    /// Calls `done` once every group has a leader that serves, or after `timeout`. The caller must then look up the leaders itself.
+    package func whenLed(_ groups: [RaftGroupID], within timeout: Duration, _ done: @escaping () -> Void) {
+        guard leaders.firstWithoutLeader(in: groups) != nil else { return done() }
+        leaders.watch(core: runtime.index)
+        isWatching = true
+        // A leader may have been elected between the lookup and the watch.
+        guard let place = leaders.firstWithoutLeader(in: groups) else { return done() }
+        let wait = waits.add(groups, at: place, done)
+        wait.timer = runtime.setTimer(at: runtime.now + timeout) { [weak self] in
+            if self?.waits.remove(wait) ?? false { wait.done() }
         }
     }
 
-    /// At the end of every turn.
-    func checkLeaderWaits() {
-        guard leaderWaits.isWatching else { return }
-        leaderWaits.isWatching = !leaderWaits.isEmpty
-        let news = shared.leaders.takeNews(core: index, isLast: leaderWaits.isEmpty)
-        for group in news.isOfAll ? leaderWaits.groupsSought : news.groups {
-            for wait in leaderWaits.found(group, in: shared.leaders) {
-                if let timer = wait.timer { cancelTimer(timer) }
+    /// Ends the waits whose groups all have leaders now. Call it at the end of every turn.
+    func checkLeaders() {
+        guard isWatching else { return }
+        isWatching = !waits.isEmpty
+        let changes = leaders.takeNews(core: runtime.index, isLast: waits.isEmpty)
+        for group in changes.isOfAll ? waits.groupsSought : changes.groups {
+            for wait in waits.found(group, in: leaders) {
+                if let timer = wait.timer { runtime.cancelTimer(timer) }
                 wait.done()
             }
         }

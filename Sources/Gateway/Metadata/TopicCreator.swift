@@ -1,16 +1,32 @@
-import ClusterMetadata
+package import ClusterMetadata
 import Environment
-import KafkaProtocol
+package import KafkaProtocol
 
-extension GatewayCore {
-    /// Lets the controller make topics; `done` gets what became of each, in order.
-    func createTopics(
+/// Creates topics, for CreateTopics and for Metadata requests that name unknown ones. Confined to its core.
+package final class TopicCreator {
+    private let shared: GatewayShared
+    private let cluster: ClusterState
+    private let controllerClient: ControllerClient
+    private let leaderWaits: LeaderWaits
+    private let quotas: QuotaEnforcer
+
+    init(shared: GatewayShared, cluster: ClusterState, controllerClient: ControllerClient, leaderWaits: LeaderWaits, quotas: QuotaEnforcer)
+    {
+        self.shared = shared
+        self.cluster = cluster
+        self.controllerClient = controllerClient
+        self.leaderWaits = leaderWaits
+        self.quotas = quotas
+    }
+
+    /// Lets the controller create topics. `done` gets the result for each, in order.
+    package func createTopics(
         _ wanted: [TopicCreation], validateOnly: Bool = false,
         done: @escaping (Result<[Result<TopicRecord, OperationError>], MetadataError>) -> Void
     ) {
         let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
-        let hasArchive = environment.archive != nil
-        onController(
+        let hasArchive = shared.environment.archive != nil
+        controllerClient.perform(
             { image in
                 let defaults = image.topicDefaults(node: node, staticConfigs: statics, hasArchive: hasArchive)
                 return image.createTopics(wanted, defaults: defaults, limits: limits, validateOnly: validateOnly)
@@ -18,28 +34,26 @@ extension GatewayCore {
     }
 
     /// What a new topic gets if it specifies nothing.
-    var topicDefaults: TopicDefaults {
-        metadata.topicDefaults(node: shared.node, staticConfigs: shared.staticConfigs, hasArchive: environment.archive != nil)
+    package var topicDefaults: TopicDefaults {
+        cluster.metadata.topicDefaults(
+            node: shared.node, staticConfigs: shared.staticConfigs, hasArchive: shared.environment.archive != nil)
     }
 
-    /// It tells since when there is the topic: offsets that were committed before belong to an earlier one of the name.
-    func newTopicID() -> KafkaUUID {
-        var random = environment.random(for: "topic ids")
-        return .timed(environment.clock.wallTime.milliseconds, using: &random)
+    /// The id contains the time of creation. Offsets that were committed before that time belong to an earlier topic of the same name.
+    package func newTopicID() -> KafkaUUID {
+        var random = shared.environment.random(for: "topic ids")
+        return .timed(shared.environment.clock.wallTime.milliseconds, using: &random)
     }
 
-    /// How long a request waits for its partitions' leaders, given its own timeout in milliseconds.
-    func leaderWait(_ timeout: Int32) -> Duration { min(.milliseconds(Int64(max(0, timeout))), shared.limits.metadata.leaderWaitMax) }
-
-    /// Makes the topics that a client asked for and that do not exist (`auto.create.topics.enable`), and calls `done` when they have leaders or the
-    /// wait was long enough. Those that cannot be made stay unknown; `done` gets why.
+    /// Creates unknown topics that a client has named (`auto.create.topics.enable`). Calls `done` when they have leaders or the wait times
+    /// out, with the reason for each topic that could not be created.
     ///
-    /// Of many that ask at once the controller lets the first make the topic; the others find it there.
+    /// If several requests name a topic at once, the first creates it and the others find that it exists.
     func autoCreate(_ names: [String], for request: Request, done: @escaping ([String: OperationError]) -> Void) {
         var wanted = names.map { TopicCreation(name: $0, id: newTopicID()) }
-        let charge = MutationCharge(request, on: self, strictSince: .max)
+        let charge = MutationCharge(request, quotas: quotas, strictSince: .max)
         let defaults = topicDefaults
-        _ = charge.reserve(&wanted) { metadata.partitionsCreated(by: $0, defaults: defaults, limits: shared.limits.metadata) }
+        _ = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, defaults: defaults, limits: shared.limits.metadata) }
         createTopics(wanted) { [weak self, wanted] result in
             guard let self else { return }
             charge.settle(result) { $0.partitions.count }
@@ -48,7 +62,7 @@ extension GatewayCore {
             switch result {
             case .failure(let error):
                 shared.autoCreationLog.log(
-                    .warning, "topics \(names.joined(separator: ", ")) could not be created: \(error)", in: environment)
+                    .warning, "topics \(names.joined(separator: ", ")) could not be created: \(error)", in: shared.environment)
             case .success(let outcomes):
                 for (topic, outcome) in zip(wanted, outcomes) {
                     switch outcome {
@@ -56,22 +70,23 @@ extension GatewayCore {
                     case .failure(let error) where error.kind == .topicExists: made.append(topic.name)
                     case .failure(let error):
                         shared.autoCreationLog.log(
-                            .warning, "topic \(topic.name) could not be created: \(error.message ?? "\(error.kind)")", in: environment)
+                            .warning, "topic \(topic.name) could not be created: \(error.message ?? "\(error.kind)")",
+                            in: shared.environment)
                         failures[topic.name] = error
                     }
                 }
             }
-            let image = metadata
+            let image = cluster.metadata
             let groups = made.flatMap { image.topics[$0]?.partitions.map(\.group) ?? [] }
-            whenLed(groups, within: shared.limits.metadata.leaderWaitMax) { done(failures) }
+            leaderWaits.whenLed(groups, within: shared.limits.metadata.leaderWaitMax) { done(failures) }
         }
     }
 
-    /// Whether a client may have the topic made by asking for it.
+    /// Whether a topic of this name may be created automatically.
     func mayAutoCreate(_ name: String) -> Bool { TopicName.problem(name) == nil && !TopicName.isInternal(name) }
 
     /// `auto.create.topics.enable`
     var autoCreatesTopics: Bool {
-        metadata.brokerValue("auto.create.topics.enable", node: shared.node, staticConfigs: shared.staticConfigs) == "true"
+        cluster.metadata.brokerValue("auto.create.topics.enable", node: shared.node, staticConfigs: shared.staticConfigs) == "true"
     }
 }

@@ -26,12 +26,6 @@ struct TopicPolicies {
     }
 }
 
-extension GatewayCore {
-    func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
-        policies.policy(of: topic, in: metadata, node: shared.node, staticConfigs: shared.staticConfigs)
-    }
-}
-
 extension TopicRecordPolicy {
     init(_ settings: TopicSettings) {
         self.init()

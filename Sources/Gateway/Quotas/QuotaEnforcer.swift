@@ -1,39 +1,54 @@
+import Authorization
 import ClusterMetadata
 import Environment
 import KafkaProtocol
-import Quotas
+package import Quotas
 
-// Who is beyond a quota is answered at once and told for how long to rest; the connection rests, too (KIP-219).
+/// Charges requests to their clients' quotas, and throttles clients that exceed one. Confined to its core.
+///
+/// Such a client gets its response at once, with a throttle time. Its connection is not read during that time (KIP-219).
+package final class QuotaEnforcer {
+    let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let cluster: ClusterState
 
-extension GatewayCore {
-    /// Notes what a request costs its client at once.
-    func beginQuotas(of request: Request) {
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState) {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+    }
+
+    /// The usage of all clients on this node.
+    var meter: QuotaMeter { shared.quotas }
+
+    /// Charges the costs that are known when a request arrives.
+    func chargeArrival(of request: Request) {
         guard let quotas = quotas(of: request) else { return }
         request.context.quotas = quotas
         if request.apiKey == .produce, let limit = quotas[.producedBytes] {
-            throttle(request, for: shared.quotas.charge(Double(request.body.readableBytes), to: limit, at: now))
+            throttle(request, for: meter.charge(Double(request.body.readableBytes), to: limit, at: runtime.now))
         }
-        // What a request will take is not known yet: its client rests for those before.
+        // This request's time is not known yet, so the client is throttled for its earlier requests.
         if let limit = quotas[.requestTime] {
-            throttle(request, for: min(shared.quotas.owed(to: limit, at: now), Self.restForTimeMax))
+            throttle(request, for: min(meter.owed(to: limit, at: runtime.now), Self.restForTimeMax))
         }
     }
 
-    /// Notes the time that a request has taken its core.
-    func endQuotas(of request: Request, since start: Instant) {
+    /// Charges the time that a request has taken.
+    func chargeTime(of request: Request, since start: Instant) {
         guard let limit = request.context.quotas?[.requestTime] else { return }
-        let now = now
-        _ = shared.quotas.charge(Double((now - start).nanosecondsSaturating) / 1e9, to: limit, at: now)
+        let now = runtime.now
+        _ = meter.charge(Double((now - start).nanosecondsSaturating) / 1e9, to: limit, at: now)
     }
 
-    /// Bytes of records for a fetch: no more than its client may have in a second, or it would rest for long after each.
+    /// The most record bytes for one fetch: one second of the client's quota. More would cause a long throttle time after each fetch.
     func fetchBytesMax(for request: Request) -> Int {
         let limit = request.context.quotas?[.fetchedBytes]
         return min(shared.limits.fetchBytesMax, limit.map { Int(min($0.amount(in: 1), Double(Int32.max))) } ?? .max)
     }
 
-    /// Notes the records that a fetch is to be answered with.
-    /// - Returns: whether they may go out. If not, the client is to ask again when it has rested.
+    /// Charges the records of a fetch response.
+    /// - Returns: whether they may be sent. If not, the client fetches them again after its throttle time.
     func takeFetched(_ answers: [PendingFetch.PartitionData], for request: Request) -> Bool {
         guard let limit = request.context.quotas?[.fetchedBytes] else { return true }
         let bytes = answers.reduce(0) { $0 + ($1.records?.count ?? 0) }
@@ -42,23 +57,23 @@ extension GatewayCore {
         // Without turns, consumers with small batches would use up the quota before enough is saved for a large batch.
         if connection.quotas?.isNextToFetch == true, connection.restsUntil == nil {
             connection.quotas?.isNextToFetch = false
-            _ = shared.quotas.charge(Double(bytes), to: limit, at: now)
+            _ = meter.charge(Double(bytes), to: limit, at: runtime.now)
             return true
         }
         // A batch larger than all that can be saved goes out, too, and is paid for afterwards.
-        let needed = min(limit.time(for: Double(bytes)), shared.quotas.saved)
-        guard let wait = shared.quotas.take(Double(bytes), of: limit, ifSaved: needed, at: now) else { return true }
+        let needed = min(limit.time(for: Double(bytes)), meter.saved)
+        guard let wait = meter.take(Double(bytes), of: limit, ifSaved: needed, at: runtime.now) else { return true }
         connection.quotas?.isNextToFetch = true
         throttle(request, for: wait)
         return false
     }
 
-    /// Lets a new connection wait for its turn if its address opens too many.
-    /// - Returns: false if so many wait that it is better closed.
-    func takeConnection(_ connection: Connection) -> Bool {
+    /// Pauses a new connection if its address exceeds its connection rate.
+    /// - Returns: false if so many connections wait already that this one must be closed.
+    func admit(_ connection: Connection) -> Bool {
         guard let limit = connectionRate(of: connection) else { return true }
-        guard shared.quotas.take(1, of: limit, ifSaved: .zero - shared.quotas.saved, at: now) == nil else { return false }
-        rest(connection, for: shared.quotas.owed(to: limit, at: now))
+        guard meter.take(1, of: limit, ifSaved: .zero - meter.saved, at: runtime.now) == nil else { return false }
+        pause(connection, for: meter.owed(to: limit, at: runtime.now))
         return true
     }
 
@@ -73,13 +88,13 @@ extension GatewayCore {
     private static let restCheckInterval = Duration.seconds(1)
 
     private func connectionRate(of connection: Connection) -> QuotaLimit? {
-        let quotas = metadata.quotas
+        let quotas = cluster.metadata.quotas
         guard !quotas.isEmpty, let address = QuotaEntity.Part.named(Name(connection.address)).asAddress?.name else { return nil }
         return quotas.limit(.connections, address: address)
     }
 
     private func quotas(of request: Request) -> ClientQuotas? {
-        let (metadata, connection) = (metadata, request.connection)
+        let (metadata, connection) = (cluster.metadata, request.connection)
         guard !metadata.quotas.isEmpty else { return nil }
         let clientID = request.clientID ?? ""
         if let known = connection.quotas, known.version == metadata.quotasVersion || shared.mutant == .quotasKept,
@@ -97,40 +112,49 @@ extension GatewayCore {
     func throttle(_ request: Request, for rest: Duration) {
         guard rest > .zero else { return }
         request.context.throttle = max(request.context.throttle, min(rest, Self.reportedThrottleMax))
-        self.rest(request.connection, for: rest, version: request.context.quotas?.version)
+        pause(request.connection, for: rest, version: request.context.quotas?.version)
     }
 
     /// Reports no more than the client still owes after a refund. Its connections notice the refund at their next check.
     func shortenThrottle(of request: Request) { request.context.throttle = min(request.context.throttle, debt(of: request.connection)) }
 
+    /// Stops reading from a connection for a while.
     /// - Parameter version: of the quotas that the time was computed by; nil: the current ones.
-    func rest(_ connection: Connection, for rest: Duration, version: UInt64? = nil) {
+    func pause(_ connection: Connection, for rest: Duration, version: UInt64? = nil) {
         guard rest > .zero else { return }
         let isResting = connection.restsUntil != nil
-        connection.rest(until: now + rest)
-        if !isResting { awaitRest(of: connection, version: version ?? metadata.quotasVersion) }
+        connection.rest(until: runtime.now + rest)
+        if !isResting { awaitRest(of: connection, version: version ?? cluster.metadata.quotasVersion) }
     }
 
     private func awaitRest(of connection: Connection, version: UInt64) {
         guard let end = connection.restsUntil else { return }
-        _ = setTimer(at: min(end, now + Self.restCheckInterval)) { [weak connection, unowned self] in
+        _ = runtime.setTimer(at: min(end, runtime.now + Self.restCheckInterval)) { [weak connection, unowned self] in
             guard let connection, connection.isOpen else { return }
-            let current = metadata.quotasVersion
+            let current = cluster.metadata.quotasVersion
             // A consumer that waits for its turn owes nothing, and must still wait.
             let mayBeRefunded = connection.quotas.map { $0[.partitionChanges] != nil && !$0.isNextToFetch } ?? false
-            if current != version || mayBeRefunded { connection.shortenRest(to: now + debt(of: connection)) }
-            connection.endRest(at: now)
+            if current != version || mayBeRefunded { connection.shortenRest(to: runtime.now + debt(of: connection)) }
+            connection.endRest(at: runtime.now)
             awaitRest(of: connection, version: current)
         }
     }
 
     /// The longest time that the connection's client owes by the current quotas.
     private func debt(of connection: Connection) -> Duration {
-        let (table, user, clientID) = (metadata.quotas, Name(connection.principal.name), Name(connection.latestClientID ?? ""))
+        let (table, user, clientID) = (cluster.metadata.quotas, Name(connection.principal.name), Name(connection.latestClientID ?? ""))
         return Quota.allCases.reduce(.zero) { longest, quota in
             let limit = quota == .connections ? connectionRate(of: connection) : table.limit(quota, user: user, clientID: clientID)
-            let owed = limit.map { shared.quotas.owed(to: $0, at: now) } ?? .zero
+            let owed = limit.map { meter.owed(to: $0, at: runtime.now) } ?? .zero
             return max(longest, quota == .requestTime ? min(owed, Self.restForTimeMax) : owed)
         }
+    }
+}
+
+extension QuotaEntity.Part {
+    /// The part with its IP address in the form that sockets report; nil if its name is no IP address.
+    package var asAddress: QuotaEntity.Part? {
+        guard let name else { return self }
+        return IPAddress(name.text).map { .named(Name("\($0)")) }
     }
 }

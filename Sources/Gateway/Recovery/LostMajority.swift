@@ -1,5 +1,7 @@
 public import ClusterMetadata
 public import Environment
+package import KafkaMessages
+import KafkaProtocol
 import Raft
 public import Replication
 
@@ -41,5 +43,37 @@ public struct LostMajority: Equatable, Sendable {
     public static func describe(emptied nodes: [NodeID]) -> String {
         let names = nodes.map { "\($0)" }.joined(separator: ", ")
         return nodes.count == 1 ? "node \(names) runs with a new data directory" : "nodes \(names) run with new data directories"
+    }
+}
+
+extension LostMajority {
+    /// The topic name under which Kafka's tools request the metadata quorum.
+    package static let metadataTopic = "__cluster_metadata"
+
+    /// Describes a quorum that waits for `martlet cluster recover`. Nodes that lost their data are listed as voters with their former
+    /// directories, and as observers with their new ones. The only node with an address is the one to send the recovery to.
+    package func quorumResponse(for request: Request) -> DescribeQuorumResponse {
+        func state(_ member: VoterID) -> DescribeQuorumResponse.ReplicaState {
+            .with {
+                ($0.replicaId, $0.logEndOffset) = (member.node.rawValue, -1)
+                $0.replicaDirectoryId = KafkaUUID(high: 0, low: member.directory)
+            }
+        }
+        var partition = DescribeQuorumResponse.PartitionData()
+        (partition.errorCode, partition.errorMessage, partition.leaderId) = (.leaderNotAvailable, text, -1)
+        (partition.currentVoters, partition.observers) = (voters.map(state), emptied.map(state))
+        var response = DescribeQuorumResponse()
+        response.topics = [.with { ($0.topicName, $0.partitions) = (Self.metadataTopic, [partition]) }]
+        guard let survivor else { return response }
+        let endpoints = survivorEndpoints.filter { $0.listener == request.context.listener.rawValue }
+        response.nodes = [
+            .with {
+                $0.nodeId = survivor.rawValue
+                $0.listeners = endpoints.map { endpoint in
+                    .with { ($0.name, $0.host, $0.port) = (endpoint.listener, endpoint.host, endpoint.port) }
+                }
+            }
+        ]
+        return response
     }
 }

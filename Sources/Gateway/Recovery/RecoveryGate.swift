@@ -20,15 +20,15 @@ public final class RecoveryGate: Sendable {
 
     /// Serves or rejects a request to a restricted node.
     /// - Returns: false if the request's own handler is to serve it.
-    func intercepts(_ request: Request, on core: GatewayCore) -> Bool {
+    func intercepts(_ request: Request, on node: NodeID) -> Bool {
         guard isRestricted.load(ordering: .acquiring), request.apiKey != .apiVersions else { return false }
         let lost = lostMajority
         if let lost, request.apiKey == .describeQuorum {
             // Not authorized: a node without metadata has no ACLs. The response holds only node ids and an address, as Metadata does.
-            request.respond(DescribeQuorumHandler.describe(lost, for: request))
+            request.respond(lost.quorumResponse(for: request))
             return true
         }
-        if lost?.survivor == core.shared.node, Self.recoveryAPIs.contains(request.apiKey) { return false }
+        if lost?.survivor == node, Self.recoveryAPIs.contains(request.apiKey) { return false }
         request.connection.close(.awaitingRecovery)
         return true
     }

@@ -1,6 +1,6 @@
-import ClusterMetadata
+package import ClusterMetadata
 import Coordination
-import KafkaProtocol
+package import KafkaProtocol
 import KafkaRecords
 import Storage
 
@@ -31,7 +31,7 @@ extension ErrorCode {
     }
 
     /// - Parameter api: nil: one of administrators, who are told everything as it is.
-    init(_ error: MetadataError, to api: ApiKey? = nil) {
+    package init(_ error: MetadataError, to api: ApiKey? = nil) {
         self =
             switch error {
             // Java's producers before 3.3.2 come again after no other code, and are of no use from then on.
@@ -86,7 +86,7 @@ extension ErrorCode {
         self == .producerFenced && version < first ? .invalidProducerEpoch : self
     }
 
-    init(_ kind: OperationError.Kind) {
+    package init(_ kind: OperationError.Kind) {
         self =
             switch kind {
             case .invalidTopicName: .invalidTopic

@@ -1,36 +1,48 @@
-import KafkaProtocol
+package import KafkaProtocol
 
-/// What serves one API. Each handler lives in a file of its own, which begins with its notes on versions.
-protocol RequestHandler {
+/// Serves one API on one core. Its stored properties are the parts of the gateway that it uses.
+///
+/// Each handler has a file of its own, which begins with its notes on versions.
+package protocol RequestHandler: SendableMetatype {
     associatedtype Message: RequestMessage
     associatedtype Answer: ResponseMessage
 
-    /// What ApiVersions tells and the connection lets through.
+    /// The versions that ApiVersions advertises and the connection accepts.
     static var versions: ClosedRange<Int16> { get }
 
-    /// Decides what its client may have of a request, and takes the rest out of the message.
+    /// Authorizes a request, and removes from the message what its client may not access.
     static func admit(_ message: inout Message, for access: Access) -> Admission<Answer>
 
-    /// Takes a decoded request and answers it, now or in a later turn, exactly once (or closes the connection).
-    static func handle(_ message: Message, _ request: Request, on core: GatewayCore)
+    /// Responds to a decoded request exactly once, now or in a later turn, or closes the connection.
+    func handle(_ message: Message, _ request: Request)
+
+    /// Decodes, authorizes and handles a request. No handler implements this. It is a requirement so that the compiler can specialise the
+    /// default for each handler.
+    func serve(_ request: Request, limits: DecodingLimits, accessControl: AccessControl)
 }
 
 extension RequestHandler {
-    /// Decodes and handles. A body that does not decode says that the peer is no Kafka client or a broken one: the connection is closed.
-    static func serve(_ request: Request, on core: GatewayCore) {
+    package func serve(_ request: Request, limits: DecodingLimits, accessControl: AccessControl) {
         var message: Message
         do throws(ProtocolError) {
-            message = try Message.decode(prefixOf: request.body, version: request.version, limits: core.decodingLimits)
+            message = try Message.decode(prefixOf: request.body, version: request.version, limits: limits)
         } catch {
+            // The peer is broken, or is no Kafka client.
             return request.connection.close(CloseReason(error, decoding: request))
         }
-        if core.authorizer != nil {
-            switch admit(&message, for: core.access(of: request)) {
+        if accessControl.isEnabled {
+            switch Self.admit(&message, for: accessControl.access(of: request)) {
             case .served: break
             case .refused(let answer): return request.respond(answer)
             case .partly(let add): request.context.additions.append(AdditionToAnswer(add: add))
             }
         }
-        handle(message, request, on: core)
+        handle(message, request)
     }
+}
+
+/// Passes admitted requests to their handlers.
+protocol RequestStarter: AnyObject {
+    /// - Parameter isCharged: whether ``QuotaEnforcer/chargeArrival(of:)`` was called for the request already.
+    func start(_ request: Request, isCharged: Bool)
 }

@@ -32,21 +32,6 @@ final class FairWorkers: Sendable {
     /// Runs a client's jobs. They start in order, and may run side by side.
     func lane(for client: ClientKey) -> any Lane { ClientLane(workers: self, client: client) }
 
-    /// Runs work for a request, and counts its time towards the client's `request_percentage`.
-    /// - Parameter done: gets the result on the request's core, and the time that the work took.
-    func run<Value: Sendable>(
-        for request: Request, on core: GatewayCore, _ work: @escaping @Sendable () -> Value, done: @escaping (Value, Duration) -> Void
-    ) {
-        core.offCore(on: lane(for: request.connection.memory.share.key)) { environment in
-            let start = environment.clock.now
-            let value = work()
-            return (value, environment.clock.now - start)
-        } done: { (result: (value: Value, took: Duration)) in
-            core.endQuotas(of: request, since: core.now + (.zero - result.took))
-            done(result.value, result.took)
-        }
-    }
-
     private func add(_ job: @escaping Job, for client: ClientKey) {
         let idle = state.withLock { state in
             if state.jobs[client] == nil { state.turns.append(client) }

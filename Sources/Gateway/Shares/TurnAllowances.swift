@@ -1,7 +1,7 @@
 import KafkaRecords
 
 /// How much validation of produced batches each client may have a core do in one turn. Confined to its core.
-struct TurnAllowances {
+final class TurnAllowances {
     /// About a millisecond of decompression.
     static let workPerTurn = 1 << 20
     /// What every request gets: enough for 64 KiB without compression, and too little to start a decoder.
@@ -11,14 +11,14 @@ struct TurnAllowances {
     /// Indexed by the share's number, to keep hashing out of the produce path. Clients that meet in one place share an allowance.
     private var used = [(turn: UInt64, work: Int)](repeating: (0, 0), count: 256)
 
-    mutating func beginTurn() { turn &+= 1 }
+    func beginTurn() { turn &+= 1 }
 
     /// - Parameter expectsLarge: whether the batches will probably exceed a turn. Decompressing a part of them here would be wasted.
     func allowance(for share: ClientShare, expectsLarge: Bool) -> ValidationAllowance {
         ValidationAllowance(max(Self.workPerRequest, expectsLarge ? 0 : Self.workPerTurn - work(of: share)))
     }
 
-    mutating func charge(_ work: Int, to share: ClientShare) {
+    func charge(_ work: Int, to share: ClientShare) {
         let total = self.work(of: share) + work
         used[share.number % used.count] = (turn, total)
     }

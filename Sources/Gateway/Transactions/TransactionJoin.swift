@@ -20,23 +20,41 @@ public struct TransactionJoin: Sendable {
 /// Which transaction under its transactional id it is (see `OpenTransaction`), or why they do not take part in it.
 public typealias TransactionNumber = Result<UInt64, ErrorCode>
 
-extension GatewayCore {
-    /// How long the node that coordinates the transaction is waited for. It waits itself until the outcome of the transaction before is written.
-    private static let joinPatience: Duration = .seconds(2)
+/// Adds participants to a transaction, or verifies that they were added, at its coordinator on any node. Confined to its core.
+package final class TransactionJoiner {
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let cluster: ClusterState
+    private let leaderWaits: LeaderWaits
+    private let coordinatorClient: CoordinatorClient
 
-    /// Asks the coordinator, wherever that is. During an election it is asked again, for `GroupLimits.electionWaitMax`.
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, leaderWaits: LeaderWaits, coordinatorClient: CoordinatorClient)
+    {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+        self.leaderWaits = leaderWaits
+        self.coordinatorClient = coordinatorClient
+    }
+
+    /// How long to wait for a coordinator on another node. That coordinator itself waits for the markers of the previous transaction.
+    private static let joinTimeout: Duration = .seconds(2)
+
+    /// Sends the join to the coordinator on any node. During an election it is retried for `GroupLimits.electionWaitMax`.
     func enter(_ join: TransactionJoin, until deadline: Instant? = nil, done: @escaping (TransactionNumber) -> Void) {
-        guard let shard = metadata.transactionShards?.group(for: join.name) else { return done(.failure(.coordinatorNotAvailable)) }
-        let deadline = deadline ?? now + shared.limits.groups.electionWaitMax
-        whenLed([shard], within: max(.zero, deadline - now)) { [unowned self] in
+        guard let shard = cluster.metadata.transactionShards?.group(for: join.name) else { return done(.failure(.coordinatorNotAvailable)) }
+        let deadline = deadline ?? runtime.now + shared.limits.groups.electionWaitMax
+        leaderWaits.whenLed([shard], within: max(.zero, deadline - runtime.now)) { [unowned self] in
             let answered: (TransactionNumber?) -> Void = { [unowned self] answer in
                 if let answer { return done(answer) }
-                guard now < deadline else { return done(.failure(.coordinatorNotAvailable)) }
-                _ = setTimer(at: now + Self.electionRetry) { [weak self] in self?.enter(join, until: deadline, done: done) }
+                guard runtime.now < deadline else { return done(.failure(.coordinatorNotAvailable)) }
+                _ = runtime.setTimer(at: runtime.now + CoordinatorClient.electionRetry) { [weak self] in
+                    self?.enter(join, until: deadline, done: done)
+                }
             }
             guard let leader = shared.leaders.leader(of: shard)?.node else { return answered(nil) }
-            guard leader != shared.node else { return take(join, done: answered) }
-            ask(for: Self.joinPatience) {
+            guard leader != shared.node else { return enterLocally(join, done: answered) }
+            runtime.ask(for: Self.joinTimeout) {
                 shared.members.join(join, on: leader, $0)
             } done: {
                 answered($0 ?? nil)
@@ -44,11 +62,11 @@ extension GatewayCore {
         }
     }
 
-    /// The transaction is coordinated here.
-    /// - Parameter done: gets nil if it is not.
-    public func take(_ join: TransactionJoin, done: @escaping (TransactionNumber?) -> Void) {
+    /// Passes the join to this node's coordinator.
+    /// - Parameter done: gets nil if this node does not coordinate the transaction.
+    package func enterLocally(_ join: TransactionJoin, done: @escaping (TransactionNumber?) -> Void) {
         let participants = Set(join.participants)
-        onTransaction(join.name, for: nil, onFullDisk: false) { transactions, reply, decision in
+        coordinatorClient.onTransaction(join.name, for: nil, onFullDisk: false) { transactions, reply, decision in
             if join.adds {
                 transactions.join(join.name, join.producer, participants, reply: reply, &decision)
             } else {
@@ -64,10 +82,10 @@ extension GatewayCore {
         }
     }
 
-    /// Does what a client asks of the coordinator of its transaction.
-    func answer(_ join: TransactionJoin, to request: Request, _ done: @escaping (ErrorCode) -> Void) {
-        guard metadata.transactionShards != nil else { return done(.notCoordinator) }
-        take(join) { answer in
+    /// Passes a client's join to this node's coordinator. `done` gets the error code for the response.
+    func enterLocally(_ join: TransactionJoin, for request: Request, _ done: @escaping (ErrorCode) -> Void) {
+        guard cluster.metadata.transactionShards != nil else { return done(.notCoordinator) }
+        enterLocally(join) { answer in
             switch answer {
             case nil: done(.notCoordinator)
             case .success: done(.none)

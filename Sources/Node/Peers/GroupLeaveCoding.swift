@@ -83,7 +83,7 @@ extension Node {
         do throws(EntryCodingError) {
             let leave = try GroupLeaveCoding.leave(question)
             inboxes[home].post { [questions] core in
-                core.gateway.leave(leave) { result in
+                core.gateway.coordinatorClient.leave(leave) { result in
                     let response: LeaveGroupResponse? = if case .success(let response) = result { response } else { nil }
                     questions.answer(number, of: peer, GroupLeaveCoding.answer(response))
                 }

@@ -42,7 +42,7 @@ extension Node {
     func tellOpenTransaction(_ question: ByteBuffer, number: UInt64, to peer: NodeID) {
         guard let (participant, producer) = understood(question, from: peer, OpenTransactionCoding.asked) else { return }
         inboxes[gateway.owner(of: participant)].post { [questions] core in
-            core.gateway.hasOpenTransaction(of: producer, in: participant) { isOpen in
+            core.gateway.transactionParticipants.hasOpenTransaction(of: producer, in: participant) { isOpen in
                 questions.answer(number, of: peer, OpenTransactionCoding.answer(isOpen))
             }
         }

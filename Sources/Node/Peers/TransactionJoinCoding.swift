@@ -59,7 +59,7 @@ extension Node {
     func take(join question: ByteBuffer, number: UInt64, from peer: NodeID) {
         guard let join = understood(question, from: peer, TransactionJoinCoding.join) else { return }
         inboxes[home].post { [questions] core in
-            core.gateway.take(join) { questions.answer(number, of: peer, TransactionJoinCoding.answer($0)) }
+            core.gateway.transactionJoiner.enterLocally(join) { questions.answer(number, of: peer, TransactionJoinCoding.answer($0)) }
         }
     }
 }

@@ -122,7 +122,7 @@ extension NodeCore {
         case .failure(let error): return breakOff(group, "its records cannot be read: \(error)")
         }
         let limit = node.configuration.limits.recordLog.searchBytesMax
-        gateway.offCore { _ in
+        gateway.runtime.runOnLane { _ in
             Result { try CommittedRecords(outcome, from: offset, limit: limit) }.mapError { PublishingFailure(cause: "\($0)") }
         } done: { [weak self] records in
             guard let self, publishing.streams[group]?.number == number else { return }

@@ -52,7 +52,7 @@ extension Node {
         } catch {
             return environment.log(.warning, "cannot decode a request about clients from node \(peer): \(error)")
         }
-        ask({ core in core.gateway.traces(of: clients) }) { [questions] (traces: [[ClientTrace]]) in
+        ask({ core in core.gateway.clientTracer.traces(of: clients) }) { [questions] (traces: [[ClientTrace]]) in
             let together = clients.indices.map { position in
                 ClientTrace(
                     hasLostOthers: traces.contains { $0[position].hasLostOthers }, isBack: traces.contains { $0[position].isBack })

@@ -20,7 +20,7 @@ struct HealthWatch {
         let findings = NodeHealth.CoreFindings(
             stalledMoves: moves.stalled(among: Self.moves(replication, gateway), on: gateway.shared.node, at: now),
             fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax })
-        gateway.shared.health.note(findings, ofCore: gateway.index)
+        gateway.shared.health.note(findings, ofCore: gateway.runtime.index)
     }
 
     private static func moves(_ replication: ReplicationCore, _ gateway: GatewayCore) -> [MoveWatch.Move] {
@@ -28,7 +28,8 @@ struct HealthWatch {
         guard !image.moves.isEmpty else { return [] }
         var moves: [MoveWatch.Move] = []
         for topic in image.topics.values {
-            for (index, partition) in topic.partitions.enumerated() where gateway.shared.owner(of: partition.group) == gateway.index {
+            for (index, partition) in topic.partitions.enumerated() where gateway.shared.owner(of: partition.group) == gateway.runtime.index
+            {
                 guard let before = image.moves[partition.group] else { continue }
                 moves.append(
                     MoveWatch.Move(

@@ -22,20 +22,20 @@ extension SimulatedWorld {
         }
         shared.inboxes[shared.owner(of: request.group)].post { core in
             switch request.operation {
-            case .append(let batch): core.engine.append(batch, to: request.group) { answer(.append($0)) }
-            case .endTransaction(let end): core.engine.endTransaction(end, in: request.group) { answer(.endTransaction($0)) }
+            case .append(let batch): core.partitions.engine.append(batch, to: request.group) { answer(.append($0)) }
+            case .endTransaction(let end): core.partitions.engine.endTransaction(end, in: request.group) { answer(.endTransaction($0)) }
             case .transaction(let call):
                 guard let shard = core.transactions[request.group] else {
                     return answer(.transaction(.failure(.notCoordinator(leader: nil))))
                 }
                 call.perform(on: shard) { answer(.transaction($0)) }
             case .read(let read):
-                core.engine.read(read, from: request.group) { result in
+                core.partitions.engine.read(read, from: request.group) { result in
                     answer(.read(result.flatMap { $0.inMemory }))
                 }
-            case .offset(let query): core.engine.offset(query, in: request.group) { answer(.offset($0)) }
+            case .offset(let query): core.partitions.engine.offset(query, in: request.group) { answer(.offset($0)) }
             case .deleteRecords(let before):
-                core.engine.deleteRecords(before: before, in: request.group) { answer(.deleteRecords($0)) }
+                core.partitions.engine.deleteRecords(before: before, in: request.group) { answer(.deleteRecords($0)) }
             case .leader: answer(.leader(leaders.leader(of: request.group) ?? leaders.caretaker(of: request.group, on: node)))
             }
         }

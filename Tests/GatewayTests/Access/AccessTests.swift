@@ -1,3 +1,4 @@
+import Node
 import Authorization
 import ClusterMetadata
 import KafkaMessages
@@ -29,7 +30,7 @@ import Testing
 
     @Test func whoHasNoRightsIsServedNothing() throws {
         let samples = Self.samples()
-        #expect(Set(samples.map(\.api)).union(Self.open) == Set(ApiKey.allCases.filter { Router.versions(of: $0) != nil }))
+        #expect(Set(samples.map(\.api)).union(Self.open) == Set(ApiKey.allCases.filter { Router.allAPIs.versions(of: $0) != nil }))
         for (api, version, message) in samples where !Self.open.contains(api) {
             let fixture = GatewayFixture(partitions: 2, authorization: Authorizer.Settings())
             let (connection, _) = fixture.connect()

@@ -26,7 +26,7 @@ struct PendingFetchTests {
             #expect(answers.count == 1)
             #expect(answers.first?.recordBytes[Int32(partition)] == 170)
             #expect(fixture.engines.map(\.waiterCount) == [0, 0])
-            #expect(fixture.cores[0].fetchesByTicket.isEmpty && fixture.cores[0].waitingFetches.isEmpty)
+            #expect(fixture.cores[0].fetchWaits.fetchesByTicket.isEmpty && fixture.cores[0].fetchWaits.waitingFetches.isEmpty)
         }
     }
 
@@ -35,11 +35,11 @@ struct PendingFetchTests {
         let fixture = GatewayFixture(partitions: 2)
         let client = fixture.connect()
         let batch = try GatewayFixture.batch(at: 0)
-        let other = fixture.cores[1].inbox
+        let other = fixture.cores[1].runtime.inbox
         fixture.engines[1].onRead = { count in
             guard count == 1 else { return }
             other.post { core in
-                guard let engine = core.engine as? ScriptedEngine else { return }
+                guard let engine = core.partitions.engine as? ScriptedEngine else { return }
                 do { try engine.put(batch, in: RaftGroupID(RaftGroupID.firstPartition.rawValue + 1)) } catch { Issue.record(error) }
             }
         }
@@ -100,7 +100,7 @@ struct PendingFetchTests {
         fixture.settle()
         #expect(try fixture.nextAnswer(client.output, version: 12, as: FetchResponse.self) != nil)
         #expect(try fixture.nextAnswer(client.output, version: 0, as: ApiVersionsResponse.self) != nil)
-        #expect(fixture.cores[0].waitingFetches.isEmpty && fixture.engines.map(\.waiterCount) == [0, 0])
+        #expect(fixture.cores[0].fetchWaits.waitingFetches.isEmpty && fixture.engines.map(\.waiterCount) == [0, 0])
         // What comes next may wait as ever.
         #expect(try fixture.ask(fetch, version: 12, on: client) == nil)
     }
@@ -140,7 +140,7 @@ struct PendingFetchTests {
         client.connection.closedByPeer()
         fixture.settle()
         #expect(fixture.engines.map(\.waiterCount) == [0, 0])
-        #expect(fixture.cores[0].fetchesByTicket.isEmpty && fixture.cores[0].waitingFetches.isEmpty)
+        #expect(fixture.cores[0].fetchWaits.fetchesByTicket.isEmpty && fixture.cores[0].fetchWaits.waitingFetches.isEmpty)
     }
 
     @Test func aConnectionThatEndsWhileItsFetchIsReadLeavesNothingWaiting() throws {
@@ -149,7 +149,7 @@ struct PendingFetchTests {
         fixture.engines[1].onRead = { _ in client.connection.closedByPeer() }
         try fixture.send(GatewayFixture.fetch([0: 0, 1: 0]) { $0.maxWaitMs = .max }, version: 12, on: client.connection)
         #expect(fixture.engines.map(\.waiterCount) == [0, 0])
-        #expect(fixture.cores[0].fetchesByTicket.isEmpty && fixture.cores[0].waitingFetches.isEmpty)
+        #expect(fixture.cores[0].fetchWaits.fetchesByTicket.isEmpty && fixture.cores[0].fetchWaits.waitingFetches.isEmpty)
     }
 
     @Test func aNodeThatStopsAnswersWhatWaits() throws {

@@ -45,11 +45,11 @@ import Testing
     @Test func nothingWaitsBehindAHeartbeatThatIsAskedAgain() throws {
         let fixture = try NodeFixture()
         let member = try member(fixture)
-        let coordinators = fixture.cores.map(\.gateway.coordinators)
-        for core in fixture.cores { core.gateway.coordinators = OwnedShards<ConsumerGroups>() }
+        let coordinators = fixture.cores.map(\.gateway.coordinators.all)
+        for core in fixture.cores { for shard in core.gateway.coordinators.all { core.gateway.coordinators.remove(shard.group) } }
         try fixture.send(member.heartbeatRequest, version: 4, on: member.client)
         try fixture.send(member.commitRequest(5), version: 8, on: member.client)
-        for (core, shards) in zip(fixture.cores, coordinators) { core.gateway.coordinators = shards }
+        for (core, shards) in zip(fixture.cores, coordinators) { shards.forEach(core.gateway.coordinators.insert) }
         for _ in 0..<3 { fixture.advance(by: .milliseconds(10)) }
         var frame = try #require(member.client.output.takeFrame())
         frame.moveReaderIndex(forwardBy: 5)

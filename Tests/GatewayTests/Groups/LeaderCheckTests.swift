@@ -24,9 +24,10 @@ import Testing
     private func check() -> Told {
         let told = Told()
         let core = fixture.cores[0]
-        LeaderCheck.begin([Self.group], on: core, until: core.now + .seconds(1)) { [fixture] in
+        let deadline = core.runtime.now + .seconds(1)
+        LeaderCheck([Self.group], until: deadline, runtime: core.runtime, shared: core.shared, leaderWaits: core.leaderWaits) { [fixture] in
             told.leader = .some(fixture.leaders.leader(of: Self.group)?.node)
-        }
+        }.start()
         fixture.settle()
         return told
     }

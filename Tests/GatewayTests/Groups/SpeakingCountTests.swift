@@ -8,7 +8,7 @@ import Testing
 
 /// How many connections speak for members: by it a node tells one that is closed from a network that fails.
 @Suite struct SpeakingCountTests {
-    private func speaking(_ fixture: NodeFixture) -> Int { fixture.cores.map(\.gateway.disconnects.speaking).reduce(0, +) }
+    private func speaking(_ fixture: NodeFixture) -> Int { fixture.cores.map(\.gateway.disconnects.memberConnectionCount).reduce(0, +) }
 
     @Test(arguments: [3, 9] as [Int16]) func whoHangsUpWhileItWaitsForTheOthersIsNotCounted(version: Int16) throws {
         let fixture = try NodeFixture()

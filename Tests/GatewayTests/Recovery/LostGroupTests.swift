@@ -3,7 +3,7 @@ import Raft
 import Replication
 import Testing
 
-@testable import Gateway
+@testable import AdminHandlers
 
 /// An unclean election gives nothing up that may come back.
 @Suite struct LostGroupTests {

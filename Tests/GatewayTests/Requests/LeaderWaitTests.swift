@@ -19,7 +19,7 @@ import Testing
     }
 
     private func wait(for groups: [Int], within timeout: Duration = .seconds(1), _ number: Int, _ told: Told) {
-        core.whenLed(groups.map { RaftGroupID(UInt64(10_000 + $0)) }, within: timeout) { told.order.append(number) }
+        core.leaderWaits.whenLed(groups.map { RaftGroupID(UInt64(10_000 + $0)) }, within: timeout) { told.order.append(number) }
     }
 
     @Test func aWaitEndsWithTheLastLeaderOrItsTime() {

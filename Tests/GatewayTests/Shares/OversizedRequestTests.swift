@@ -38,7 +38,9 @@ import Testing
         let scripted = ConnectionsFixture()
         scripted.connect().connection.received(Frames.request(1), at: .origin)
         let commit = SimulatedMember(fixture, group: String(repeating: "g", count: 40_000)).commitRequest(5)
-        OffsetCommitHandler.handle(commit, scripted.server.requests[0], on: fixture.cores[0].gateway)
+        let core = fixture.cores[0].gateway
+        let handler = OffsetCommitHandler(cluster: core.cluster, coordinatorClient: core.coordinatorClient, disconnects: core.disconnects)
+        handler.handle(commit, scripted.server.requests[0])
         for _ in 0..<10 { fixture.advance(by: .milliseconds(5)) }
         try fixture.restart()
         func listed(_ version: Int16) throws -> [Int] {

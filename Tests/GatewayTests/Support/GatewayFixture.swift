@@ -1,3 +1,4 @@
+import Node
 import Authorization
 import ClusterMetadata
 import Environment
@@ -40,7 +41,7 @@ final class GatewayFixture {
         self.shared = shared
         let budget = NodeBudget(bytesMax: limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let engines = engines
-        cores = engines.indices.map { GatewayCore(index: $0, shared: shared, engine: engines[$0], budget: budget) }
+        cores = engines.indices.map { GatewayCore(index: $0, shared: shared, engine: engines[$0], budget: budget, router: .allAPIs) }
         for group in groups { engines[shared.owner(of: group)].create(group) }
     }
 

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Raft
@@ -31,7 +32,9 @@ final class UncleanElection {
         var message: String?
     }
 
-    private let core: GatewayCore
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let cluster: ClusterState
     private let places: [Place]
     private let deadline: Instant
     private let done: ([Outcome]) -> Void
@@ -39,8 +42,8 @@ final class UncleanElection {
     private var present: Set<NodeID> = []
     private var asked: Set<NodeID> = []
     private var isDecided = false
-    /// Gives up the questions asked.
-    private var giveUp: [() -> Void] = []
+    /// Cancel the requests to other nodes.
+    private var cancellations: [() -> Void] = []
 
     /// How long nodes have to say what they have.
     private static let patience: Duration = .seconds(2)
@@ -49,9 +52,13 @@ final class UncleanElection {
     private static let transactions = "__transaction_state"
     private static let metadata = "__cluster_metadata"
 
-    init(_ places: [Place], within time: Duration, on core: GatewayCore, _ done: @escaping ([Outcome]) -> Void) {
-        (self.places, self.core, self.done) = (places, core, done)
-        deadline = core.now + time
+    init(
+        _ places: [Place], within time: Duration, runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState,
+        done: @escaping ([Outcome]) -> Void
+    ) {
+        (self.places, self.done) = (places, done)
+        (self.runtime, self.shared, self.cluster) = (runtime, shared, cluster)
+        deadline = runtime.now + time
     }
 
     /// - Parameter partitions: nil: all that the name has; so does an empty list, of what is no topic.
@@ -74,15 +81,15 @@ final class UncleanElection {
     func start() {
         let groups = orphans.compactMap(\.group)
         guard !groups.isEmpty else { return finish([:]) }
-        asked = core.presence.living.union([core.shared.node])
+        asked = cluster.presence.living.union([shared.node])
         for node in asked.sorted() {
-            giveUp.append(
-                core.ask({ core.shared.members.askMembers(of: groups, on: node, $0) }) { [self] in heard($0, from: node) })
+            cancellations.append(
+                runtime.ask({ shared.members.askMembers(of: groups, on: node, $0) }) { [self] in heard($0, from: node) })
         }
-        _ = core.setTimer(at: core.now + Self.patience) { [self] in decide() }
+        _ = runtime.setTimer(at: runtime.now + Self.patience) { [self] in decide() }
     }
 
-    private var orphans: [Place] { places.filter { place in place.group.map { core.shared.leaders.leader(of: $0) == nil } ?? false } }
+    private var orphans: [Place] { places.filter { place in place.group.map { shared.leaders.leader(of: $0) == nil } ?? false } }
 
     private func heard(_ reports: [MemberReport], from node: NodeID) {
         self.reports += reports
@@ -93,9 +100,9 @@ final class UncleanElection {
     private func decide() {
         guard !isDecided else { return }
         isDecided = true
-        for question in giveUp { question() }
-        giveUp = []
-        let image = core.metadata
+        for cancel in cancellations { cancel() }
+        cancellations = []
+        let image = cluster.metadata
         let registered = Dictionary(uniqueKeysWithValues: image.nodes.keys.compactMap { node in image.voter(on: node).map { (node, $0) } })
         let reports = Dictionary(grouping: reports, by: \.group)
         var waits: [RaftGroupID: [NodeID]] = [:]
@@ -103,26 +110,26 @@ final class UncleanElection {
             guard let group = place.group else { continue }
             let lost = LostGroup(
                 places: place.replicas, reports: reports[group] ?? [], present: present, registered: registered,
-                lastTerm: max(core.shared.leaders.lastTerm(of: group) ?? .zero, termOfNow))
+                lastTerm: max(shared.leaders.lastTerm(of: group) ?? .zero, termOfNow))
             switch lost.verdict(preferring: place.replicas) {
             case .isWell: break
             case .waits(let nodes): waits[group] = nodes
-            case .refound(let node, let term): core.shared.members.refound(group, after: term, on: node)
+            case .refound(let node, let term): shared.members.refound(group, after: term, on: node)
             }
         }
         finish(waits)
     }
 
     /// Minutes of the calendar. An empty disk remembers no term, and clients refuse epochs that go back: groups elect less often than that.
-    private var termOfNow: Term { Term(UInt64(max(0, core.environment.clock.wallTime.milliseconds / 60_000))) }
+    private var termOfNow: Term { Term(UInt64(max(0, runtime.environment.clock.wallTime.milliseconds / 60_000))) }
 
     /// Waits for those that shall have a leader now.
     /// - Parameter waits: groups that cannot have one, and the nodes that may change it.
     private func finish(_ waits: [RaftGroupID: [NodeID]], before: Set<RaftGroupID>? = nil) {
         let started = before ?? Set(orphans.compactMap(\.group))
         let open = orphans.contains { place in place.group.map { waits[$0] == nil } ?? false }
-        guard !open || core.now >= deadline else {
-            _ = core.setTimer(at: core.now + Self.retry) { [self] in finish(waits, before: started) }
+        guard !open || runtime.now >= deadline else {
+            _ = runtime.setTimer(at: runtime.now + Self.retry) { [self] in finish(waits, before: started) }
             return
         }
         done(places.map { outcome(of: $0, waits, started) })
@@ -132,7 +139,7 @@ final class UncleanElection {
         func made(_ code: ErrorCode, _ message: String? = nil) -> Outcome {
             Outcome(topic: place.topic, index: place.index, code: code, message: message ?? (code.isNone ? nil : code.message))
         }
-        guard let group = place.group else { return made(.unknownTopicOrPartition, place.unknown(in: core.metadata)) }
+        guard let group = place.group else { return made(.unknownTopicOrPartition, place.unknown(in: cluster.metadata)) }
         guard started.contains(group) else { return made(.electionNotNeeded) }
         if let nodes = waits[group] {
             let names = Set(nodes).sorted().map { "\($0)" }.joined(separator: ", ")
@@ -140,6 +147,6 @@ final class UncleanElection {
                 .eligibleLeadersNotAvailable,
                 "node \(names) may have the missing records: start it, or start it with an empty data directory if its disk is lost")
         }
-        return made(core.shared.leaders.leader(of: group) == nil ? .eligibleLeadersNotAvailable : .none)
+        return made(shared.leaders.leader(of: group) == nil ? .eligibleLeadersNotAvailable : .none)
     }
 }

@@ -7,8 +7,21 @@ import KafkaProtocol
 ///
 /// - v3: flexible; the client names its software (KIP-511). A version above ours never arrives here: the connection answers it in v0 form.
 /// - v4: as v3.
-enum ApiVersionsHandler: RequestHandler {
+struct ApiVersionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+
+    private let cluster: ClusterState
+    /// In order of key, as every client expects.
+    private let served: [ApiVersionsResponse.ApiVersion]
+
+    init(cluster: ClusterState, routes: [Route]) {
+        self.cluster = cluster
+        served = routes.map { route in
+            .with {
+                ($0.apiKey, $0.minVersion, $0.maxVersion) = (route.apiKey.rawValue, route.versions.lowerBound, route.versions.upperBound)
+            }
+        }
+    }
 
     /// Bytes of the software's name, and of its version, that a connection keeps.
     private static let softwareBytesMax = 256
@@ -17,24 +30,24 @@ enum ApiVersionsHandler: RequestHandler {
         .served
     }
 
-    static func handle(_ message: ApiVersionsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: ApiVersionsRequest, _ request: Request) {
         var response = ApiVersionsResponse()
         if request.version >= 3 {
-            guard isValid(message.clientSoftwareName), isValid(message.clientSoftwareVersion) else {
+            guard Self.isValid(message.clientSoftwareName), Self.isValid(message.clientSoftwareVersion) else {
                 response.errorCode = .invalidRequest
                 return request.respond(response)
             }
             request.connection.clientSoftware = ClientSoftware(
-                name: message.clientSoftwareName.prefix(bytesMax: softwareBytesMax),
-                version: message.clientSoftwareVersion.prefix(bytesMax: softwareBytesMax))
+                name: message.clientSoftwareName.prefix(bytesMax: Self.softwareBytesMax),
+                version: message.clientSoftwareVersion.prefix(bytesMax: Self.softwareBytesMax))
         }
         response.apiKeys = served
-        if request.version >= 3 { tellFeatures(in: &response, core.metadata) }
+        if request.version >= 3 { Self.addFeatures(to: &response, cluster.metadata) }
         request.respond(response)
     }
 
     /// The cluster's feature level in the form of Kafka's features (KIP-584), and what clients do otherwise by one of those.
-    private static func tellFeatures(in response: inout ApiVersionsResponse, _ image: MetadataImage) {
+    private static func addFeatures(to response: inout ApiVersionsResponse, _ image: MetadataImage) {
         let (known, level) = (FeatureLevel.known, image.featureLevel)
         response.supportedFeatures = [
             .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.name, known.lowerBound, known.upperBound) },
@@ -48,17 +61,6 @@ enum ApiVersionsHandler: RequestHandler {
         let version = FeatureLevel.transactionVersion
         response.finalizedFeatures.append(
             .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.transactionName, version, version) })
-    }
-
-    /// In order of key, as every client expects.
-    private static let served: [ApiVersionsResponse.ApiVersion] = ApiKey.allCases.sorted().compactMap { key in
-        Router.versions(of: key).map { versions in
-            .with {
-                $0.apiKey = key.rawValue
-                $0.minVersion = versions.lowerBound
-                $0.maxVersion = versions.upperBound
-            }
-        }
     }
 
     /// KIP-511: begins and ends with a letter or digit, and has `-` and `.` between.

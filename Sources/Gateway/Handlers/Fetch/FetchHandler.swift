@@ -9,8 +9,32 @@ import KafkaProtocol
 /// - v4: isolation level. v5: log start. v7: sessions (KIP-227). v9: the client's leader epoch (KIP-320).
 /// - v10: zstd. v11: rack, preferred replica (KIP-392). v12: flexible, diverging epochs. v13: topic ids. v15: replica state.
 /// - v16: where the leader is, if not here (KIP-951). v17, v18: for replicas.
-enum FetchHandler: RequestHandler {
+final class FetchHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...18
+
+    // A class, so that each pending request holds all of these through one reference.
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let quotas: QuotaEnforcer
+    let workers: RequestWorkers
+    let partitions: PartitionClient
+    let fetchWaits: FetchWaits
+
+    init(
+        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, accessControl: AccessControl, quotas: QuotaEnforcer,
+        workers: RequestWorkers, partitions: PartitionClient, fetchWaits: FetchWaits
+    ) {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+        self.accessControl = accessControl
+        self.quotas = quotas
+        self.workers = workers
+        self.partitions = partitions
+        self.fetchWaits = fetchWaits
+    }
 
     private static let finalEpoch: Int32 = -1
     private static let initialEpoch: Int32 = 0
@@ -20,28 +44,28 @@ enum FetchHandler: RequestHandler {
         .served
     }
 
-    static func handle(_ message: FetchRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: FetchRequest, _ request: Request) {
         let named = message.topics.reduce(message.forgottenTopicsData.count) { $0 + 1 + $1.partitions.count }
-        guard request.context.take(work: named) else { return refuse(message, request) }
+        guard request.context.take(work: named) else { return Self.refuse(message, request) }
         request.connection.hasFetched = true
-        let sessions = core.shared.fetchSessions
+        let sessions = shared.fetchSessions
         let usesTopicIDs = request.version >= 13
         switch message.sessionEpoch {
-        case finalEpoch, initialEpoch:
+        case Self.finalEpoch, initialEpoch:
             // Both name everything; a session named is over.
             if message.sessionId != 0 { sessions.close(message.sessionId) }
             let targets = message.targets
             var session: FetchSession?
-            if message.sessionEpoch == initialEpoch {
-                session = sessions.open(targets, usesTopicIDs: usesTopicIDs, at: core.now)
+            if message.sessionEpoch == Self.initialEpoch {
+                session = sessions.open(targets, usesTopicIDs: usesTopicIDs, at: runtime.now)
             }
-            PendingFetch(message, targets, session: session, isFull: true, request, core).start()
+            PendingFetch(message, targets, session: session, isFull: true, request, self).start()
         default:
-            switch sessions.resume(message, usesTopicIDs: usesTopicIDs, at: core.now) {
+            switch sessions.resume(message, usesTopicIDs: usesTopicIDs, at: runtime.now) {
             case .failure(let code): request.respond(FetchResponse.with { $0.errorCode = code })
             case .success(let session):
                 let targets = session.partitions.map(\.target)
-                PendingFetch(message, targets, session: targets.isEmpty ? nil : session, isFull: targets.isEmpty, request, core).start()
+                PendingFetch(message, targets, session: targets.isEmpty ? nil : session, isFull: targets.isEmpty, request, self).start()
             }
         }
     }

@@ -19,7 +19,7 @@ extension PendingFetch {
                 byKey[target.key] = answers[position]
                 if case .success = places[position] { known.insert(target.key) }
             }
-            let news = core.shared.fetchSessions.note(session.id, byKey, known: known)
+            let news = handler.shared.fetchSessions.note(session.id, byKey, known: known)
             if !isFull { named = news }
         }
         for (position, target) in targets.enumerated() where named?.contains(target.key) ?? true {
@@ -39,7 +39,7 @@ extension PendingFetch {
 
     /// For a client that must rest first. Nothing of the session was told; one that was to begin never does.
     func makeEmptyResponse() -> FetchResponse {
-        if isFull, let session { core.shared.fetchSessions.close(session.id) }
+        if isFull, let session { handler.shared.fetchSessions.close(session.id) }
         return .with { $0.sessionId = isFull ? 0 : session?.id ?? 0 }
     }
 
@@ -63,7 +63,7 @@ extension PendingFetch {
     private func endpoints() -> [FetchResponse.NodeEndpoint] {
         let nodes = Set(answers.map(\.currentLeader.leaderId).filter { $0 >= 0 })
         return nodes.sorted().compactMap { id in
-            guard let node = core.metadata.nodes[NodeID(id)],
+            guard let node = handler.cluster.metadata.nodes[NodeID(id)],
                 let endpoint = node.endpoint(listener: request.context.listener.rawValue)
             else { return nil }
             return .with {

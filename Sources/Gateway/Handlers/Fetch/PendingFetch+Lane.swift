@@ -14,7 +14,9 @@ extension PendingFetch {
     func convertForOldClients() {
         guard request.version < 10 else { return converted(isBehind: false) }
         for position in answers.indices where (answers[position].records?.count ?? 0) > 0 {
-            if let topic = core.metadata.topics[targets[position].key.topic], core.policy(of: topic).settings.compression == "zstd" {
+            if let topic = handler.cluster.metadata.topics[targets[position].key.topic],
+                handler.cluster.policy(of: topic).settings.compression == "zstd"
+            {
                 answers[position].records = .empty
                 answers[position].errorCode = .unsupportedCompressionType
             }
@@ -49,7 +51,7 @@ extension PendingFetch {
         done: @escaping (Result<FetchConversion.Outcome, FetchConversionError>) -> Void
     ) {
         let limit = isLarge ? FetchConversion.decompressedMax : WorkerValidation.jobWork
-        (isLarge ? core.shared.largeBatchWorker : core.shared.validationWorkers).run(for: request, on: core) {
+        handler.workers.run(for: request, isLarge: isLarge) {
             FetchConversion.convert(records, to: format, from: offset, limit: limit)
         } done: { [self] (result: Result<FetchConversion.Outcome, FetchConversionError>, _: Duration) in
             guard case .failure(let error) = result, error.exceedsLimit, !isLarge, !isDone else { return done(result) }
@@ -79,7 +81,7 @@ extension PendingFetch {
         guard !stored.isEmpty else { return send() }
         let records = stored.map { answers[$0].records ?? .empty }
         isReading = true
-        core.offCore { environment in
+        handler.runtime.runOnLane { environment in
             records.map { $0.isLoaded(environment) }
         } done: { [self] loaded in
             isReading = false

@@ -12,7 +12,7 @@ final class PendingFetch {
     typealias PartitionData = FetchResponse.PartitionData
 
     let request: Request
-    let core: GatewayCore
+    let handler: FetchHandler
     private let message: FetchRequest
     let targets: [FetchTarget]
     let session: FetchSession?
@@ -45,17 +45,17 @@ final class PendingFetch {
     private var waitTicket: UInt64?
 
     init(
-        _ message: FetchRequest, _ targets: [FetchTarget], session: FetchSession?, isFull: Bool, _ request: Request, _ core: GatewayCore
+        _ message: FetchRequest, _ targets: [FetchTarget], session: FetchSession?, isFull: Bool, _ request: Request, _ handler: FetchHandler
     ) {
         self.message = message
         self.targets = targets
         self.session = session
         self.isFull = isFull
         self.request = request
-        self.core = core
+        self.handler = handler
         reader = ReaderPlace(message, request)
         offsets = targets.map(\.offset)
-        deadline = core.now + .milliseconds(Int64(max(0, message.maxWaitMs)))
+        deadline = handler.runtime.now + .milliseconds(Int64(max(0, message.maxWaitMs)))
     }
 
     func start() {
@@ -66,11 +66,11 @@ final class PendingFetch {
     // MARK: - Reading
 
     private func locate() {
-        let metadata = core.metadata
+        let metadata = handler.cluster.metadata
         let usesTopicIDs = request.version >= 13
         var known: Set<FetchTarget.Key> = []
         for partition in session?.partitions ?? [] where partition.wasKnown { known.insert(partition.target.key) }
-        let access = core.access(of: request)
+        let access = handler.accessControl.access(of: request)
         places = targets.map { target in
             let topic = usesTopicIDs ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic]
             if let name = usesTopicIDs ? topic?.name : target.key.topic, !access.allows(.read, on: .topic, name) {
@@ -82,7 +82,7 @@ final class PendingFetch {
             let index = Int(target.key.partition)
             guard topic.partitions.indices.contains(index) else { return .failure(.unknownTopicOrPartition) }
             let partition = topic.partitions[index]
-            nearer[partition.group] = reader.mayFollow ? reader.nodes(near: partition, metadata, core.shared) : nil
+            nearer[partition.group] = reader.mayFollow ? reader.nodes(near: partition, metadata, handler.shared) : nil
             return .success(partition.group)
         }
     }
@@ -118,12 +118,12 @@ final class PendingFetch {
             question.lastFetchedEpoch = target.lastFetchedEpoch >= 0 ? target.lastFetchedEpoch : nil
             question.nearer = nearer[group] ?? []
             let read = Read(position: position, group: group, request: question)
-            byCore[core.shared.owner(of: group), default: []].append(read)
+            byCore[handler.shared.owner(of: group), default: []].append(read)
         }
         var open = byCore.count
         guard open > 0 else { return finishReading() }
         for (owner, reads) in byCore.sorted(by: { $0.key < $1.key }) {
-            core.on(owner, { owner, done in Self.readAll(reads, with: owner.engine, done) }) { [self] outcomes in
+            handler.partitions.on(owner, { owner, done in Self.readAll(reads, with: owner.engine, done) }) { [self] outcomes in
                 for (read, outcome) in zip(reads, outcomes) { take(outcome, read) }
                 open -= 1
                 if open == 0 { finishReading() }
@@ -137,7 +137,7 @@ final class PendingFetch {
             offset: offsets[position], bytesMax: bytesMax, atLeastOneBatch: atLeastOneBatch, currentLeaderEpoch: epoch >= 0 ? epoch : nil)
         question.mayFollow = reader.mayFollow
         question.committedOnly = isCommittedOnly
-        question.sparesMemory = core.connections.answersAreFull
+        question.sparesMemory = request.connection.coreConnections.answersAreFull
         // Who does not wait at all takes an empty answer for the last word.
         question.waitsForArchive = message.maxWaitMs <= 0
         return question
@@ -152,7 +152,8 @@ final class PendingFetch {
         isRefilled = true
         answers[position].records = .empty
         let read = Read(position: position, group: group, request: question(position, bytesMax: bytesMax, atLeastOneBatch: false))
-        core.on(core.shared.owner(of: group), { owner, done in Self.readAll([read], with: owner.engine, done) }) { [self] outcomes in
+        handler.partitions.on(handler.shared.owner(of: group), { owner, done in Self.readAll([read], with: owner.engine, done) }) {
+            [self] outcomes in
             for outcome in outcomes { take(outcome, read) }
             finishReading()
         }
@@ -203,7 +204,7 @@ final class PendingFetch {
     }
 
     private func nameLeader(of group: RaftGroupID, at position: Int) {
-        guard let leader = core.shared.leaders.leader(of: group) else { return }
+        guard let leader = handler.shared.leaders.leader(of: group) else { return }
         answers[position].currentLeader = .with {
             $0.leaderId = leader.node.rawValue
             $0.leaderEpoch = leader.term.leaderEpoch
@@ -211,7 +212,9 @@ final class PendingFetch {
     }
 
     /// Bytes of the whole answer: the client's limit, within ours.
-    private var bytesMax: Int { min(Int(request.version >= 3 ? max(0, message.maxBytes) : .max), core.fetchBytesMax(for: request)) }
+    private var bytesMax: Int {
+        min(Int(request.version >= 3 ? max(0, message.maxBytes) : .max), handler.quotas.fetchBytesMax(for: request))
+    }
 
     // MARK: - Enough?
 
@@ -226,7 +229,7 @@ final class PendingFetch {
     /// All that was read has the form that the client reads.
     func converted(isBehind: Bool) {
         if isBehind { return read() }
-        if isEnough || core.now >= deadline || isWaitedFor || isHurried || request.connection.isToAskAnew { return respond() }
+        if isEnough || handler.runtime.now >= deadline || isWaitedFor || isHurried || request.connection.isToAskAnew { return respond() }
         if isStale { return read() }
         wait()
     }
@@ -280,24 +283,25 @@ final class PendingFetch {
 
     private func wait() {
         if timer == nil {
-            timer = core.setTimer(at: deadline) { [weak self] in self?.timeUp() }
-            core.noteWaiting(self, on: request.connection)
+            timer = handler.runtime.setTimer(at: deadline) { [weak self] in self?.timeUp() }
+            handler.fetchWaits.noteWaiting(self, on: request.connection)
         }
-        let home = core.inbox
-        let ticket = core.fetchTicket(for: self)
+        let home = handler.runtime.inbox
+        let ticket = handler.fetchWaits.fetchTicket(for: self)
         waitTicket = ticket
         var byCore: [Int: [(group: RaftGroupID, offset: Int64)]] = [:]
         for (position, place) in places.enumerated() {
             guard case .success(let group) = place else { continue }
             let end = isCommittedOnly ? answers[position].lastStableOffset : answers[position].highWatermark
             let offset = onTheirWay.contains(position) ? offsets[position] : max(offsets[position], end)
-            byCore[core.shared.owner(of: group), default: []].append((group, offset))
+            byCore[handler.shared.owner(of: group), default: []].append((group, offset))
         }
         for (owner, items) in byCore.sorted(by: { $0.key < $1.key }) {
-            core.on(owner) { [mayFollow = reader.mayFollow, isCommittedOnly] (owner, done: @escaping ([Registration]?) -> Void) in
+            handler.partitions.on(owner) {
+                [mayFollow = reader.mayFollow, isCommittedOnly] (owner, done: @escaping ([Registration]?) -> Void) in
                 done(
                     Self.register(items, mayFollow: mayFollow, committedOnly: isCommittedOnly, with: owner.engine) {
-                        home.post { $0.fetchNews(ticket) }
+                        home.post { $0.fetchWaits.fetchNews(ticket) }
                     })
             } done: { [weak self] registrations in
                 self?.registered(registrations, at: owner, ticket)
@@ -332,7 +336,7 @@ final class PendingFetch {
     }
 
     private func cancel(_ registrations: [Registration], at owner: Int) {
-        core.on(owner) { (owner, done: @escaping (Bool) -> Void) in
+        handler.partitions.on(owner) { (owner, done: @escaping (Bool) -> Void) in
             for registration in registrations { owner.engine.cancelWait(registration.id, in: registration.group) }
             done(true)
         } done: { _ in
@@ -340,7 +344,7 @@ final class PendingFetch {
     }
 
     private func endWait() {
-        if let waitTicket { core.dropFetchTicket(waitTicket) }
+        if let waitTicket { handler.fetchWaits.dropFetchTicket(waitTicket) }
         waitTicket = nil
         let waits = waits
         self.waits = []
@@ -382,14 +386,14 @@ final class PendingFetch {
     private func finish() {
         isDone = true
         if let timer {
-            core.cancelTimer(timer)
-            core.noteDone(self, on: request.connection)
+            handler.runtime.cancelTimer(timer)
+            handler.fetchWaits.noteDone(self, on: request.connection)
         }
         endWait()
     }
 
     func send() {
         finish()
-        request.respond(core.takeFetched(answers, for: request) ? makeResponse() : makeEmptyResponse())
+        request.respond(handler.quotas.takeFetched(answers, for: request) ? makeResponse() : makeEmptyResponse())
     }
 }

@@ -4,8 +4,10 @@ import KafkaProtocol
 /// DeleteGroups, v0-v2.
 ///
 /// - v1: throttle time. v2: flexible.
-enum DeleteGroupsHandler: RequestHandler {
+struct DeleteGroupsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let coordinatorClient: CoordinatorClient
 
     static func admit(_ message: inout DeleteGroupsRequest, for access: Access) -> Admission<DeleteGroupsResponse> {
         .without(access.withhold(from: &message.groupsNames, .delete, on: .group, name: \.self)) { answer, withheld in
@@ -13,7 +15,7 @@ enum DeleteGroupsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: DeleteGroupsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DeleteGroupsRequest, _ request: Request) {
         // A group that is named twice is deleted, and answered, once.
         var seen: Set<Name> = []
         let names = message.groupsNames.filter { seen.insert(Name($0)).inserted }
@@ -33,7 +35,7 @@ enum DeleteGroupsHandler: RequestHandler {
             return
         }
         for (position, group) in names.enumerated() {
-            core.onGroup(group, for: request) { groups, reply, decision in
+            coordinatorClient.onGroup(group, for: request) { groups, reply, decision in
                 groups.delete(group, reply: reply, &decision)
             } done: { result in
                 switch result {

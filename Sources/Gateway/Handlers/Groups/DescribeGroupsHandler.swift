@@ -5,8 +5,11 @@ import KafkaProtocol
 ///
 /// - v1: throttle time. v3: authorized operations (KIP-430). v4: static members. v5: flexible. v6: error text; an unknown group is an error.
 /// - v5, for those who ask for it: why the groups rebalanced (`ExplainRebalances`, ours).
-enum DescribeGroupsHandler: RequestHandler {
+struct DescribeGroupsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
+
+    let accessControl: AccessControl
+    let coordinatorClient: CoordinatorClient
 
     private typealias Group = DescribeGroupsResponse.DescribedGroup
 
@@ -16,17 +19,17 @@ enum DescribeGroupsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: DescribeGroupsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeGroupsRequest, _ request: Request) {
         let version = request.version
         let explains = message.explainRebalances
         let tellsOperations = message.includeAuthorizedOperations
         // A group that is named again is answered again, as in Kafka, and asked for once.
         let asked = Distinct(message.groups.map(Name.init))
-        let questions = GroupFanOut<Group>(count: asked.elements.count, for: request, bytes: \.wireBytes) { position in
-            refusal(asked.elements[position].text)
+        let fanOut = GroupFanOut<Group>(count: asked.elements.count, for: request, bytes: \.wireBytes) { position in
+            Self.refusal(asked.elements[position].text)
         } ask: { position, done in
             let group = asked.elements[position].text
-            core.onGroup(group, for: request) { groups, reply, decision in
+            coordinatorClient.onGroup(group, for: request) { groups, reply, decision in
                 if explains {
                     groups.describeExplained(group, version: version, reply: reply, &decision)
                 } else {
@@ -36,7 +39,7 @@ enum DescribeGroupsHandler: RequestHandler {
                 switch result {
                 case .success(var described):
                     if tellsOperations, described.errorCode == .none {
-                        described.authorizedOperations = core.access(of: request).operations(on: .group, group)
+                        described.authorizedOperations = accessControl.access(of: request).operations(on: .group, group)
                     }
                     done(described)
                 case .failure(let error):
@@ -48,9 +51,9 @@ enum DescribeGroupsHandler: RequestHandler {
                 }
             }
         } done: { groups in
-            request.respond(DescribeGroupsResponse.with { $0.groups = repeated(groups, as: asked, request.context) })
+            request.respond(DescribeGroupsResponse.with { $0.groups = Self.repeated(groups, as: asked, request.context) })
         }
-        questions.begin()
+        fanOut.begin()
     }
 
     /// The answers in the order in which the groups were named. The first of each was paid for when it came.

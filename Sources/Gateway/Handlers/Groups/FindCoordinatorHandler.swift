@@ -12,8 +12,13 @@ import KafkaProtocol
 /// - v6: share groups, which are not served: refused as a key type that does not exist.
 ///
 /// Waits briefly for shards without a leader: a client's back-off is longer than an election.
-enum FindCoordinatorHandler: RequestHandler {
+struct FindCoordinatorHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
+
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let leaderWaits: LeaderWaits
 
     private static let group: Int8 = 0
     private static let transaction: Int8 = 1
@@ -35,25 +40,26 @@ enum FindCoordinatorHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: FindCoordinatorRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: FindCoordinatorRequest, _ request: Request) {
         let keys = request.version >= 4 ? message.coordinatorKeys : [message.key]
         guard request.context.take(work: keys.count) else {
-            return respond(keys.map { failure($0, .policyViolation, ErrorCode.policyViolation.message) }, request)
+            return Self.respond(keys.map { Self.failure($0, .policyViolation, ErrorCode.policyViolation.message) }, request)
         }
-        guard let placement = placement(message.keyType, core.metadata) else {
-            let (code, text) = refusal(message.keyType, on: core)
+        guard let placement = Self.placement(message.keyType, cluster.metadata) else {
+            let (code, text) = refusal(message.keyType)
             request.context.refusedNames.count += keys.count
-            return respond(keys.map { failure($0, code, text) }, request)
+            return Self.respond(keys.map { Self.failure($0, code, text) }, request)
         }
         let shards = Distinct(keys.map { placement.group(for: $0) })
-        LeaderCheck.begin(shards.elements, on: core, until: core.now + core.shared.limits.groups.electionWaitMax) {
-            let leaders = core.shared.leaders.leaders(of: shards.elements)
-            if leaders.contains(nil), core.isCutOff(from: [placement.replicas]) { return request.turnAway() }
-            let excluded = core.metadata.nodesServingNoClient
+        let deadline = runtime.now + shared.limits.groups.electionWaitMax
+        LeaderCheck(shards.elements, until: deadline, runtime: runtime, shared: shared, leaderWaits: leaderWaits) {
+            let leaders = shared.leaders.leaders(of: shards.elements)
+            if leaders.contains(nil), cluster.isCutOff(from: [placement.replicas]) { return request.turnAway() }
+            let excluded = cluster.metadata.nodesServingNoClient
             let coordinators = zip(keys, shards.places).map { key, place -> Coordinator in
                 guard let node = leaders[place]?.node, !excluded.contains(node),
-                    let endpoint = core.metadata.nodes[node]?.endpoint(listener: request.context.listener.rawValue)
-                else { return failure(key, .coordinatorNotAvailable, "The coordinator has no known leader") }
+                    let endpoint = cluster.metadata.nodes[node]?.endpoint(listener: request.context.listener.rawValue)
+                else { return Self.failure(key, .coordinatorNotAvailable, "The coordinator has no known leader") }
                 return .with {
                     $0.key = key
                     $0.nodeId = node.rawValue
@@ -61,8 +67,8 @@ enum FindCoordinatorHandler: RequestHandler {
                     $0.port = Int32(endpoint.port)
                 }
             }
-            respond(coordinators, request)
-        }
+            Self.respond(coordinators, request)
+        }.start()
     }
 
     private static func placement(_ keyType: Int8, _ metadata: MetadataImage) -> ShardPlacement? {
@@ -73,11 +79,11 @@ enum FindCoordinatorHandler: RequestHandler {
         }
     }
 
-    private static func refusal(_ keyType: Int8, on core: GatewayCore) -> (ErrorCode, String?) {
+    private func refusal(_ keyType: Int8) -> (ErrorCode, String?) {
         let code: ErrorCode =
             switch keyType {
             case group: .coordinatorNotAvailable
-            case transaction: core.metadata.transactionRefusal(core.shared.mutant) ?? .coordinatorNotAvailable
+            case transaction: cluster.metadata.transactionRefusal(shared.mutant) ?? .coordinatorNotAvailable
             default: .invalidRequest
             }
         guard code == .transactionalIdAuthorizationFailed else { return (code, code.message) }

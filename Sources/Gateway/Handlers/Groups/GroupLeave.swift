@@ -1,4 +1,4 @@
-public import Coordination
+package import Coordination
 import Environment
 public import GroupCoordinator
 public import KafkaMessages
@@ -15,24 +15,11 @@ public struct GroupLeave: Sendable {
     }
 }
 
-extension GatewayCore {
-    /// How long the node that coordinates the group is waited for.
-    private static let leavePatience: Duration = .seconds(1)
-
-    /// Has the members leave, also when nobody waits for the answer any more.
-    public func leave(_ leave: GroupLeave, _ done: @escaping (Result<LeaveGroupResponse, CoordinatorError>) -> Void) {
+extension CoordinatorClient {
+    /// Removes the members from their group, even if no client waits for the response any more.
+    package func leave(_ leave: GroupLeave, _ done: @escaping (Result<LeaveGroupResponse, CoordinatorError>) -> Void) {
         onGroup(
             leave.message.groupId, for: nil,
             { $0.leave(leave.message, version: leave.version, from: leave.client, reply: $1, &$2) }, done: done)
-    }
-
-    /// Has the members leave a group that another node coordinates.
-    /// - Parameter done: gets nil if that does not answer.
-    func passOn(_ leave: GroupLeave, to node: NodeID, _ done: @escaping (LeaveGroupResponse?) -> Void) {
-        ask(for: Self.leavePatience) {
-            shared.members.leave(leave, on: node, $0)
-        } done: {
-            done($0 ?? nil)
-        }
     }
 }

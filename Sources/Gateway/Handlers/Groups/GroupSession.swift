@@ -84,15 +84,4 @@ extension Request {
         connection.groupSession = session
         return session
     }
-
-    /// Who asks, and notes whom it speaks for.
-    func groupClient(for member: String, of group: String, on core: GatewayCore) -> GroupClient {
-        let session = groupSession
-        // Offsets are also committed by who is no member; only a join without an id stands for one to be.
-        if !member.isEmpty || apiKey == .joinGroup, group.utf8.count + member.utf8.count <= GroupSession.memberBytesMax {
-            if session.members.isEmpty { core.disconnects.speaking += 1 }
-            session.spoke(for: member, of: group, max: core.shared.limits.groups.membersPerConnectionMax)
-        }
-        return session.client
-    }
 }

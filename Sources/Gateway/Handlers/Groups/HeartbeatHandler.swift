@@ -5,19 +5,23 @@ import KafkaProtocol
 /// not at their next heartbeat.
 ///
 /// - v1: throttle time. v3: static members. v4: flexible.
-enum HeartbeatHandler: RequestHandler {
+struct HeartbeatHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+
+    let shared: GatewayShared
+    let coordinatorClient: CoordinatorClient
+    let disconnects: GroupDisconnects
 
     static func admit(_ message: inout HeartbeatRequest, for access: Access) -> Admission<HeartbeatResponse> {
         access.toGroup(message.groupId, .read) { code in .with { $0.errorCode = code } }
     }
 
-    static func handle(_ message: HeartbeatRequest, _ request: Request, on core: GatewayCore) {
-        let client = request.groupClient(for: message.memberId, of: message.groupId, on: core)
+    func handle(_ message: HeartbeatRequest, _ request: Request) {
+        let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
         // Answers leave in order: behind requests that wait already it could not tell anything, and one more behind it would wait.
         let isAlone = request.connection.requestsInFlight == 1
         let isAwaited = message.groupInstanceId != nil && ProvenClients.staticMembersAwaitHeartbeats(request.connection.clientSoftware)
-        let holdFor = isAlone && client.isProven && !isAwaited ? core.shared.limits.groups.heartbeatHoldMax : nil
+        let holdFor = isAlone && client.isProven && !isAwaited ? shared.limits.groups.heartbeatHoldMax : nil
         if holdFor != nil {
             request.groupSession.held = GroupSession.Held(
                 slot: request.slot, member: GroupSession.Member(group: message.groupId, id: message.memberId))
@@ -26,7 +30,7 @@ enum HeartbeatHandler: RequestHandler {
         let again: GroupOperation<HeartbeatResponse> = { groups, reply, decision in
             groups.heartbeat(message, from: client, holdFor: nil, reply: reply, &decision)
         }
-        core.onGroup(message.groupId, for: request, again: again) { groups, reply, decision in
+        coordinatorClient.onGroup(message.groupId, for: request, again: again) { groups, reply, decision in
             groups.heartbeat(message, from: client, holdFor: holdFor, reply: reply, &decision)
         } done: { result in
             if let session = request.connection.groupSession, session.held?.slot == request.slot { session.held = nil }

@@ -5,8 +5,11 @@ import KafkaProtocol
 ///
 /// - v1: rebalance timeout. v2: throttle time. v4: MEMBER_ID_REQUIRED (KIP-394). v5: static members (KIP-345).
 /// - v6: flexible. v7: protocol type. v8: reason (KIP-800). v9: skip assignment (KIP-814).
-enum JoinGroupHandler: RequestHandler {
+struct JoinGroupHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...9
+
+    let coordinatorClient: CoordinatorClient
+    let disconnects: GroupDisconnects
 
     static func admit(_ message: inout JoinGroupRequest, for access: Access) -> Admission<JoinGroupResponse> {
         access.toGroup(message.groupId, .read) { code in
@@ -17,17 +20,17 @@ enum JoinGroupHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: JoinGroupRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: JoinGroupRequest, _ request: Request) {
         let (version, group) = (request.version, message.groupId)
-        let client = request.groupClient(for: message.memberId, of: group, on: core)
-        core.onGroup(group, for: request) { groups, reply, decision in
+        let client = disconnects.noteMember(message.memberId, of: group, on: request)
+        coordinatorClient.onGroup(group, for: request) { groups, reply, decision in
             groups.join(message, version: version, from: client, reply: reply, &decision)
         } done: { result in
             switch result {
             case .success(let response):
                 // The first answer is what gives a new member its id. Who has hung up meanwhile, or is refused, speaks for nobody.
                 if request.connection.isOpen, response.errorCode == .none || response.errorCode == .memberIdRequired {
-                    _ = request.groupClient(for: response.memberId, of: group, on: core)
+                    _ = disconnects.noteMember(response.memberId, of: group, on: request)
                 }
                 request.respond(response)
             case .failure(let error):

@@ -7,8 +7,12 @@ import KafkaProtocol
 /// ListGroups, v0-v5: the groups that this node coordinates, of all its shards, in order of id.
 ///
 /// - v1: throttle time. v3: flexible. v4: states, and a filter by them (KIP-518). v5: types, and a filter by them (KIP-848).
-enum ListGroupsHandler: RequestHandler {
+struct ListGroupsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let coordinatorClient: CoordinatorClient
 
     private typealias Listed = ListGroupsResponse.ListedGroup
 
@@ -17,11 +21,11 @@ enum ListGroupsHandler: RequestHandler {
         .served
     }
 
-    static func handle(_ message: ListGroupsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: ListGroupsRequest, _ request: Request) {
         // Every shard is asked: with what can be found, and not with all that a client may name.
-        let states = few(message.statesFilter, of: ["preparingrebalance", "completingrebalance", "stable", "empty", "dead"])
-        let types = few(message.typesFilter, of: ["classic"])
-        let shards = core.shardsLedHere(of: core.metadata.shards)
+        let states = Self.few(message.statesFilter, of: ["preparingrebalance", "completingrebalance", "stable", "empty", "dead"])
+        let types = Self.few(message.typesFilter, of: ["classic"])
+        let shards = coordinatorClient.shardsLedHere(of: cluster.metadata.shards)
         let collector = Collector<Result<[Listed], CoordinatorError>>(count: shards.count) { parts in
             var response = ListGroupsResponse()
             for part in parts {
@@ -33,7 +37,7 @@ enum ListGroupsHandler: RequestHandler {
                 }
             }
             if response.errorCode != .none { response.groups = [] }
-            let access = core.access(of: request)
+            let access = accessControl.access(of: request)
             if !access.hasOnCluster(.describe) { response.groups.removeAll { !access.shows(.group, $0.groupId) } }
             response.groups.sort { $0.groupId < $1.groupId }
             request.respond(response)
@@ -41,7 +45,7 @@ enum ListGroupsHandler: RequestHandler {
         for (position, shard) in shards.enumerated() {
             // Without waiting for elections: a shard that is led nowhere has no groups to tell.
             let list = CoordinatorCall<ConsumerGroups, [Listed]>(shard: shard) { $0.list(states: states, types: types, reply: $1, &$2) }
-            core.ask(list, for: request, until: .origin) { collector.set(position, $0) }
+            coordinatorClient.ask(list, for: request, until: .origin) { collector.set(position, $0) }
         }
     }
 

@@ -8,8 +8,12 @@ import KafkaProtocol
 /// - v6: leader epochs. v7: static members. v8: flexible. v9: KIP-848. v10: topics by id (KIP-848).
 ///
 /// What no topic has is answered here; the coordinator sees the rest, by name.
-enum OffsetCommitHandler: RequestHandler {
+struct OffsetCommitHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...10
+
+    let cluster: ClusterState
+    let coordinatorClient: CoordinatorClient
+    let disconnects: GroupDisconnects
 
     private typealias Topic = OffsetCommitResponse.OffsetCommitResponseTopic
 
@@ -17,39 +21,40 @@ enum OffsetCommitHandler: RequestHandler {
         guard access.allowsCommit(for: message.groupId, in: message.generationIdOrMemberEpoch) else {
             return .refused(failure(message, .groupAuthorizationFailed))
         }
-        let (isByID, names) = (access.request.version >= 10, access.core.metadata.topicNames)
+        let (isByID, names) = (access.request.version >= 10, access.metadata.topicNames)
         let withheld = access.withhold(from: &message.topics, .read, on: .topic) { isByID ? names[$0.topicId] : $0.name }
         return .without(withheld) { answer, withheld in
             answer.topics += failure(.with { $0.topics = withheld }, .topicAuthorizationFailed).topics
         }
     }
 
-    static func handle(_ message: OffsetCommitRequest, _ request: Request, on core: GatewayCore) {
-        let metadata = core.metadata
+    func handle(_ message: OffsetCommitRequest, _ request: Request) {
+        let metadata = cluster.metadata
         let version = request.version
         guard request.context.take(work: message.topics.reduce(0) { $0 + 1 + $1.partitions.count }) else {
-            return request.respond(failure(message, .policyViolation))
+            return request.respond(Self.failure(message, .policyViolation))
         }
         var message = message
         var refused: [Topic] = []
-        if version >= 10 || !message.topics.allSatisfy({ isKnown($0, metadata) }) {
-            refused = divide(&message, metadata, byID: version >= 10)
+        if version >= 10 || !message.topics.allSatisfy({ Self.isKnown($0, metadata) }) {
+            refused = Self.divide(&message, metadata, byID: version >= 10)
         }
         guard !message.topics.isEmpty else { return request.respond(OffsetCommitResponse.with { $0.topics = refused }) }
-        let client = request.groupClient(for: message.memberId, of: message.groupId, on: core)
+        let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
         let asked = message
         // The image is large to keep: only who names topics by id needs it again.
         let named = version >= 10 ? metadata : nil
         // A commit is about as large in the log as on the wire.
-        core.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) { groups, reply, decision in
+        coordinatorClient.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) {
+            groups, reply, decision in
             groups.commit(asked, version: version, from: client, reply: reply, &decision)
         } done: { result in
             var response: OffsetCommitResponse
             switch result {
             case .success(let answer): response = answer
-            case .failure(let error): response = failure(asked, ErrorCode(error, to: request.apiKey))
+            case .failure(let error): response = Self.failure(asked, ErrorCode(error, to: request.apiKey))
             }
-            if let named { name(&response.topics, named) }
+            if let named { Self.name(&response.topics, named) }
             if version >= 10 {
                 response.topics.merge(refused, by: \.topicId, \.partitions)
             } else {

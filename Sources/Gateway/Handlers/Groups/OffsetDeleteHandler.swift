@@ -3,8 +3,11 @@ import KafkaMessages
 import KafkaProtocol
 
 /// OffsetDelete, v0: forgets committed offsets of topics that the group is not subscribed to (KIP-496).
-enum OffsetDeleteHandler: RequestHandler {
+struct OffsetDeleteHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+
+    let cluster: ClusterState
+    let coordinatorClient: CoordinatorClient
 
     private typealias Topic = OffsetDeleteResponse.OffsetDeleteResponseTopic
 
@@ -25,12 +28,12 @@ enum OffsetDeleteHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: OffsetDeleteRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: OffsetDeleteRequest, _ request: Request) {
         guard request.context.take(work: message.topics.reduce(0) { $0 + 1 + $1.partitions.count }) else {
             return request.respond(OffsetDeleteResponse.with { $0.errorCode = .policyViolation })
         }
-        let (asked, refused) = divide(message, core.metadata)
-        core.onGroup(message.groupId, for: request) { groups, reply, decision in
+        let (asked, refused) = Self.divide(message, cluster.metadata)
+        coordinatorClient.onGroup(message.groupId, for: request) { groups, reply, decision in
             groups.deleteOffsets(asked, reply: reply, &decision)
         } done: { result in
             switch result {

@@ -6,8 +6,12 @@ import KafkaProtocol
 ///
 /// - v2: all topics (null); an error for the whole group. v3: throttle time. v5: leader epochs. v6: flexible. v7: stable offsets (KIP-447).
 /// - v8: many groups (KIP-709). v9: members (KIP-848). v10: topics by id.
-enum OffsetFetchHandler: RequestHandler {
+struct OffsetFetchHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...10
+
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let coordinatorClient: CoordinatorClient
 
     private typealias Group = OffsetFetchResponse.OffsetFetchResponseGroup
     private typealias AskedGroup = OffsetFetchRequest.OffsetFetchRequestGroup
@@ -17,51 +21,51 @@ enum OffsetFetchHandler: RequestHandler {
         .served
     }
 
-    static func handle(_ message: OffsetFetchRequest, _ request: Request, on core: GatewayCore) {
-        let metadata = core.metadata
+    func handle(_ message: OffsetFetchRequest, _ request: Request) {
+        let metadata = cluster.metadata
         let version = request.version
         let isStable = message.requireStable
-        let asked = version >= 8 ? message.groups : [single(message)]
+        let asked = version >= 8 ? message.groups : [Self.single(message)]
         let partitions = asked.reduce(0) { $0 + ($1.topics ?? []).reduce(0) { $0 + 1 + $1.partitionIndexes.count } }
         let isTooMuch = !request.context.take(work: partitions)
-        let questions = GroupFanOut<Group>(count: asked.count, for: request, bytes: \.wireBytes) { position in
-            failure(asked[position], .policyViolation, version)
+        let fanOut = GroupFanOut<Group>(count: asked.count, for: request, bytes: \.wireBytes) { position in
+            Self.failure(asked[position], .policyViolation, version)
         } ask: { position, done in
-            guard !isTooMuch else { return done(failure(asked[position], .policyViolation, version)) }
+            guard !isTooMuch else { return done(Self.failure(asked[position], .policyViolation, version)) }
             var (group, refused) = (asked[position], [OffsetFetchResponse.OffsetFetchResponseTopics]())
-            let access = core.access(of: request)
+            let access = accessControl.access(of: request)
             guard access.allows(.describe, on: .group, group.groupId) else {
-                return done(failure(group, .groupAuthorizationFailed, version))
+                return done(Self.failure(group, .groupAuthorizationFailed, version))
             }
-            if version >= 10 { refused = name(&group, metadata) }
+            if version >= 10 { refused = Self.name(&group, metadata) }
             if var topics = group.topics {
                 refused += access.withhold(from: &topics, .describe, on: .topic, name: \.name).map { topic in
                     .with {
                         ($0.name, $0.topicId) = (topic.name, topic.topicId)
-                        $0.partitions = topic.partitionIndexes.map { failure($0, .topicAuthorizationFailed) }
+                        $0.partitions = topic.partitionIndexes.map { Self.failure($0, .topicAuthorizationFailed) }
                     }
                 }
                 group.topics = topics
             }
             let named = group
-            core.onGroup(group.groupId, for: request) { groups, reply, decision in
+            coordinatorClient.onGroup(group.groupId, for: request) { groups, reply, decision in
                 groups.fetch(named, version: version, requireStable: isStable, reply: reply, &decision)
             } done: { result in
                 var answer: Group
                 switch result {
                 case .success(let group): answer = group
-                case .failure(let error): answer = failure(named, ErrorCode(error, to: request.apiKey), version)
+                case .failure(let error): answer = Self.failure(named, ErrorCode(error, to: request.apiKey), version)
                 }
                 if named.topics == nil { answer.topics.removeAll { !access.shows(.topic, $0.name) } }
                 // Topics that are gone have no id to be told by.
-                if version >= 10 { answer.topics = answer.topics.compactMap { identified($0, metadata) } }
+                if version >= 10 { answer.topics = answer.topics.compactMap { Self.identified($0, metadata) } }
                 if answer.errorCode.isNone { answer.topics += refused }
                 done(answer)
             }
         } done: { groups in
-            request.respond(version >= 8 ? .with { $0.groups = groups } : old(groups[0], version))
+            request.respond(version >= 8 ? .with { $0.groups = groups } : Self.old(groups[0], version))
         }
-        questions.begin()
+        fanOut.begin()
     }
 
     private static func single(_ message: OffsetFetchRequest) -> AskedGroup {

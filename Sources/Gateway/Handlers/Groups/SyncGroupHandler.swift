@@ -4,17 +4,20 @@ import KafkaProtocol
 /// SyncGroup, v0-v5: the leader brings the assignments, and each member gets its own.
 ///
 /// - v1: throttle time. v3: static members. v4: flexible. v5: protocol type and name (KIP-559).
-enum SyncGroupHandler: RequestHandler {
+struct SyncGroupHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+
+    let coordinatorClient: CoordinatorClient
+    let disconnects: GroupDisconnects
 
     static func admit(_ message: inout SyncGroupRequest, for access: Access) -> Admission<SyncGroupResponse> {
         access.toGroup(message.groupId, .read) { code in .with { $0.errorCode = code } }
     }
 
-    static func handle(_ message: SyncGroupRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: SyncGroupRequest, _ request: Request) {
         let version = request.version
-        let client = request.groupClient(for: message.memberId, of: message.groupId, on: core)
-        core.onGroup(message.groupId, for: request) { groups, reply, decision in
+        let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
+        coordinatorClient.onGroup(message.groupId, for: request) { groups, reply, decision in
             groups.sync(message, version: version, from: client, reply: reply, &decision)
         } done: { result in
             switch result {

@@ -5,14 +5,16 @@ import NIOCore
 /// SaslAuthenticate, v0-v2 (KIP-152): a token of the mechanism that SaslHandshake chose.
 ///
 /// - v1: says how long the login holds (KIP-368). v2: flexible.
-enum SaslAuthenticateHandler: RequestHandler {
+struct SaslAuthenticateHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let authenticator: Authenticator
 
     static func admit(_ message: inout SaslAuthenticateRequest, for access: Access) -> Admission<SaslAuthenticateResponse> {
         .served
     }
 
-    static func handle(_ message: SaslAuthenticateRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: SaslAuthenticateRequest, _ request: Request) {
         let connection = request.connection
         func refuse(_ code: ErrorCode, _ why: String) {
             request.respond(
@@ -25,10 +27,10 @@ enum SaslAuthenticateHandler: RequestHandler {
         case nil, .loggedIn: return refuse(.illegalSaslState, "SaslAuthenticate request received after successful authentication")
         case .begun, .asked:
             return connection.close(
-                core.noteFailedLogin(of: connection, "the client sent SaslAuthenticate without choosing a SASL mechanism"))
+                authenticator.noteFailedLogin(of: connection, "the client sent SaslAuthenticate without choosing a SASL mechanism"))
         case .proving: break
         }
-        core.logIn(connection, message.authBytes) { result in
+        authenticator.authenticate(connection, message.authBytes) { result in
             switch result {
             case nil: refuse(.illegalSaslState, "no SASL mechanism was chosen")
             case .failure(let refusal): refuse(.saslAuthenticationFailed, "\(refusal)")

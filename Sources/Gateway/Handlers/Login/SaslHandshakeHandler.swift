@@ -5,14 +5,16 @@ import KafkaProtocol
 /// SaslHandshake, v0-v1 (KIP-43): the client chooses how it logs in.
 ///
 /// - v0: what follows are the mechanism's tokens, without requests around them. v1: SaslAuthenticate (KIP-152).
-enum SaslHandshakeHandler: RequestHandler {
+struct SaslHandshakeHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+
+    let authenticator: Authenticator
 
     static func admit(_ message: inout SaslHandshakeRequest, for access: Access) -> Admission<SaslHandshakeResponse> {
         .served
     }
 
-    static func handle(_ message: SaslHandshakeRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: SaslHandshakeRequest, _ request: Request) {
         let connection = request.connection
         func answer(_ code: ErrorCode, _ mechanisms: [LoginMechanism] = []) {
             request.respond(
@@ -27,10 +29,11 @@ enum SaslHandshakeHandler: RequestHandler {
         case .unknown:
             answer(.unsupportedSaslMechanism, mechanisms)
             let offered = mechanisms.map(\.name).joined(separator: ", ")
-            connection.close(core.noteFailedLogin(of: connection, "the client requested a SASL mechanism other than \(offered)"))
+            connection.close(authenticator.noteFailedLogin(of: connection, "the client requested a SASL mechanism other than \(offered)"))
         case .outOfTurn(ends: true):
             answer(.illegalSaslState)
-            connection.close(core.noteFailedLogin(of: connection, "the client started a second SASL handshake during authentication"))
+            connection.close(
+                authenticator.noteFailedLogin(of: connection, "the client started a second SASL handshake during authentication"))
         case .outOfTurn, nil: answer(.illegalSaslState)
         }
     }

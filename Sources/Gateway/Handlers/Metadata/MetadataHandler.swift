@@ -15,40 +15,46 @@ import KafkaProtocol
 /// - v13: an error code for the whole answer.
 ///
 /// Asking for an unknown topic makes it, if client and node allow, and the answer has it already (Kafka answers first and makes it then).
-enum MetadataHandler: RequestHandler {
+struct MetadataHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...13
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let leaderWaits: LeaderWaits
+    let topicCreator: TopicCreator
 
     static func admit(_ message: inout MetadataRequest, for access: Access) -> Admission<MetadataResponse> {
         // An empty list is not the same as none: the topics are looked at below.
         .served
     }
 
-    static func handle(_ message: MetadataRequest, _ request: Request, on core: GatewayCore) {
-        guard let named = message.topics, !(named.isEmpty && request.version == 0) else { return respondAll(message, request, core) }
+    func handle(_ message: MetadataRequest, _ request: Request) {
+        guard let named = message.topics, !(named.isEmpty && request.version == 0) else { return respondAll(message, request) }
         guard named.allSatisfy({ $0.topicId.isZero ? $0.name != nil : request.version >= 12 }) else {
-            return refuse(named, .invalidRequest, request)
+            return Self.refuse(named, .invalidRequest, request)
         }
-        guard request.context.take(work: named.count) else { return refuse(named, .policyViolation, request) }
+        guard request.context.take(work: named.count) else { return Self.refuse(named, .policyViolation, request) }
         var seen: Set<TopicKey> = []
         var asked = named.filter { seen.insert(TopicKey(id: $0.topicId, name: $0.name.map(Name.init))).inserted }
-        let (access, names) = (core.access(of: request), core.metadata.topicNames)
+        let (access, names) = (accessControl.access(of: request), cluster.metadata.topicNames)
         var withheld = access.withhold(from: &asked, .describe, on: .topic) { $0.topicId.isZero ? $0.name : names[$0.topicId] }
-        var missing = missingTopics(asked, core)
-        let makesTopics = !missing.isEmpty && message.allowAutoTopicCreation && core.autoCreatesTopics
+        var missing = missingTopics(asked)
+        let makesTopics = !missing.isEmpty && message.allowAutoTopicCreation && topicCreator.autoCreatesTopics
         if makesTopics, !access.hasOnCluster(.create) {
             let refused = Set(access.withhold(from: &missing, .create, on: .topic, name: \.self))
             withheld += asked.filter { $0.topicId.isZero && refused.contains($0.name ?? "") }
             asked.removeAll { $0.topicId.isZero && refused.contains($0.name ?? "") }
         }
-        if !withheld.isEmpty { request.context.additions.append(AdditionToAnswer { add(withheld, to: &$0) }) }
+        if !withheld.isEmpty { request.context.additions.append(AdditionToAnswer { Self.add(withheld, to: &$0) }) }
         let shown = asked
         guard makesTopics, !missing.isEmpty else {
             // Others may be making them just now, or electing.
-            return core.whenLed(groups(shown, core), within: core.shared.limits.metadata.electionWaitMax) {
-                respond(shown, failures: [:], message, request, core)
+            return leaderWaits.whenLed(groups(shown), within: shared.limits.metadata.electionWaitMax) {
+                respond(shown, failures: [:], message, request)
             }
         }
-        core.autoCreate(missing, for: request) { failures in respond(shown, failures: failures, message, request, core) }
+        topicCreator.autoCreate(missing, for: request) { failures in respond(shown, failures: failures, message, request) }
     }
 
     private static func add(_ withheld: [MetadataRequest.MetadataRequestTopic], to response: inout MetadataResponse) {
@@ -60,20 +66,22 @@ enum MetadataHandler: RequestHandler {
     }
 
     /// Names asked for that could be made, each once, in the order asked.
-    private static func missingTopics(_ asked: [MetadataRequest.MetadataRequestTopic], _ core: GatewayCore) -> [String] {
-        let image = core.metadata
+    private func missingTopics(_ asked: [MetadataRequest.MetadataRequestTopic]) -> [String] {
+        let image = cluster.metadata
         var seen: Set<String> = []
         let missing = asked.compactMap { topic -> String? in
-            guard topic.topicId.isZero, let name = topic.name, image.topics[name] == nil, core.mayAutoCreate(name) else { return nil }
+            guard topic.topicId.isZero, let name = topic.name, image.topics[name] == nil, topicCreator.mayAutoCreate(name) else {
+                return nil
+            }
             return seen.insert(name).inserted ? name : nil
         }
-        return Array(missing.prefix(core.shared.limits.metadata.autoCreatedPerRequestMax))
+        return Array(missing.prefix(shared.limits.metadata.autoCreatedPerRequestMax))
     }
 
     /// The partitions asked for that have a leader, or may get one.
-    private static func groups(_ asked: [MetadataRequest.MetadataRequestTopic], _ core: GatewayCore) -> [RaftGroupID] {
-        let presence = core.presence
-        return asked.flatMap { record(of: $0, core.metadata)?.partitions ?? [] }
+    private func groups(_ asked: [MetadataRequest.MetadataRequestTopic]) -> [RaftGroupID] {
+        let presence = cluster.presence
+        return asked.flatMap { Self.record(of: $0, cluster.metadata)?.partitions ?? [] }
             .filter { !presence.isOrphaned($0.replicas) }.map(\.group)
     }
 
@@ -83,35 +91,39 @@ enum MetadataHandler: RequestHandler {
 
     // MARK: - Answers
 
-    private static func respondAll(_ message: MetadataRequest, _ request: Request, _ core: GatewayCore) {
-        let describer = TopicDescriber(core, request, operations: message.includeTopicAuthorizedOperations)
-        var response = cluster(message, request, core)
-        let image = core.metadata
-        let access = core.access(of: request)
+    private func respondAll(_ message: MetadataRequest, _ request: Request) {
+        let describer = makeDescriber(message, request)
+        var response = describeCluster(message, request)
+        let image = cluster.metadata
+        let access = accessControl.access(of: request)
         response.topics = image.topicNamesInOrder.filter { access.shows(.topic, $0) }.compactMap { image.topics[$0] }.map(
             describer.describe)
         request.respond(response)
     }
 
-    private static func respond(
-        _ asked: [MetadataRequest.MetadataRequestTopic], failures: [String: OperationError], _ message: MetadataRequest, _ request: Request,
-        _ core: GatewayCore
+    private func respond(
+        _ asked: [MetadataRequest.MetadataRequestTopic], failures: [String: OperationError], _ message: MetadataRequest, _ request: Request
     ) {
-        let describer = TopicDescriber(core, request, operations: message.includeTopicAuthorizedOperations)
-        let image = core.metadata
-        var response = cluster(message, request, core)
+        let describer = makeDescriber(message, request)
+        let image = cluster.metadata
+        var response = describeCluster(message, request)
         var seen: Set<TopicKey> = []
         for topic in asked {
-            let record = record(of: topic, image)
+            let record = Self.record(of: topic, image)
             let name = record?.name ?? topic.name
             guard seen.insert(TopicKey(id: record?.id ?? topic.topicId, name: name.map(Name.init))).inserted else { continue }
-            response.topics.append(record.map(describer.describe) ?? unknown(topic, failures))
+            response.topics.append(record.map(describer.describe) ?? Self.unknown(topic, failures))
         }
         let leaderless = response.topics.flatMap {
             $0.partitions.lazy.filter { $0.leaderId < 0 }.map { $0.replicaNodes.map { NodeID($0) } }
         }
-        if !leaderless.isEmpty, core.isCutOff(from: leaderless) { return request.turnAway() }
+        if !leaderless.isEmpty, cluster.isCutOff(from: leaderless) { return request.turnAway() }
         request.respond(response)
+    }
+
+    private func makeDescriber(_ message: MetadataRequest, _ request: Request) -> TopicDescriber {
+        let access = message.includeTopicAuthorizedOperations ? accessControl.access(of: request) : nil
+        return TopicDescriber(request, access: access, shared: shared, cluster: cluster)
     }
 
     private struct TopicKey: Hashable {
@@ -157,11 +169,11 @@ enum MetadataHandler: RequestHandler {
             })
     }
 
-    private static func cluster(_ message: MetadataRequest, _ request: Request, _ core: GatewayCore) -> MetadataResponse {
+    private func describeCluster(_ message: MetadataRequest, _ request: Request) -> MetadataResponse {
         .with {
-            $0.clusterId = "\(core.metadata.clusterID)"
-            $0.controllerId = core.listedController
-            $0.brokers = core.nodes(listedFor: request).map { node in
+            $0.clusterId = "\(cluster.metadata.clusterID)"
+            $0.controllerId = cluster.listedController
+            $0.brokers = cluster.nodes(listedFor: request).map { node in
                 .with {
                     $0.nodeId = node.record.id.rawValue
                     $0.host = node.endpoint.host
@@ -169,7 +181,9 @@ enum MetadataHandler: RequestHandler {
                     $0.rack = node.record.rack
                 }
             }
-            if message.includeClusterAuthorizedOperations { $0.clusterAuthorizedOperations = core.access(of: request).operationsOnCluster }
+            if message.includeClusterAuthorizedOperations {
+                $0.clusterAuthorizedOperations = accessControl.access(of: request).operationsOnCluster
+            }
         }
     }
 }

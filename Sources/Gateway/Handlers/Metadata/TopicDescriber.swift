@@ -1,21 +1,21 @@
-import ClusterMetadata
+package import ClusterMetadata
 import Environment
 import KafkaMessages
-import KafkaProtocol
+package import KafkaProtocol
 import Replication
 
 /// Describes topics to one client: what Metadata and DescribeTopicPartitions tell of a partition.
-struct TopicDescriber {
-    struct Partition {
-        var error: ErrorCode
-        var leader: Int32
-        var epoch: Int32
-        var replicas: [Int32]
-        var inSync: [Int32]
-        var offline: [Int32]
+package struct TopicDescriber {
+    package struct Partition {
+        package var error: ErrorCode
+        package var leader: Int32
+        package var epoch: Int32
+        package var replicas: [Int32]
+        package var inSync: [Int32]
+        package var offline: [Int32]
     }
 
-    private let core: GatewayCore
+    private let leaders: LeaderTable
     private let image: MetadataImage
     private let listener: String
     private let version: Int16
@@ -27,17 +27,17 @@ struct TopicDescriber {
     private let presence: Presence
     private let sync: SyncTable.View
 
-    /// - Parameter operations: whether the client asked what it may do.
-    init(_ core: GatewayCore, _ request: Request, operations: Bool) {
-        self.core = core
-        self.image = core.metadata
+    /// - Parameter access: nil if the client has not requested its authorized operations.
+    package init(_ request: Request, access: Access?, shared: GatewayShared, cluster: ClusterState) {
+        self.leaders = shared.leaders
+        self.image = cluster.metadata
         self.listener = request.context.listener.rawValue
         self.version = request.version
-        self.access = operations ? core.access(of: request) : nil
-        self.lost = core.shared.nodes.lost
-        self.absent = core.unlistedNodes
-        self.presence = core.presence
-        self.sync = core.shared.sync.view
+        self.access = access
+        self.lost = shared.nodes.lost
+        self.absent = cluster.unlistedNodes
+        self.presence = cluster.presence
+        self.sync = shared.sync.view
     }
 
     func describe(_ topic: TopicRecord) -> MetadataResponse.MetadataResponseTopic {
@@ -61,11 +61,11 @@ struct TopicDescriber {
     }
 
     /// The partitions of a topic, or some of them, in order.
-    func partitions(of topic: TopicRecord, _ range: Range<Int>? = nil) -> [Partition] {
+    package func partitions(of topic: TopicRecord, _ range: Range<Int>? = nil) -> [Partition] {
         let partitions = topic.partitions[range ?? 0..<topic.partitions.count]
-        let leaders = core.shared.leaders.leaders(of: partitions.lazy.map(\.group))
-        return zip(partitions, leaders).map { partition, leader in
-            describe(partition, leader ?? core.shared.leaders.caretaker(of: partition, presence))
+        let known = leaders.leaders(of: partitions.lazy.map(\.group))
+        return zip(partitions, known).map { partition, leader in
+            describe(partition, leader ?? leaders.readOnlyReplica(of: partition, presence))
         }
     }
 

@@ -10,8 +10,13 @@ import TransactionCoordinator
 /// - v2: flexible.
 /// - v3: a producer may name its id and epoch to have the epoch raised (KIP-360).
 /// - v4: PRODUCER_FENCED. v5: as v4.
-enum InitProducerIdHandler: RequestHandler {
+struct InitProducerIdHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let coordinatorClient: CoordinatorClient
+    let producerIDs: ProducerIDBlock
 
     static func admit(_ message: inout InitProducerIdRequest, for access: Access) -> Admission<InitProducerIdResponse> {
         func refusal(_ code: ErrorCode) -> InitProducerIdResponse {
@@ -23,32 +28,32 @@ enum InitProducerIdHandler: RequestHandler {
         return access.hasSomewhere(.write, on: .topic) ? .served : access.toCluster(.idempotentWrite, else: refusal)
     }
 
-    static func handle(_ message: InitProducerIdRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: InitProducerIdRequest, _ request: Request) {
         // KIP-360: id and epoch come together or not at all.
-        guard (message.producerId == -1) == (message.producerEpoch == -1) else { return fail(request, .invalidRequest) }
-        if let name = message.transactionalId { return initialize(name, message, request, on: core) }
-        core.producerIDs.next(on: core) { result in
+        guard (message.producerId == -1) == (message.producerEpoch == -1) else { return Self.fail(request, .invalidRequest) }
+        if let name = message.transactionalId { return initialize(name, message, request) }
+        producerIDs.next { result in
             switch result {
-            case .success(let id): answer(request, ProducerIdentity(id: id, epoch: 0))
+            case .success(let id): Self.answer(request, ProducerIdentity(id: id, epoch: 0))
             case .failure(let error):
-                fail(request, error)
+                Self.fail(request, error)
             }
         }
     }
 
-    private static func initialize(_ name: String, _ message: InitProducerIdRequest, _ request: Request, on core: GatewayCore) {
-        guard !name.isEmpty else { return fail(request, .invalidRequest) }
-        if let refusal = core.metadata.transactionRefusal(core.shared.mutant) { return fail(request, refusal) }
+    private func initialize(_ name: String, _ message: InitProducerIdRequest, _ request: Request) {
+        guard !name.isEmpty else { return Self.fail(request, .invalidRequest) }
+        if let refusal = cluster.metadata.transactionRefusal(shared.mutant) { return Self.fail(request, refusal) }
         let expected = message.producerId == -1 ? nil : ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
         let user = request.memoryOwner
-        core.onProducer(of: name, for: request, onFullDisk: false) { transactions, reply, decision in
+        coordinatorClient.onProducer(of: name, for: request, onFullDisk: false) { transactions, reply, decision in
             transactions.initialize(
                 name, timeoutMilliseconds: message.transactionTimeoutMs, as: expected, by: user, reply: reply, &decision)
         } done: { result in
             switch result {
-            case .success(.success(let producer)): answer(request, producer)
-            case .success(.failure(let code)): fail(request, code.told(in: request.version, fencedSince: 4))
-            case .failure(let error): fail(request, ErrorCode(error, to: request.apiKey))
+            case .success(.success(let producer)): Self.answer(request, producer)
+            case .success(.failure(let code)): Self.fail(request, code.told(in: request.version, fencedSince: 4))
+            case .failure(let error): Self.fail(request, ErrorCode(error, to: request.apiKey))
             }
         }
     }

@@ -23,7 +23,7 @@ final class PendingProduce {
     private static let timeoutMin: Duration = .seconds(1)
 
     private let request: Request
-    private let core: GatewayCore
+    private let handler: ProduceHandler
     private let acks: Int16
     private let transactionalID: String?
     private let timeout: Duration
@@ -38,9 +38,9 @@ final class PendingProduce {
     /// The first batch that exceeded the allowance, and all after it.
     private var deferred: [(batch: WorkerValidation.Batch, target: Target)] = []
 
-    init(_ message: ProduceRequest, _ request: Request, _ core: GatewayCore) {
+    init(_ message: ProduceRequest, _ request: Request, _ handler: ProduceHandler) {
         self.request = request
-        self.core = core
+        self.handler = handler
         self.acks = message.acks
         self.transactionalID = message.transactionalId
         self.timeout = max(Self.timeoutMin, .milliseconds(Int64(message.timeoutMs)))
@@ -74,24 +74,26 @@ final class PendingProduce {
         let topics = topics
         self.topics = []
         open = 1
-        let access = core.access(of: request)
+        let access = handler.accessControl.access(of: request)
         let share = request.connection.memory.share
-        allowance = core.allowances.allowance(for: share, expectsLarge: request.connection.producesLargeBatches)
+        allowance = handler.allowances.allowance(for: share, expectsLarge: request.connection.producesLargeBatches)
         request.connection.producesLargeBatches = false
         let granted = allowance.left
         for (topicIndex, topic) in topics.enumerated() { append(topic, at: topicIndex, access) }
-        core.allowances.charge(granted - allowance.left, to: share)
+        handler.allowances.charge(granted - allowance.left, to: share)
         if deferred.isEmpty { awaitOutcomes() } else { validateDeferred() }
     }
 
     private func validateDeferred() {
         let (batches, targets) = (deferred.map(\.batch), deferred.map(\.target))
         deferred = []
-        let validation = WorkerValidation(batches, of: request, on: core, outlivesConnection: acks == 0) { [self] position, result in
+        let validation = WorkerValidation(
+            batches, of: request, workers: handler.workers, starter: handler.starter, outlivesConnection: acks == 0
+        ) { [self] position, result in
             append(result, to: targets[position])
         } done: { [self] validatedCount in
             let message =
-                "The request's batches decompress to more than \(core.connections.limits.requestDecompressedBytesMax) bytes: send fewer at a time"
+                "The request's batches decompress to more than \(request.connection.coreConnections.limits.requestDecompressedBytesMax) bytes: send fewer at a time"
             for target in targets[validatedCount...] {
                 settle(target.place.0, target.place.1, ErrorCode.messageTooLarge)
                 response.responses[target.place.0].partitionResponses[target.place.1].errorMessage = message
@@ -105,11 +107,11 @@ final class PendingProduce {
         // Held open until every partition has been started, so that one that fails at once does not answer for all.
         open -= 1
         if open == 0 { return finish() }
-        if acks != 0 { timer = core.setTimer(at: core.now + timeout) { [self] in timeOut() } }
+        if acks != 0 { timer = handler.runtime.setTimer(at: handler.runtime.now + timeout) { [self] in timeOut() } }
     }
 
     private func append(_ topic: ProduceRequest.TopicProduceData, at topicIndex: Int, _ access: Access) {
-        let metadata = core.metadata
+        let metadata = handler.cluster.metadata
         let record = request.version >= 13 ? metadata.topic(id: topic.topicId) : metadata.topics[topic.name]
         if let name = request.version >= 13 ? record?.name : topic.name, !access.allows(.write, on: .topic, name) {
             for partition in topic.partitionData.indices { settle(topicIndex, partition, .topicAuthorizationFailed) }
@@ -124,8 +126,8 @@ final class PendingProduce {
             for partition in topic.partitionData.indices { settle(topicIndex, partition, code) }
             return
         }
-        let policy = core.policy(of: record)
-        let now = core.environment.clock.wallTime.milliseconds
+        let policy = handler.cluster.policy(of: record)
+        let now = handler.runtime.environment.clock.wallTime.milliseconds
         for (partitionIndex, data) in topic.partitionData.enumerated() {
             guard data.index >= 0, Int(data.index) < record.partitions.count else {
                 settle(topicIndex, partitionIndex, .unknownTopicOrPartition)
@@ -150,7 +152,7 @@ final class PendingProduce {
         case .success(let accepted): batch = accepted
         case .failure(let error):
             settle(place.0, place.1, error)
-            if error.isOfRecords { tellLogStart(of: group, at: place) }
+            if error.isOfRecords { addLogStart(of: group, at: place) }
             return
         }
         let header = batch.header
@@ -160,14 +162,14 @@ final class PendingProduce {
             isTransactional: header.isTransactional)
         open += 1
         guard header.isTransactional, let transactionalID else {
-            return core.onStorage(of: group) { engine, done in
+            return handler.partitions.onStorage(of: group) { engine, done in
                 engine.append(append, to: group, done: done)
             } done: { [self] outcome in
                 settle(place, group, outcome, appendTime: appendTime)
             }
         }
         let adds = request.version >= 12
-        core.on(core.shared.owner(of: group)) { owner, done in
+        handler.transactionalAppends.on(handler.shared.owner(of: group)) { owner, done in
             owner.append(append, of: transactionalID, to: group, adds: adds, done: done)
         } done: { [self] (outcome: TransactionalAppends.Outcome) in
             switch outcome {
@@ -203,7 +205,7 @@ final class PendingProduce {
             switch error {
             case .notLeader: nameLeader(of: group, at: place)
             case .outOfOrderSequence where transactionalID == nil, .staleProducerEpoch where transactionalID == nil:
-                tellLogStart(of: group, at: place)
+                addLogStart(of: group, at: place)
             default: break
             }
         }
@@ -211,9 +213,9 @@ final class PendingProduce {
     }
 
     /// What a log refuses is answered with the log's start beside the error, as in Kafka.
-    private func tellLogStart(of group: RaftGroupID, at place: (Int, Int)) {
+    private func addLogStart(of group: RaftGroupID, at place: (Int, Int)) {
         open += 1
-        core.onStorage(of: group) { (engine, done: @escaping (Int64) -> Void) in
+        handler.partitions.onStorage(of: group) { (engine, done: @escaping (Int64) -> Void) in
             done(engine.usage(of: group)?.logStart ?? -1)
         } done: { [self] logStart in
             response.responses[place.0].partitionResponses[place.1].logStartOffset = logStart
@@ -238,8 +240,8 @@ final class PendingProduce {
 
     /// KIP-951: a client asked the wrong node; here is the right one.
     private func nameLeader(of group: RaftGroupID, at place: (Int, Int)) {
-        guard request.version >= 10, let leader = core.shared.leaders.leader(of: group),
-            let endpoint = core.metadata.nodes[leader.node]?.endpoint(listener: request.context.listener.rawValue)
+        guard request.version >= 10, let leader = handler.shared.leaders.leader(of: group),
+            let endpoint = handler.cluster.metadata.nodes[leader.node]?.endpoint(listener: request.context.listener.rawValue)
         else { return }
         response.responses[place.0].partitionResponses[place.1].currentLeader = .with {
             $0.leaderId = leader.node.rawValue
@@ -251,7 +253,7 @@ final class PendingProduce {
                 $0.nodeId = leader.node.rawValue
                 $0.host = endpoint.host
                 $0.port = Int32(endpoint.port)
-                $0.rack = core.metadata.nodes[leader.node]?.rack
+                $0.rack = handler.cluster.metadata.nodes[leader.node]?.rack
             })
     }
 
@@ -270,7 +272,7 @@ final class PendingProduce {
     private func finish() {
         guard !isDone else { return }
         isDone = true
-        if let timer { core.cancelTimer(timer) }
+        if let timer { handler.runtime.cancelTimer(timer) }
         if acks != 0 { return request.respond(response) }
         let failed = response.responses.lazy.flatMap(\.partitionResponses).first { !$0.errorCode.isNone }
         guard let failed else { return request.respondNothing() }

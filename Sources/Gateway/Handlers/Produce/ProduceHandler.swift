@@ -18,32 +18,58 @@ import Storage
 /// - v13: topic ids.
 ///
 /// A partition that stands twice in a request is appended twice, in order, and answered twice; Kafka keeps the later batch alone. acks=1 is served as acks=all: an acknowledged record is committed. acks=0 has no answer; an error closes the connection, as in Kafka.
-enum ProduceHandler: RequestHandler {
+final class ProduceHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...13
+
+    // A class, so that each pending request holds all of these through one reference.
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let workers: RequestWorkers
+    let allowances: TurnAllowances
+    let partitions: PartitionClient
+    let transactionalAppends: TransactionalAppends
+    unowned let starter: any RequestStarter
+
+    init(
+        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, accessControl: AccessControl, workers: RequestWorkers,
+        allowances: TurnAllowances, partitions: PartitionClient, transactionalAppends: TransactionalAppends, starter: any RequestStarter
+    ) {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+        self.accessControl = accessControl
+        self.workers = workers
+        self.allowances = allowances
+        self.partitions = partitions
+        self.transactionalAppends = transactionalAppends
+        self.starter = starter
+    }
 
     static func admit(_ message: inout ProduceRequest, for access: Access) -> Admission<ProduceResponse> {
         // An answer is not always wanted: PendingProduce asks for each topic.
         .served
     }
 
-    static func handle(_ message: ProduceRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: ProduceRequest, _ request: Request) {
         guard (-1...1).contains(message.acks) else {
-            return PendingProduce(message, request, core).fail(.invalidRequiredAcks)
+            return PendingProduce(message, request, self).fail(.invalidRequiredAcks)
         }
         guard request.context.take(work: message.topicData.reduce(0) { $0 + max(1, $1.partitionData.count) }) else {
-            return PendingProduce(message, request, core).fail(.policyViolation)
+            return PendingProduce(message, request, self).fail(.policyViolation)
         }
         // Without a transactional id nobody would ever end the transaction of such records.
-        guard message.transactionalId != nil || !hasTransactionalRecords(message) else {
-            return PendingProduce(message, request, core).fail(.transactionalIdAuthorizationFailed)
+        guard message.transactionalId != nil || !Self.hasTransactionalRecords(message) else {
+            return PendingProduce(message, request, self).fail(.transactionalIdAuthorizationFailed)
         }
-        if let id = message.transactionalId, !core.access(of: request).allows(.write, on: .transactionalID, id) {
-            return PendingProduce(message, request, core).fail(.transactionalIdAuthorizationFailed)
+        if let id = message.transactionalId, !accessControl.access(of: request).allows(.write, on: .transactionalID, id) {
+            return PendingProduce(message, request, self).fail(.transactionalIdAuthorizationFailed)
         }
-        if message.transactionalId != nil, let refusal = core.metadata.transactionRefusal(core.shared.mutant) {
-            return PendingProduce(message, request, core).fail(ErrorCode(transaction: refusal, toProduce: request.version))
+        if message.transactionalId != nil, let refusal = cluster.metadata.transactionRefusal(shared.mutant) {
+            return PendingProduce(message, request, self).fail(ErrorCode(transaction: refusal, toProduce: request.version))
         }
-        PendingProduce(message, request, core).start()
+        PendingProduce(message, request, self).start()
     }
 
     private static func hasTransactionalRecords(_ message: ProduceRequest) -> Bool {

@@ -4,36 +4,43 @@ import KafkaProtocol
 
 /// The producer ids that this core may give out: taken from the controller in blocks (KIP-98), so that most requests need no log entry. What is left
 /// of a block at a restart is never used.
-final class ProducerIDBlock {
+package final class ProducerIDBlock {
     private static let size: Int64 = 1000
 
+    private let controllerClient: ControllerClient
+    private let node: NodeID
+    private let mutant: Mutant?
     private var ids: Range<Int64> = 0..<0
     private var waiting: [(Result<Int64, ErrorCode>) -> Void] = []
     private var isAsking = false
 
-    func next(on core: GatewayCore, _ done: @escaping (Result<Int64, ErrorCode>) -> Void) {
-        if let id = ids.popFirst() { return done(.success(id)) }
-        waiting.append(done)
-        ask(core)
+    init(controllerClient: ControllerClient, node: NodeID, mutant: Mutant?) {
+        (self.controllerClient, self.node, self.mutant) = (controllerClient, node, mutant)
     }
 
-    /// One of those at hand.
-    func take(on core: GatewayCore) -> Int64? {
-        if ids.isEmpty { ask(core) }
+    func next(_ done: @escaping (Result<Int64, ErrorCode>) -> Void) {
+        if let id = ids.popFirst() { return done(.success(id)) }
+        waiting.append(done)
+        requestBlock()
+    }
+
+    /// An unused producer id; nil: the block is used up, and the next one has been requested.
+    package func take() -> Int64? {
+        if ids.isEmpty { requestBlock() }
         return ids.popFirst()
     }
 
-    private func ask(_ core: GatewayCore) {
+    private func requestBlock() {
         guard !isAsking else { return }
         isAsking = true
-        let (node, mutant) = (core.shared.node, core.shared.mutant)
-        core.onController { image in
+        let (node, mutant) = (node, mutant)
+        controllerClient.perform { image in
             // No producer gets 0: some clients and tools take it for a field that was never set.
             let first = max(1, image.nextProducerID)
             let allocation = MetadataCommand.allocateProducerIDs(node: node, next: first + Self.size)
             return MetadataDecision(mutant == .producerIDsUnlogged ? [] : [allocation], first)
-        } done: { [weak core] result in
-            guard let core else { return }
+        } done: { [weak self] result in
+            guard let self else { return }
             self.isAsking = false
             switch result {
             case .success(let first): self.ids = first..<first + Self.size
@@ -45,7 +52,7 @@ final class ProducerIDBlock {
             }
             let waiting = self.waiting
             self.waiting = []
-            for done in waiting { self.next(on: core, done) }
+            for done in waiting { self.next(done) }
         }
     }
 }

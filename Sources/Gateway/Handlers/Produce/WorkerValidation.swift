@@ -41,7 +41,7 @@ final class WorkerValidation {
 
     private let batches: [Batch]
     private let request: Request
-    private let core: GatewayCore
+    private let workers: RequestWorkers
     private let outlivesConnection: Bool
     private let backlog: RequestBacklog
     private let validated: (Int, Result<RecordBatch, RecordsError>) -> Void
@@ -55,24 +55,24 @@ final class WorkerValidation {
     ///   - validated: gets each batch's position and result, in order.
     ///   - done: gets the number of results. The other batches exceed `ConnectionLimits.requestDecompressedBytesMax`, or nobody waits for them.
     init(
-        _ batches: [Batch], of request: Request, on core: GatewayCore, outlivesConnection: Bool,
+        _ batches: [Batch], of request: Request, workers: RequestWorkers, starter: any RequestStarter, outlivesConnection: Bool,
         validated: @escaping (Int, Result<RecordBatch, RecordsError>) -> Void, done: @escaping (_ validatedCount: Int) -> Void
     ) {
         self.batches = batches
         self.request = request
-        self.core = core
+        self.workers = workers
         self.outlivesConnection = outlivesConnection
         self.validated = validated
         self.done = done
-        backlog = RequestBacklog.block(after: request, on: core)
+        backlog = RequestBacklog.block(after: request, starter: starter)
     }
 
     func start() { runJob(isLarge: false) }
 
     private func runJob(isLarge: Bool) {
         let (batches, version) = (batches[position...].prefix(isLarge ? 1 : Self.jobBatchesMax), request.version)
-        let bytesLeft = core.connections.limits.requestDecompressedBytesMax - decompressedBytes
-        (isLarge ? core.shared.largeBatchWorker : core.shared.validationWorkers).run(for: request, on: core) {
+        let bytesLeft = request.connection.coreConnections.limits.requestDecompressedBytesMax - decompressedBytes
+        workers.run(for: request, isLarge: isLarge) {
             var allowance = isLarge ? ValidationAllowance.unlimited : ValidationAllowance(Self.jobWork)
             var progress = Progress()
             for batch in batches {
@@ -96,11 +96,12 @@ final class WorkerValidation {
             position += 1
         }
         let isAbandoned = !request.connection.isOpen && !outlivesConnection
-        let isOverLimit = position < batches.count && decompressedBytes >= core.connections.limits.requestDecompressedBytesMax
+        let isOverLimit =
+            position < batches.count && decompressedBytes >= request.connection.coreConnections.limits.requestDecompressedBytesMax
         guard position == batches.count || isAbandoned || isOverLimit else { return runJob(isLarge: progress.results.isEmpty) }
         if isOverLimit || time >= Self.reportedTime {
             let rest = isOverLimit ? "; its further batches exceed limits.connections.request-decompressed-bytes-max" : ""
-            core.connections.report(
+            request.connection.coreConnections.report(
                 .decompression, of: request.connection,
                 "a Produce request of \(request.body.readableBytes) bytes decompressed to \(decompressedBytes) bytes in \(time.milliseconds) ms\(rest)"
             )

@@ -6,8 +6,11 @@ import Storage
 /// DeleteRecords, v0-v2: moves log starts (KIP-107). Answers when the move is committed.
 ///
 /// - v2: flexible.
-enum DeleteRecordsHandler: RequestHandler {
+struct DeleteRecordsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let cluster: ClusterState
+    let partitions: PartitionClient
 
     private struct Item: Sendable {
         var partition: NamedPartition
@@ -29,14 +32,14 @@ enum DeleteRecordsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: DeleteRecordsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DeleteRecordsRequest, _ request: Request) {
         // What is said last of a partition counts, and is answered once, as in Kafka.
         let asked = Distinct(message.topics.flatMap { topic in topic.partitions.map { NamedPartition(topic.name, $0.partitionIndex) } })
         var items = asked.elements.map { Item(partition: $0, offset: -1) }
         for (place, partition) in zip(asked.places, message.topics.lazy.flatMap(\.partitions)) { items[place].offset = partition.offset }
         // What is compacted only is kept for its keys: moving its start would lose the newest value of some.
-        let refuse = { (topic: TopicRecord) in core.policy(of: topic).settings.cleanup == .compact ? ErrorCode.policyViolation : nil }
-        core.fanOut(items, for: request, partition: { ($0.partition.topic.text, $0.partition.index) }, refuse: refuse) {
+        let refuse = { (topic: TopicRecord) in cluster.policy(of: topic).settings.cleanup == .compact ? ErrorCode.policyViolation : nil }
+        partitions.fanOut(items, for: request, partition: { ($0.partition.topic.text, $0.partition.index) }, refuse: refuse) {
             engine, group, item, done in
             engine.deleteRecords(before: item.offset, in: group, done: done)
         } done: { (outcomes: [PartitionOutcome<Int64>]) in

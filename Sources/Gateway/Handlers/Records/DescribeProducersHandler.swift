@@ -4,8 +4,10 @@ import KafkaProtocol
 import Storage
 
 /// DescribeProducers, v0: the idempotent producers that partitions know (KIP-664).
-enum DescribeProducersHandler: RequestHandler {
+struct DescribeProducersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+
+    let partitions: PartitionClient
 
     private typealias Partition = DescribeProducersResponse.PartitionResponse
 
@@ -23,13 +25,13 @@ enum DescribeProducersHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: DescribeProducersRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeProducersRequest, _ request: Request) {
         // A partition that is named again is answered again, as in Kafka, and asked for once.
         let asked = Distinct(message.topics.flatMap { topic in topic.partitionIndexes.map { NamedPartition(topic.name, $0) } })
-        core.fanOut(asked.elements, for: request, partition: { ($0.topic.text, $0.index) }) { engine, group, _, done in
+        partitions.fanOut(asked.elements, for: request, partition: { ($0.topic.text, $0.index) }) { engine, group, _, done in
             engine.producers(in: group, done: done)
         } done: { (outcomes: [PartitionOutcome<[ProducerSummary]>]) in
-            let answers = zip(asked.elements, outcomes).map { answer($0.index, $1) }
+            let answers = zip(asked.elements, outcomes).map { Self.answer($0.index, $1) }
             var next = asked.places.makeIterator()
             var response = DescribeProducersResponse()
             response.topics = message.topics.map { topic in
@@ -38,7 +40,8 @@ enum DescribeProducersHandler: RequestHandler {
                     $0.partitions = topic.partitionIndexes.map { index in
                         guard let place = next.next() else { violated("every requested partition must have a lookup result") }
                         let answer = answers[place]
-                        return request.context.take(answerBytes: 16 + wireBytes * answer.activeProducers.count) ? answer : refusal(index)
+                        return request.context.take(answerBytes: 16 + Self.wireBytes * answer.activeProducers.count)
+                            ? answer : Self.refusal(index)
                     }
                 }
             }

@@ -11,8 +11,10 @@ import Storage
 /// - v10: timeout. v11: -6, the earliest not yet tiered (KIP-1023).
 ///
 /// A partition asked for twice is answered once, as INVALID_REQUEST. An isolation level that does not exist is UNKNOWN_SERVER_ERROR, as in Kafka.
-enum ListOffsetsHandler: RequestHandler {
+struct ListOffsetsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...11
+
+    let partitions: PartitionClient
 
     private struct Item: Sendable {
         var topic: String
@@ -46,12 +48,12 @@ enum ListOffsetsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: ListOffsetsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: ListOffsetsRequest, _ request: Request) {
         let version = request.version
         let isolation = message.isolationLevel
-        let (items, repeated) = partitions(of: message)
-        core.fanOut(items, for: request, partition: { ($0.topic, $0.index) }, isSearch: \.isSearch) { engine, group, item, done in
-            look(engine, group, item, committedOnly: isolation == 1, done)
+        let (items, repeated) = Self.distinctPartitions(of: message)
+        partitions.fanOut(items, for: request, partition: { ($0.topic, $0.index) }, isSearch: \.isSearch) { engine, group, item, done in
+            Self.look(engine, group, item, committedOnly: isolation == 1, done)
         } done: { (outcomes: [PartitionOutcome<OffsetOutcome>]) in
             var response = ListOffsetsResponse()
             for (item, outcome) in zip(items, outcomes) {
@@ -61,14 +63,14 @@ enum ListOffsetsHandler: RequestHandler {
                 var outcome = outcome
                 if case .success = outcome, !(0...1).contains(isolation) { outcome = .unknown(.unknownServerError) }
                 if repeated.contains(item.place) { outcome = .unknown(.invalidRequest) }
-                response.topics[response.topics.count - 1].partitions.append(answer(item, outcome, version))
+                response.topics[response.topics.count - 1].partitions.append(Self.answer(item, outcome, version))
             }
             request.respond(response)
         }
     }
 
     /// The partitions in the order asked, each once, and which of them were asked for more than once.
-    private static func partitions(of message: ListOffsetsRequest) -> ([Item], repeated: Set<Place>) {
+    private static func distinctPartitions(of message: ListOffsetsRequest) -> ([Item], repeated: Set<Place>) {
         var seen: Set<Place> = []
         var repeated: Set<Place> = []
         var items: [Item] = []

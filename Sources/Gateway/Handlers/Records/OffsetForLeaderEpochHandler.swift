@@ -5,8 +5,10 @@ import Storage
 /// OffsetForLeaderEpoch, v0-v4: where the records of a leader epoch end (KIP-101, KIP-320).
 ///
 /// - v1: the epoch answered. v2: the client's idea of the current epoch. v3: consumers may ask. v4: flexible.
-enum OffsetForLeaderEpochHandler: RequestHandler {
+struct OffsetForLeaderEpochHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+
+    let partitions: PartitionClient
 
     private struct Item: Sendable {
         var topic: String
@@ -28,13 +30,13 @@ enum OffsetForLeaderEpochHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: OffsetForLeaderEpochRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: OffsetForLeaderEpochRequest, _ request: Request) {
         let items = message.topics.flatMap { topic in
             topic.partitions.map {
                 Item(topic: topic.topic, index: $0.partition, epoch: $0.leaderEpoch, currentEpoch: $0.currentLeaderEpoch)
             }
         }
-        core.fanOut(items, for: request, partition: { ($0.topic, $0.index) }) { engine, group, item, done in
+        partitions.fanOut(items, for: request, partition: { ($0.topic, $0.index) }) { engine, group, item, done in
             let current = item.currentEpoch >= 0 ? item.currentEpoch : nil
             engine.offset(OffsetQuery(.endOfEpoch(item.epoch), currentLeaderEpoch: current), in: group, done: done)
         } done: { (outcomes: [PartitionOutcome<OffsetOutcome>]) in

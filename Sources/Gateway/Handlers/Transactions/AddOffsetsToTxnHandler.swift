@@ -5,8 +5,11 @@ import TransactionCoordinator
 /// AddOffsetsToTxn, v0-v4: the coordinator of a consumer group takes part in a producer's transaction, since it gets offsets of it.
 ///
 /// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v4: as v3.
-enum AddOffsetsToTxnHandler: RequestHandler {
+struct AddOffsetsToTxnHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+
+    let cluster: ClusterState
+    let transactionJoiner: TransactionJoiner
 
     static func admit(_ message: inout AddOffsetsToTxnRequest, for access: Access) -> Admission<AddOffsetsToTxnResponse> {
         guard access.allows(.write, on: .transactionalID, message.transactionalId) else {
@@ -15,10 +18,10 @@ enum AddOffsetsToTxnHandler: RequestHandler {
         return access.toGroup(message.groupId, .read) { code in .with { $0.errorCode = code } }
     }
 
-    static func handle(_ message: AddOffsetsToTxnRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: AddOffsetsToTxnRequest, _ request: Request) {
         func respond(_ code: ErrorCode) { request.respond(AddOffsetsToTxnResponse.with { $0.errorCode = code }) }
-        guard let shard = core.metadata.shards?.group(for: message.groupId) else { return respond(.coordinatorNotAvailable) }
+        guard let shard = cluster.metadata.shards?.group(for: message.groupId) else { return respond(.coordinatorNotAvailable) }
         let producer = ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
-        core.answer(TransactionJoin(message.transactionalId, producer, [shard], adds: true), to: request, respond)
+        transactionJoiner.enterLocally(TransactionJoin(message.transactionalId, producer, [shard], adds: true), for: request, respond)
     }
 }

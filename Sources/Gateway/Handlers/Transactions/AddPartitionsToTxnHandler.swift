@@ -7,8 +7,12 @@ import TransactionCoordinator
 /// AddPartitionsToTxn, v0-v5: partitions take part in a producer's transaction.
 ///
 /// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v4: many transactions, asked by brokers (KIP-890). v5: as v4.
-enum AddPartitionsToTxnHandler: RequestHandler {
+struct AddPartitionsToTxnHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let transactionJoiner: TransactionJoiner
 
     private typealias Asked = AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction
     private typealias Topic = AddPartitionsToTxnRequest.AddPartitionsToTxnTopic
@@ -23,9 +27,9 @@ enum AddPartitionsToTxnHandler: RequestHandler {
         return .refused(.with { $0.resultsByTopicV3AndBelow = topics })
     }
 
-    static func handle(_ message: AddPartitionsToTxnRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: AddPartitionsToTxnRequest, _ request: Request) {
         let isOfBrokers = request.version >= 4
-        let transactions = isOfBrokers ? message.transactions : [single(message)]
+        let transactions = isOfBrokers ? message.transactions : [Self.single(message)]
         let isTooMuch = !request.context.take(
             work: transactions.reduce(0) { $0 + 1 + $1.topics.reduce(0) { $0 + 1 + $1.partitions.count } })
         let collector = Collector<[TopicResult]>(count: transactions.count) { results in
@@ -39,10 +43,10 @@ enum AddPartitionsToTxnHandler: RequestHandler {
         }
         for (position, transaction) in transactions.enumerated() {
             guard !isTooMuch else {
-                collector.set(position, results(transaction.topics) { _, _ in .policyViolation })
+                collector.set(position, Self.results(transaction.topics) { _, _ in .policyViolation })
                 continue
             }
-            add(transaction, request, on: core) { collector.set(position, $0) }
+            add(transaction, request) { collector.set(position, $0) }
         }
     }
 
@@ -56,9 +60,9 @@ enum AddPartitionsToTxnHandler: RequestHandler {
     }
 
     /// All partitions take part, or none does.
-    private static func add(_ transaction: Asked, _ request: Request, on core: GatewayCore, _ done: @escaping ([TopicResult]) -> Void) {
-        let metadata = core.metadata
-        let access = core.access(of: request)
+    private func add(_ transaction: Asked, _ request: Request, _ done: @escaping ([TopicResult]) -> Void) {
+        let metadata = cluster.metadata
+        let access = accessControl.access(of: request)
         var refused: [NamedPartition: ErrorCode] = [:]
         var participants: [RaftGroupID] = []
         for topic in transaction.topics {
@@ -75,12 +79,12 @@ enum AddPartitionsToTxnHandler: RequestHandler {
             }
         }
         guard refused.isEmpty else {
-            return done(results(transaction.topics) { refused[NamedPartition($0, $1)] ?? .operationNotAttempted })
+            return done(Self.results(transaction.topics) { refused[NamedPartition($0, $1)] ?? .operationNotAttempted })
         }
-        guard !participants.isEmpty else { return done(results(transaction.topics) { _, _ in .none }) }
+        guard !participants.isEmpty else { return done(Self.results(transaction.topics) { _, _ in .none }) }
         let producer = ProducerIdentity(id: transaction.producerId, epoch: transaction.producerEpoch)
         let join = TransactionJoin(transaction.transactionalId, producer, participants, adds: !transaction.verifyOnly)
-        core.answer(join, to: request) { code in done(results(transaction.topics) { _, _ in code }) }
+        transactionJoiner.enterLocally(join, for: request) { code in done(Self.results(transaction.topics) { _, _ in code }) }
     }
 
     private static func results(_ topics: [Topic], _ code: (String, Int32) -> ErrorCode) -> [TopicResult] {

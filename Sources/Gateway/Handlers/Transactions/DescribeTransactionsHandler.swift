@@ -6,8 +6,12 @@ import KafkaProtocol
 import TransactionCoordinator
 
 /// DescribeTransactions, v0 (KIP-664): asked of the coordinators of the transactional ids.
-enum DescribeTransactionsHandler: RequestHandler {
+struct DescribeTransactionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let coordinatorClient: CoordinatorClient
 
     private typealias State = DescribeTransactionsResponse.TransactionState
 
@@ -17,32 +21,32 @@ enum DescribeTransactionsHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: DescribeTransactionsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: DescribeTransactionsRequest, _ request: Request) {
         let ids = message.transactionalIds
-        let metadata = core.metadata
-        let questions = GroupFanOut<State>(count: ids.count, for: request, bytes: bytes) { position in
-            failure(ids[position], .policyViolation)
+        let metadata = cluster.metadata
+        let fanOut = GroupFanOut<State>(count: ids.count, for: request, bytes: bytes) { position in
+            Self.failure(ids[position], .policyViolation)
         } ask: { position, done in
             let id = ids[position]
-            guard !id.isEmpty else { return done(failure(id, .invalidRequest)) }
-            core.onTransaction(id, for: request) { transactions, reply, decision in
+            guard !id.isEmpty else { return done(Self.failure(id, .invalidRequest)) }
+            coordinatorClient.onTransaction(id, for: request) { transactions, reply, decision in
                 transactions.describe(id, reply: reply, &decision)
             } done: { (result: Result<TransactionImage?, CoordinatorError>) in
                 switch result {
-                case .failure(let error): done(failure(id, ErrorCode(error, to: request.apiKey)))
-                case .success(nil): done(failure(id, .transactionalIdNotFound))
-                case .success(let transaction?): done(state(of: id, transaction, metadata))
+                case .failure(let error): done(Self.failure(id, ErrorCode(error, to: request.apiKey)))
+                case .success(nil): done(Self.failure(id, .transactionalIdNotFound))
+                case .success(let transaction?): done(Self.state(of: id, transaction, metadata))
                 }
             }
         } done: { states in
-            let access = core.access(of: request)
+            let access = accessControl.access(of: request)
             request.respond(
                 DescribeTransactionsResponse.with {
                     $0.transactionStates = states
                     for place in states.indices { $0.transactionStates[place].topics.removeAll { !access.shows(.topic, $0.topic) } }
                 })
         }
-        questions.begin()
+        fanOut.begin()
     }
 
     private static func bytes(_ state: State) -> Int {

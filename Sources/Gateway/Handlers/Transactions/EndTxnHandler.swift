@@ -5,17 +5,19 @@ import TransactionCoordinator
 /// EndTxn, v0-v5: commits or aborts a producer's transaction. Answered when that is decided for good; partitions and groups hear it then.
 ///
 /// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v5: the producer gets another epoch for its next transaction (KIP-890).
-enum EndTxnHandler: RequestHandler {
+struct EndTxnHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+
+    let coordinatorClient: CoordinatorClient
 
     static func admit(_ message: inout EndTxnRequest, for access: Access) -> Admission<EndTxnResponse> {
         access.allows(.write, on: .transactionalID, message.transactionalId)
             ? .served : .refused(.with { $0.errorCode = .transactionalIdAuthorizationFailed })
     }
 
-    static func handle(_ message: EndTxnRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: EndTxnRequest, _ request: Request) {
         let raisesEpoch = request.version >= 5
-        core.onProducer(of: message.transactionalId, for: request, onFullDisk: true) { transactions, reply, decision in
+        coordinatorClient.onProducer(of: message.transactionalId, for: request, onFullDisk: true) { transactions, reply, decision in
             let producer = ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
             transactions.end(
                 message.transactionalId, producer, commits: message.committed, raisesEpoch: raisesEpoch, reply: reply, &decision)

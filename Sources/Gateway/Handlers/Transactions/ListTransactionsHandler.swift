@@ -7,8 +7,13 @@ import TransactionCoordinator
 ///
 /// - v1: a filter by how long they have been open (KIP-994).
 /// - v2: a filter by a pattern of ids (KIP-1152).
-enum ListTransactionsHandler: RequestHandler {
+struct ListTransactionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let runtime: CoreRuntime
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let coordinatorClient: CoordinatorClient
 
     private typealias State = ListTransactionsResponse.TransactionState
 
@@ -17,14 +22,14 @@ enum ListTransactionsHandler: RequestHandler {
         .served
     }
 
-    static func handle(_ message: ListTransactionsRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: ListTransactionsRequest, _ request: Request) {
         let phases = Dictionary(uniqueKeysWithValues: TransactionImage.Phase.allCases.map { ($0.kafkaName, $0) })
         let states = Set(message.stateFilters.compactMap { phases[$0] })
         let producers = Set(message.producerIdFilters)
         let isFiltered = !message.stateFilters.isEmpty
         let duration = message.durationFilter
-        let now = core.environment.clock.wallTime.milliseconds
-        let shards = core.shardsLedHere(of: core.metadata.transactionShards)
+        let now = runtime.environment.clock.wallTime.milliseconds
+        let shards = coordinatorClient.shardsLedHere(of: cluster.metadata.transactionShards)
         let collector = Collector<Result<[ListedTransaction], CoordinatorError>>(count: shards.count) { parts in
             var response = ListTransactionsResponse()
             response.unknownStateFilters = message.stateFilters.filter { phases[$0] == nil }
@@ -44,11 +49,11 @@ enum ListTransactionsHandler: RequestHandler {
                 }
             }
             if !response.errorCode.isNone { response.transactionStates = [] }
-            let access = core.access(of: request)
+            let access = accessControl.access(of: request)
             response.transactionStates.removeAll { !access.shows(.transactionalID, $0.transactionalId) }
             response.transactionStates.sort { $0.transactionalId < $1.transactionalId }
             guard let pattern = message.transactionalIdPattern, !pattern.isEmpty else { return request.respond(response) }
-            respond(with: response, matching: NamePattern(text: pattern), to: request, on: core)
+            respond(with: response, matching: NamePattern(text: pattern), to: request)
         }
         for (position, shard) in shards.enumerated() {
             let list = CoordinatorCall<Transactions, [ListedTransaction]>(shard: shard) { transactions, reply, decision in
@@ -59,14 +64,14 @@ enum ListTransactionsHandler: RequestHandler {
                             && (duration < 0 || now - (transaction.startedAt?.milliseconds ?? -1) > duration)
                     }, reply: reply, &decision)
             }
-            core.ask(list, for: request, until: .origin) { collector.set(position, $0) }
+            coordinatorClient.ask(list, for: request, until: .origin) { collector.set(position, $0) }
         }
     }
 
-    private static func respond(
-        with all: ListTransactionsResponse, matching pattern: NamePattern, to request: Request, on core: GatewayCore
+    private func respond(
+        with all: ListTransactionsResponse, matching pattern: NamePattern, to request: Request
     ) {
-        core.offCore { environment in
+        runtime.runOnLane { environment in
             pattern.matches(all.transactionStates.map(\.transactionalId), environment.clock)
         } done: { matches in
             var response = all

@@ -9,8 +9,13 @@ import TransactionCoordinator
 /// transaction.
 ///
 /// - v1: throttle time. v2: leader epochs. v3: flexible; members and generations (KIP-447). v5: the group joins the transaction by itself (KIP-890).
-enum TxnOffsetCommitHandler: RequestHandler {
+struct TxnOffsetCommitHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+
+    let cluster: ClusterState
+    let coordinatorClient: CoordinatorClient
+    let transactionJoiner: TransactionJoiner
+    let disconnects: GroupDisconnects
 
     private typealias Topic = TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic
 
@@ -28,11 +33,11 @@ enum TxnOffsetCommitHandler: RequestHandler {
         }
     }
 
-    static func handle(_ message: TxnOffsetCommitRequest, _ request: Request, on core: GatewayCore) {
-        func fail(_ code: ErrorCode) { respond(message, request) { _, _ in code } }
+    func handle(_ message: TxnOffsetCommitRequest, _ request: Request) {
+        func fail(_ code: ErrorCode) { Self.respond(message, request) { _, _ in code } }
         guard request.context.take(work: message.topics.reduce(0) { $0 + 1 + $1.partitions.count }) else { return fail(.policyViolation) }
-        guard let shard = core.metadata.shards?.group(for: message.groupId) else { return fail(.coordinatorNotAvailable) }
-        let metadata = core.metadata
+        guard let shard = cluster.metadata.shards?.group(for: message.groupId) else { return fail(.coordinatorNotAvailable) }
+        let metadata = cluster.metadata
         var known = message
         for topic in known.topics.indices {
             known.topics[topic].partitions.removeAll { metadata.partition(message.topics[topic].name, $0.partitionIndex) == nil }
@@ -40,15 +45,16 @@ enum TxnOffsetCommitHandler: RequestHandler {
         known.topics.removeAll(where: \.partitions.isEmpty)
         guard !known.topics.isEmpty else { return fail(.unknownTopicOrPartition) }
         let producer = ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
-        let client = request.groupClient(for: message.memberId, of: message.groupId, on: core)
+        let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
         let commit = known
-        core.enter(TransactionJoin(message.transactionalId, producer, [shard], adds: request.version >= 5)) { [unowned core] answer in
+        transactionJoiner.enter(TransactionJoin(message.transactionalId, producer, [shard], adds: request.version >= 5)) { answer in
             guard case .success(let number) = answer else {
                 guard case .failure(let error) = answer else { return }
                 return fail(ErrorCode(transaction: error, toCommitOffsets: request.version))
             }
             let transaction = GroupTransaction(producerID: producer.id, number: number)
-            core.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) { groups, reply, decision in
+            coordinatorClient.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) {
+                groups, reply, decision in
                 groups.commit(commit, in: transaction, from: client, reply: reply, &decision)
             } done: { (result: Result<TxnOffsetCommitResponse, CoordinatorError>) in
                 switch result {
@@ -60,7 +66,7 @@ enum TxnOffsetCommitHandler: RequestHandler {
                             codes[NamedPartition(topic.name, partition.partitionIndex)] = partition.errorCode
                         }
                     }
-                    respond(message, request) { codes[NamedPartition($0, $1)] ?? .unknownTopicOrPartition }
+                    Self.respond(message, request) { codes[NamedPartition($0, $1)] ?? .unknownTopicOrPartition }
                 }
             }
         }

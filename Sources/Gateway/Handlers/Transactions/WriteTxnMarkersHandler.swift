@@ -6,8 +6,10 @@ import Storage
 /// coordinator knows any more (`kafka-transactions.sh abort`).
 ///
 /// - v2: transaction version.
-enum WriteTxnMarkersHandler: RequestHandler {
+struct WriteTxnMarkersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...2
+
+    let partitions: PartitionClient
 
     private struct Marker: Sendable {
         var end: TransactionEnd
@@ -21,18 +23,18 @@ enum WriteTxnMarkersHandler: RequestHandler {
         return access.toCluster(.alter) { code in answer(to: markers) { code } }
     }
 
-    static func handle(_ message: WriteTxnMarkersRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: WriteTxnMarkersRequest, _ request: Request) {
         let markers = message.markers.flatMap { marker in
             let end = TransactionEnd(
                 producerID: marker.producerId, producerEpoch: marker.producerEpoch, commits: marker.transactionResult, serial: 0,
                 coordinatorEpoch: marker.coordinatorEpoch)
             return marker.topics.flatMap { topic in topic.partitionIndexes.map { Marker(end: end, topic: topic.name, partition: $0) } }
         }
-        core.fanOut(markers, for: request, partition: { ($0.topic, $0.partition) }) { engine, group, marker, done in
+        partitions.fanOut(markers, for: request, partition: { ($0.topic, $0.partition) }) { engine, group, marker, done in
             engine.endTransaction(marker.end, in: group, done: done)
         } done: { (outcomes: [PartitionOutcome<Void>]) in
             var next = outcomes.makeIterator()
-            request.respond(answer(to: message.markers) { next.next()?.code ?? .unknownServerError })
+            request.respond(Self.answer(to: message.markers) { next.next()?.code ?? .unknownServerError })
         }
     }
 

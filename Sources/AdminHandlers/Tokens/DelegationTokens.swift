@@ -1,0 +1,43 @@
+import Authentication
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaProtocol
+
+/// What the handlers of delegation tokens have in common.
+struct DelegationTokens {
+    let shared: GatewayShared
+    let controllerClient: ControllerClient
+
+    /// The node's settings for tokens. Anonymous clients, and clients that authenticated with a token, may not send token requests.
+    func rules(for request: Request) -> Result<TokenRules, ErrorCode> {
+        if request.isAuthenticatedByToken || request.context.principal == .anonymous { return .failure(.delegationTokenRequestNotAllowed) }
+        return shared.tokens.map { .success($0) } ?? .failure(.delegationTokenAuthDisabled)
+    }
+
+    /// Changes the expiry time of the token that has this password.
+    /// - Parameters:
+    ///   - end: computes the new expiry time; nil: the token expires now.
+    ///   - done: gets the error code, and the new expiry time in milliseconds.
+    func changeExpiry(
+        _ password: [UInt8], _ request: Request, end: @escaping @Sendable (TokenRules, WallTime) -> WallTime?,
+        done: @escaping (ErrorCode, Int64) -> Void
+    ) {
+        let rules: TokenRules
+        switch self.rules(for: request) {
+        case .failure(let refusal): return done(refusal, -1)
+        case .success(let known): rules = known
+        }
+        let (fingerprint, principal) = (TokenSecret.fingerprint(of: password), Name("\(request.context.principal)"))
+        let now = shared.environment.clock.wallTime
+        controllerClient.perform { image in
+            image.changeToken(fingerprint, by: principal, at: now, to: end(rules, now))
+        } done: { result in
+            switch result {
+            case .failure(let error): done(ErrorCode(error), -1)
+            case .success(.failure(let refusal)): done(ErrorCode(refusal.kind), 0)
+            case .success(.success(let end)): done(.none, end.milliseconds)
+            }
+        }
+    }
+}

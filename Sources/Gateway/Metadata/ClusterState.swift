@@ -1,0 +1,89 @@
+package import ClusterMetadata
+package import Environment
+import Raft
+package import Replication
+
+/// What one core knows of the cluster: the newest metadata, its topics' settings, and which nodes clients can reach. Confined to its core.
+package final class ClusterState {
+    private let shared: GatewayShared
+    private var image: MetadataImage
+    private var policies = TopicPolicies()
+
+    init(shared: GatewayShared) {
+        self.shared = shared
+        image = shared.metadata.current
+    }
+
+    /// The newest published metadata.
+    package var metadata: MetadataImage {
+        if shared.metadata.version != image.version {
+            image = shared.metadata.current
+            shared.quotas.adopt(image.quotas, version: image.quotasVersion, at: shared.environment.clock.now)
+        }
+        return image
+    }
+
+    func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
+        policies.policy(of: topic, in: metadata, node: shared.node, staticConfigs: shared.staticConfigs)
+    }
+
+    // MARK: - Nodes
+
+    /// A snapshot of which other nodes this node hears from.
+    package var presence: Presence { shared.nodes.presence(seenBy: shared.node) }
+
+    /// Whether this node is in a minority, and nodes that it does not hear from may have elected leaders among these replicas. It cannot
+    /// know such leaders. Nodes that have stopped lead nothing, so the last running node is not cut off.
+    func isCutOff(from replicas: [[NodeID]]) -> Bool {
+        let presence = presence
+        return presence.lacksMajority(metadata.nodes.keys) && replicas.contains(where: presence.mayBeLedElsewhere)
+    }
+
+    /// The nodes that no response may name to clients: those not heard from for long, and those that serve no client.
+    var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(shared.nodes.absent) }
+
+    /// The controller's id for a response; -1 if there is no controller among the listed nodes.
+    package var listedController: Int32 {
+        guard let node = shared.leaders.leader(of: .metadata)?.node, !unlistedNodes.contains(node) else { return -1 }
+        return node.rawValue
+    }
+
+    /// The nodes that have the request's listener, in order of id.
+    /// - Parameter withAbsent: whether to include nodes that would not respond, as administrators need.
+    package func nodes(listedFor request: Request, withAbsent: Bool = false) -> [ListedNode] {
+        let absent = unlistedNodes
+        let listener = request.context.listener.rawValue
+        return metadata.nodesInOrder.compactMap { node in
+            let isAbsent = absent.contains(node.id)
+            guard withAbsent || !isAbsent, let endpoint = node.endpoint(listener: listener) else { return nil }
+            return ListedNode(record: node, endpoint: endpoint, isAbsent: isAbsent)
+        }
+    }
+}
+
+/// A node as a response describes it.
+package struct ListedNode {
+    package var record: NodeRecord
+    /// Where the requesting client can reach the node.
+    package var endpoint: Endpoint
+    /// The node has not been heard from for long, or serves no client.
+    package var isAbsent: Bool
+}
+
+extension LeaderTable {
+    /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
+    func readOnlyReplica(of partition: PartitionRecord, _ presence: Presence) -> Leader? {
+        guard let node = presence.caretaker(of: partition.replicas),
+            let term = node == presence.own ? caretaken(partition.group) : lastTerm(of: partition.group)
+        else { return nil }
+        return Leader(node: node, term: term)
+    }
+}
+
+extension Request {
+    /// Closes the connection, which is the only way to send every client library to another node. librdkafka keeps using the same node
+    /// while that responds, and would never learn the leaders that the other nodes know.
+    func turnAway() {
+        connection.close(.server("this node is cut off from the majority of its cluster, and does not know the current leaders"))
+    }
+}

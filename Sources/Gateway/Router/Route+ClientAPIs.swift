@@ -1,0 +1,75 @@
+extension Route {
+    /// The APIs of producers and consumers, with the parts that each handler gets. The module `AdminHandlers` has the other APIs.
+    package static let clientAPIs: [Route] = [
+        // Connection
+        Route { ApiVersionsHandler(cluster: $0.cluster, routes: $0.router.routes) },
+
+        // Authentication
+        Route { SaslAuthenticateHandler(authenticator: $0.authenticator) },
+        Route { SaslHandshakeHandler(authenticator: $0.authenticator) },
+
+        // Metadata
+        Route {
+            MetadataHandler(
+                shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, leaderWaits: $0.leaderWaits,
+                topicCreator: $0.topicCreator)
+        },
+
+        // Produce
+        Route {
+            InitProducerIdHandler(
+                shared: $0.shared, cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, producerIDs: $0.producerIDs)
+        },
+        Route {
+            ProduceHandler(
+                runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, workers: $0.workers,
+                allowances: $0.allowances, partitions: $0.partitions, transactionalAppends: $0.transactionalAppends, starter: $0)
+        },
+
+        // Fetch
+        Route {
+            FetchHandler(
+                runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas,
+                workers: $0.workers, partitions: $0.partitions, fetchWaits: $0.fetchWaits)
+        },
+
+        // Records
+        Route { DeleteRecordsHandler(cluster: $0.cluster, partitions: $0.partitions) },
+        Route { DescribeProducersHandler(partitions: $0.partitions) },
+        Route { ListOffsetsHandler(partitions: $0.partitions) },
+        Route { OffsetForLeaderEpochHandler(partitions: $0.partitions) },
+
+        // Consumer groups
+        Route { DeleteGroupsHandler(coordinatorClient: $0.coordinatorClient) },
+        Route { DescribeGroupsHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
+        Route { FindCoordinatorHandler(runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, leaderWaits: $0.leaderWaits) },
+        Route { HeartbeatHandler(shared: $0.shared, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
+        Route { JoinGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
+        Route {
+            LeaveGroupHandler(runtime: $0.runtime, shared: $0.shared, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects)
+        },
+        Route { ListGroupsHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
+        Route { OffsetCommitHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
+        Route { OffsetDeleteHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
+        Route { OffsetFetchHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
+        Route { SyncGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
+
+        // Transactions
+        Route { AddOffsetsToTxnHandler(cluster: $0.cluster, transactionJoiner: $0.transactionJoiner) },
+        Route { AddPartitionsToTxnHandler(cluster: $0.cluster, accessControl: $0.accessControl, transactionJoiner: $0.transactionJoiner) },
+        Route {
+            DescribeTransactionsHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
+        },
+        Route { EndTxnHandler(coordinatorClient: $0.coordinatorClient) },
+        Route {
+            ListTransactionsHandler(
+                runtime: $0.runtime, cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
+        },
+        Route {
+            TxnOffsetCommitHandler(
+                cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, transactionJoiner: $0.transactionJoiner,
+                disconnects: $0.disconnects)
+        },
+        Route { WriteTxnMarkersHandler(partitions: $0.partitions) },
+    ]
+}
