@@ -79,7 +79,7 @@ final class GroupDisconnects {
         unreported.append(
             Disconnect(
                 connection: connection.id, members: session.members, client: ClientPlace(connection), closedAt: now,
-                wasForAll: connection.hasFetched))
+                wasForAll: connection.fetches.hasFetched))
         guard unreported.count == 1 else { return }
         _ = runtime.setTimer(at: now + Self.disconnectDelay) { [weak self] in self?.reportDisconnects() }
     }

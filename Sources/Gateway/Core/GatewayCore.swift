@@ -37,7 +37,7 @@ public final class GatewayCore {
     let transactionalAppends: TransactionalAppends
     package let transactionParticipants: TransactionParticipants
 
-    let fetchWaits = FetchWaits()
+    package let fetchWaits = FetchWaits()
     // These two need `connections`, which needs `self`.
     package private(set) lazy var clientTracer = ClientTracer(runtime: runtime, shared: shared, connections: connections)
     private(set) lazy var disconnects = GroupDisconnects(
@@ -113,10 +113,8 @@ public final class GatewayCore {
         connections.drain(.shutdown)
         for shard in coordinators.all { shard.stop() }
         for shard in transactions.all { shard.stop() }
-        fetchWaits.answerAll()
+        fetchWaits.endAllLongPolls()
     }
-
-    public func haveClientsAskAnew() { fetchWaits.haveClientsAskAnew(connections.all) }
 }
 
 extension GatewayCore: RequestServer, RequestStarter {
@@ -128,7 +126,7 @@ extension GatewayCore: RequestServer, RequestStarter {
         if let (offence, text) = request.connection.rates.count(request.apiKey, at: request.receivedAt) {
             connections.report(offence, of: request.connection, text)
         }
-        guard let backlog = request.connection.backlog else { return start(request, isCharged: false) }
+        guard let backlog = request.connection.produces.backlog else { return start(request, isCharged: false) }
         quotas.chargeArrival(of: request)
         backlog.add(request)
     }

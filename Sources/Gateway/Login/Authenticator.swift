@@ -18,24 +18,24 @@ final class Authenticator {
     }
 
     /// Prepares the authentication of a new connection, if its listener uses SASL.
-    func connectionOpened(_ connection: Connection) { connection.login = shared.logins[connection.listener].map { Login($0) } }
+    func connectionOpened(_ connection: Connection) { connection.authentication.login = shared.logins[connection.listener].map { Login($0) } }
 
     /// Whether a request may be served. Closes the connection if the request needs an authentication that is missing or has expired.
     func isAdmitted(_ request: Request) -> Bool {
         let connection = request.connection
         switch request.apiKey {
-        case _ where connection.login == nil, .saslHandshake: return true
-        case _ where connection.login?.hasExpired(at: runtime.now) ?? false: break
+        case _ where connection.authentication.login == nil, .saslHandshake: return true
+        case _ where connection.authentication.login?.hasExpired(at: runtime.now) ?? false: break
         case .saslAuthenticate: return true
         case .apiVersions:
-            if connection.login?.asksVersions() ?? true { return true }
-            if case .proving = connection.login?.phase {
+            if connection.authentication.login?.asksVersions() ?? true { return true }
+            if case .proving = connection.authentication.login?.phase {
                 request.respond(ApiVersionsResponse.with { $0.errorCode = .illegalSaslState })
             }
         default:
-            if connection.login?.isLoggedIn(at: runtime.now) ?? true { return true }
+            if connection.authentication.login?.isLoggedIn(at: runtime.now) ?? true { return true }
         }
-        let isLate = connection.login?.hasEnded ?? false
+        let isLate = connection.authentication.login?.hasEnded ?? false
         let when = isLate ? "after the client's SASL session had ended" : "before the client had authenticated"
         connection.close(noteFailedLogin(of: connection, "\(request.apiKey) arrived \(when)"))
         return false
@@ -60,8 +60,8 @@ final class Authenticator {
     /// Checks a SASL token on a worker thread. After a failure the response is delayed, and the connection is closed.
     /// - Parameter done: gets nil if no mechanism was chosen.
     func authenticate(_ connection: Connection, _ token: ByteBuffer, done: @escaping (Result<[UInt8], LoginRefusal>?) -> Void) {
-        guard let login = connection.login else { return done(nil) }
-        connection.isBeingChecked = true
+        guard let login = connection.authentication.login else { return done(nil) }
+        connection.authentication.login?.beginVerifying()
         let (now, wallTime, metadata, settings) = (runtime.now, runtime.environment.clock.wallTime, cluster.metadata, shared.staticConfigs)
         runtime.runOnLane(runtime.environment.loginLane) { _ in
             var login = login
@@ -69,7 +69,7 @@ final class Authenticator {
             return (login, step)
         } done: { [unowned self] (checked: (login: Login, step: Result<Login.Step?, LoginRefusal>)) in
             guard connection.isOpen else { return }
-            connection.login = checked.login
+            connection.authentication.login = checked.login
             switch checked.step {
             case .success(nil): done(nil)
             case .success(.answer(let answer)?): done(.success(answer))
@@ -78,15 +78,15 @@ final class Authenticator {
                 done(.success(answer))
             case .failure(let refusal): refuse(connection, refusal) { done(.failure(refusal)) }
             }
-            connection.isBeingChecked = false
+            connection.resumeIfRelieved()
         }
     }
 
     private func refuse(_ connection: Connection, _ refusal: LoginRefusal, _ done: @escaping () -> Void) {
         // No further request is read during the delay.
-        let user = connection.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
+        let user = connection.authentication.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
         connection.finish(noteFailedLogin(of: connection, "\(refusal.cause)\(user)"))
-        _ = runtime.setTimer(at: runtime.now + (connection.login?.rules.refusalDelay ?? .zero), done)
+        _ = runtime.setTimer(at: runtime.now + (connection.authentication.login?.rules.refusalDelay ?? .zero), done)
     }
 
     /// Serves a SASL token that has no request around it, as before Kafka 1.0.

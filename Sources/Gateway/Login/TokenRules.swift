@@ -34,5 +34,5 @@ extension WallTime {
 
 extension Request {
     /// Whether the client has authenticated with a delegation token.
-    package var isAuthenticatedByToken: Bool { connection.login?.token != nil }
+    package var isAuthenticatedByToken: Bool { connection.authentication.login?.token != nil }
 }

@@ -30,7 +30,7 @@ package final class QuotaEnforcer {
         }
         // This request's time is not known yet, so the client is throttled for its earlier requests.
         if let limit = quotas[.requestTime] {
-            throttle(request, for: min(meter.owed(to: limit, at: runtime.now), Self.restForTimeMax))
+            throttle(request, for: min(meter.owed(to: limit, at: runtime.now), Self.requestTimeThrottleMax))
         }
     }
 
@@ -49,21 +49,21 @@ package final class QuotaEnforcer {
 
     /// Charges the records of a fetch response.
     /// - Returns: whether they may be sent. If not, the client fetches them again after its throttle time.
-    func takeFetched(_ answers: [PendingFetch.PartitionData], for request: Request) -> Bool {
+    func takeFetched(_ answers: [FetchedPartitions.PartitionData], for request: Request) -> Bool {
         guard let limit = request.context.quotas?[.fetchedBytes] else { return true }
         let bytes = answers.reduce(0) { $0 + ($1.records?.count ?? 0) }
         guard bytes > 0 else { return true }
         let connection = request.connection
         // Without turns, consumers with small batches would use up the quota before enough is saved for a large batch.
-        if connection.quotas?.isNextToFetch == true, connection.restsUntil == nil {
-            connection.quotas?.isNextToFetch = false
+        if connection.quotas.cached?.isNextToFetch == true, !connection.quotas.isThrottled {
+            connection.quotas.cached?.isNextToFetch = false
             _ = meter.charge(Double(bytes), to: limit, at: runtime.now)
             return true
         }
         // A batch larger than all that can be saved goes out, too, and is paid for afterwards.
         let needed = min(limit.time(for: Double(bytes)), meter.saved)
         guard let wait = meter.take(Double(bytes), of: limit, ifSaved: needed, at: runtime.now) else { return true }
-        connection.quotas?.isNextToFetch = true
+        connection.quotas.cached?.isNextToFetch = true
         throttle(request, for: wait)
         return false
     }
@@ -78,14 +78,14 @@ package final class QuotaEnforcer {
     }
 
     /// For the time that requests take, one second at most, as in Kafka.
-    private static let restForTimeMax = Duration.seconds(1)
+    private static let requestTimeThrottleMax = Duration.seconds(1)
 
     /// The longest throttle time in a response. The Java client sends nothing for the reported time, even after it reconnects, so it would not
     /// notice a raised quota. The connection itself stays throttled for the whole time.
     private static let reportedThrottleMax = Duration.seconds(30)
 
     /// How often a throttled connection is checked for changed quotas and refunds.
-    private static let restCheckInterval = Duration.seconds(1)
+    private static let throttleCheckInterval = Duration.seconds(1)
 
     private func connectionRate(of connection: Connection) -> QuotaLimit? {
         let quotas = cluster.metadata.quotas
@@ -97,22 +97,22 @@ package final class QuotaEnforcer {
         let (metadata, connection) = (cluster.metadata, request.connection)
         guard !metadata.quotas.isEmpty else { return nil }
         let clientID = request.clientID ?? ""
-        if let known = connection.quotas, known.version == metadata.quotasVersion || shared.mutant == .quotasKept,
+        if let known = connection.quotas.cached, known.version == metadata.quotasVersion || shared.mutant == .quotasKept,
             known.clientID.hasSameBytes(as: clientID)
         {
             return known.isEmpty ? nil : known
         }
         let quotas = ClientQuotas(
             metadata.quotas, version: metadata.quotasVersion, user: request.context.principal.name, clientID: clientID)
-        connection.quotas = quotas
+        connection.quotas.cached = quotas
         return quotas.isEmpty ? nil : quotas
     }
 
     /// Reports a throttle time in the response, and stops reading from the connection.
-    func throttle(_ request: Request, for rest: Duration) {
-        guard rest > .zero else { return }
-        request.context.throttle = max(request.context.throttle, min(rest, Self.reportedThrottleMax))
-        pause(request.connection, for: rest, version: request.context.quotas?.version)
+    func throttle(_ request: Request, for time: Duration) {
+        guard time > .zero else { return }
+        request.context.throttle = max(request.context.throttle, min(time, Self.reportedThrottleMax))
+        pause(request.connection, for: time, version: request.context.quotas?.version)
     }
 
     /// Reports no more than the client still owes after a refund. Its connections notice the refund at their next check.
@@ -120,23 +120,23 @@ package final class QuotaEnforcer {
 
     /// Stops reading from a connection for a while.
     /// - Parameter version: of the quotas that the time was computed by; nil: the current ones.
-    func pause(_ connection: Connection, for rest: Duration, version: UInt64? = nil) {
-        guard rest > .zero else { return }
-        let isResting = connection.restsUntil != nil
-        connection.rest(until: runtime.now + rest)
-        if !isResting { awaitRest(of: connection, version: version ?? cluster.metadata.quotasVersion) }
+    func pause(_ connection: Connection, for time: Duration, version: UInt64? = nil) {
+        guard time > .zero else { return }
+        let wasThrottled = connection.quotas.isThrottled
+        connection.quotas.throttle(until: runtime.now + time)
+        if !wasThrottled { watchThrottle(of: connection, version: version ?? cluster.metadata.quotasVersion) }
     }
 
-    private func awaitRest(of connection: Connection, version: UInt64) {
-        guard let end = connection.restsUntil else { return }
-        _ = runtime.setTimer(at: min(end, runtime.now + Self.restCheckInterval)) { [weak connection, unowned self] in
+    private func watchThrottle(of connection: Connection, version: UInt64) {
+        guard let end = connection.quotas.throttledUntil else { return }
+        _ = runtime.setTimer(at: min(end, runtime.now + Self.throttleCheckInterval)) { [weak connection, unowned self] in
             guard let connection, connection.isOpen else { return }
             let current = cluster.metadata.quotasVersion
             // A consumer that waits for its turn owes nothing, and must still wait.
-            let mayBeRefunded = connection.quotas.map { $0[.partitionChanges] != nil && !$0.isNextToFetch } ?? false
-            if current != version || mayBeRefunded { connection.shortenRest(to: runtime.now + debt(of: connection)) }
-            connection.endRest(at: runtime.now)
-            awaitRest(of: connection, version: current)
+            let mayBeRefunded = connection.quotas.cached.map { $0[.partitionChanges] != nil && !$0.isNextToFetch } ?? false
+            if current != version || mayBeRefunded { connection.quotas.shortenThrottle(to: runtime.now + debt(of: connection)) }
+            if connection.quotas.expireThrottle(at: runtime.now) { connection.resumeIfRelieved() }
+            watchThrottle(of: connection, version: current)
         }
     }
 
@@ -146,7 +146,7 @@ package final class QuotaEnforcer {
         return Quota.allCases.reduce(.zero) { longest, quota in
             let limit = quota == .connections ? connectionRate(of: connection) : table.limit(quota, user: user, clientID: clientID)
             let owed = limit.map { meter.owed(to: $0, at: runtime.now) } ?? .zero
-            return max(longest, quota == .requestTime ? min(owed, Self.restForTimeMax) : owed)
+            return max(longest, quota == .requestTime ? min(owed, Self.requestTimeThrottleMax) : owed)
         }
     }
 }

@@ -22,10 +22,7 @@ final class FetchHandler: RequestHandler {
     let partitions: PartitionClient
     let fetchWaits: FetchWaits
 
-    init(
-        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, accessControl: AccessControl, quotas: QuotaEnforcer,
-        workers: RequestWorkers, partitions: PartitionClient, fetchWaits: FetchWaits
-    ) {
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, accessControl: AccessControl, quotas: QuotaEnforcer, workers: RequestWorkers, partitions: PartitionClient, fetchWaits: FetchWaits) {
         self.runtime = runtime
         self.shared = shared
         self.cluster = cluster
@@ -47,11 +44,11 @@ final class FetchHandler: RequestHandler {
     func handle(_ message: FetchRequest, _ request: Request) {
         let named = message.topics.reduce(message.forgottenTopicsData.count) { $0 + 1 + $1.partitions.count }
         guard request.context.take(work: named) else { return Self.refuse(message, request) }
-        request.connection.hasFetched = true
+        request.connection.fetches.noteFetch()
         let sessions = shared.fetchSessions
         let usesTopicIDs = request.version >= 13
         switch message.sessionEpoch {
-        case Self.finalEpoch, initialEpoch:
+        case Self.finalEpoch, Self.initialEpoch:
             // Both name everything; a session named is over.
             if message.sessionId != 0 { sessions.close(message.sessionId) }
             let targets = message.targets
@@ -59,13 +56,14 @@ final class FetchHandler: RequestHandler {
             if message.sessionEpoch == Self.initialEpoch {
                 session = sessions.open(targets, usesTopicIDs: usesTopicIDs, at: runtime.now)
             }
-            PendingFetch(message, targets, session: session, isFull: true, request, self).start()
+            PendingFetch(message, targets, session: session, isFull: true, request, self).locateAndRead()
         default:
             switch sessions.resume(message, usesTopicIDs: usesTopicIDs, at: runtime.now) {
             case .failure(let code): request.respond(FetchResponse.with { $0.errorCode = code })
             case .success(let session):
                 let targets = session.partitions.map(\.target)
-                PendingFetch(message, targets, session: targets.isEmpty ? nil : session, isFull: targets.isEmpty, request, self).start()
+                PendingFetch(message, targets, session: targets.isEmpty ? nil : session, isFull: targets.isEmpty, request, self)
+                    .locateAndRead()
             }
         }
     }

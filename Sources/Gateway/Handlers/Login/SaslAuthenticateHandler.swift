@@ -1,3 +1,4 @@
+import Environment
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
@@ -23,7 +24,7 @@ struct SaslAuthenticateHandler: RequestHandler {
                     $0.errorMessage = why
                 })
         }
-        switch connection.login?.phase {
+        switch connection.authentication.login?.phase {
         case nil, .loggedIn: return refuse(.illegalSaslState, "SaslAuthenticate request received after successful authentication")
         case .begun, .asked:
             return connection.close(
@@ -38,8 +39,8 @@ struct SaslAuthenticateHandler: RequestHandler {
                 request.respond(
                     SaslAuthenticateResponse.with {
                         $0.authBytes = ByteBuffer(bytes: answer)
-                        if case .loggedIn = connection.login?.phase {
-                            $0.sessionLifetimeMs = connection.login?.sessionMax?.milliseconds ?? 0
+                        if case .loggedIn = connection.authentication.login?.phase {
+                            $0.sessionLifetimeMs = connection.authentication.login?.sessionMax?.milliseconds ?? 0
                         }
                     })
             }
