@@ -1,0 +1,75 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Storage
+
+/// Removes the files and the journal entries of deleted partitions that are not open, such as those that a crash has left behind.
+final class LeftoverCleaner: CoreService {
+    private enum State {
+        /// The search needs the metadata up to this node's registration.
+        case waiting(until: Instant)
+        case finished
+    }
+
+    private let context: CoreContext
+    private var state: State
+
+    init(_ context: CoreContext, at now: Instant) {
+        self.context = context
+        state = .waiting(until: now + LogRetention.roundInterval)
+    }
+
+    /// Whether the one search after the start has taken place.
+    var hasSearched: Bool { if case .finished = state { true } else { false } }
+
+    func turn(at now: Instant) -> Instant? {
+        guard case .waiting(let due) = state else { return nil }
+        guard now >= due else { return due }
+        guard context.node.isRegistered else {
+            let next = now + LogRetention.roundInterval
+            state = .waiting(until: next)
+            return next
+        }
+        state = .finished
+        discardLeftovers(context.gateway.metadata)
+        return nil
+    }
+
+    /// Removes the recovered journal entries and the files of a deleted partition that is not open.
+    func discard(_ group: RaftGroupID) {
+        _ = context.node.takeRecovered(group)
+        context.gateway.shared.leaders.forget(group)
+        context.replication.discard(group) { [environment = context.environment] in
+            Partition.removeFiles(PartitionHost.directory(of: group), environment)
+        }
+    }
+
+    /// Discards the partitions that are in the journal or on the disk, but no longer in the metadata.
+    ///
+    /// Raft groups are numbered in the order of their creation. One below the next number that belongs to no topic was deleted. One at or
+    /// above that number may still appear in the metadata.
+    private func discardLeftovers(_ image: MetadataImage) {
+        let alive = Set(image.topics.values.flatMap { $0.partitions.map(\.group) })
+        func isGone(_ group: RaftGroupID) -> Bool {
+            context.owns(group) && group >= .firstPartition && group < image.nextGroup && !alive.contains(group)
+                // An open replica is removed when the metadata change reaches this core.
+                && context.replication.replica(group) == nil
+        }
+        let gone = Set((context.node.unclaimedGroups() + groupsOnDisk()).filter(isGone)).sorted()
+        guard !gone.isEmpty else { return }
+        context.environment.log(.info, "removing the leftover files of \(gone.count) deleted partitions")
+        for group in gone { discard(group) }
+    }
+
+    private func groupsOnDisk() -> [RaftGroupID] {
+        let disk = context.environment.disk
+        do throws(DiskError) {
+            guard try disk.exists(Node.partitionsDirectory) else { return [] }
+            // The directory of an incoming snapshot has a suffix after the group's id.
+            return try disk.list(Node.partitionsDirectory).compactMap { UInt64($0.prefix { $0 != "." }).map { RaftGroupID($0) } }
+        } catch {
+            context.environment.log(.warning, "cannot check for leftover files of deleted partitions: \(error)")
+            return []
+        }
+    }
+}

@@ -1,0 +1,212 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Journal
+import Raft
+import RecordLog
+import Replication
+import Storage
+
+/// Opens the replicas of a core's partitions as the metadata assigns them, and drops those of deleted topics.
+final class PartitionHost: CoreService {
+    /// The files of an earlier replica, which must be gone before the partition is opened here again.
+    private enum StaleFiles {
+        case beingRemoved
+        case removed
+    }
+
+    private let context: CoreContext
+    private let opener: ReplicaOpener
+    private let features: PartitionFeatures
+    private let selfRepair: SelfRepair
+    private let leftovers: LeftoverCleaner
+    private let archive: ArchiveUploader
+    private var staleFiles: [RaftGroupID: StaleFiles] = [:]
+    /// The bytes of the newest records that each partition may keep in memory.
+    private var tailShare = 0
+
+    init(
+        _ context: CoreContext, opener: ReplicaOpener, features: PartitionFeatures, selfRepair: SelfRepair, leftovers: LeftoverCleaner,
+        archive: ArchiveUploader
+    ) {
+        self.context = context
+        self.opener = opener
+        self.features = features
+        self.selfRepair = selfRepair
+        self.leftovers = leftovers
+        self.archive = archive
+    }
+
+    static func directory(of group: RaftGroupID) -> String { "\(Node.partitionsDirectory)/\(group)" }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        for group in delta.removed where context.owns(group) { drop(group) }
+        // Moved partitions come first, because one delta may report both that a partition was created and that it moved.
+        for moved in delta.moved where isHere(moved.record) { openOrCrash(moved.record, of: moved.name, image) }
+        for created in delta.created where isHere(created.record) { openOrCrash(created.record, of: created.name, image) }
+        shareTail()
+    }
+
+    /// Opens the partitions when the node starts.
+    func openAll(of image: MetadataImage) throws(StartError) {
+        for name in image.topicNamesInOrder {
+            for partition in image.topics[name]?.partitions ?? [] where isHere(partition) { try openPartition(partition, of: name, image) }
+        }
+        shareTail()
+    }
+
+    /// Opens the postponed partitions that the up-to-date metadata still assigns to this node.
+    func openPostponed(of image: MetadataImage) {
+        for name in image.topicNamesInOrder {
+            for partition in image.topics[name]?.partitions ?? []
+            where opener.isPostponed(partition.group) && partition.replicas.contains(context.nodeID) {
+                openOrCrash(partition, of: name, image)
+            }
+        }
+        shareTail()
+    }
+
+    /// Opens a partition whose lost manifest has been replaced.
+    func openRepaired(_ partition: PartitionRecord, of topic: String) {
+        openOrCrash(partition, of: topic, context.gateway.metadata)
+        shareTail()
+    }
+
+    /// Whether a partition is assigned to this node but is not open. Another node must lead it, so that the only copy is never removed.
+    func isMissing(_ partition: PartitionRecord) -> Bool {
+        let (own, group) = (context.nodeID, partition.group)
+        guard context.node.hasCaughtUp, !opener.isPostponed(group), partition.replicas.contains(own),
+            context.replication.replica(group) == nil,
+            !context.replication.leaving.contains(group), !selfRepair.lostManifests.contains(group),
+            let leader = context.gateway.shared.leaders.leader(of: group)
+        else { return false }
+        return leader.node != own
+    }
+
+    /// Removes the files of an earlier replica, and then opens the partition. Call it repeatedly until the partition is open.
+    ///
+    /// Such files remain if the partition was assigned back to this node during their removal, or if the node stopped during it.
+    func openMissing(_ partition: PartitionRecord, of topic: String, _ image: MetadataImage) {
+        let group = partition.group
+        switch staleFiles[group] {
+        case nil:
+            staleFiles[group] = .beingRemoved
+            let inbox = context.node.inboxes[context.index]
+            Partition.removeFiles(Self.directory(of: group), context.environment) {
+                inbox.post { $0.partitions.staleFiles[group] = .removed }
+            }
+        case .beingRemoved: break
+        case .removed:
+            staleFiles[group] = nil
+            openOrCrash(partition, of: topic, image, isNewcomer: true)
+        }
+    }
+
+    private func isHere(_ partition: PartitionRecord) -> Bool {
+        context.owns(partition.group) && opener.isHere(partition.group, partition.replicas)
+    }
+
+    /// Drops the replica of a deleted partition.
+    private func drop(_ group: RaftGroupID) {
+        if let partition = context.engine.partition(group) { archive.removeObjects(of: partition) }
+        context.engine.remove(group)
+        // A partition that was never opened may still be in the journal from before the restart.
+        guard context.replication.replica(group) != nil else { return leftovers.discard(group) }
+        context.replication.remove(group, at: context.environment.clock.now)
+    }
+
+    /// Divides the node's memory for the newest records among this core's partitions.
+    private func shareTail() {
+        let limits = context.node.configuration.limits.recordLog
+        let share = limits.nodeTailBytesMax / context.environment.cores.coreCount / max(1, context.engine.count)
+        guard share != tailShare else { return }
+        tailShare = share
+        for partition in context.engine.all { partition.limitTail(to: min(limits.tailBytesMax, share)) }
+    }
+
+    private func openOrCrash(_ partition: PartitionRecord, of topic: String, _ image: MetadataImage, isNewcomer: Bool = false) {
+        // The files of the previous replica are still being removed. `openMissing` opens the partition later.
+        guard !context.replication.leaving.contains(partition.group) else { return }
+        do throws(StartError) {
+            try openPartition(partition, of: topic, image, isNewcomer: isNewcomer)
+        } catch {
+            context.environment.crash("a partition of \(topic), Raft group \(partition.group): \(error)")
+        }
+    }
+
+    /// - Parameter isNewcomer: the partition already runs on other nodes, and this replica joins it.
+    private func openPartition(
+        _ record: PartitionRecord, of topic: String, _ image: MetadataImage, isNewcomer: Bool = false
+    ) throws(StartError) {
+        guard context.engine.partition(record.group) == nil, !selfRepair.lostManifests.contains(record.group) else { return }
+        guard let topic = image.topics[topic] else { return }
+        let group = record.group
+        if opener.postpones(group) { return }
+        let directory = Self.directory(of: group)
+        let journaled = context.node.takeRecovered(group)
+        var settings = PartitionSettings(of: topic, in: image, on: context.node.configuration)
+        settings.place.partition = Int32(topic.partitions.firstIndex { $0.group == group } ?? 0)
+        let opened: PartitionLog.Opened
+        do throws(RecordLogError) {
+            opened = try PartitionLog.open(
+                context.environment.disk, directory: directory, configuration: logConfiguration(settings),
+                replayableFrom: journaled.released.index.rawValue + 1, toleratesDamage: true)
+        } catch {
+            guard error.isManifestLoss, record.replicas != [context.nodeID], !journaled.isForgotten else {
+                throw .group(group, error.description)
+            }
+            return selfRepair.lostManifests.add(group, at: settings.place, journaled, cause: error)
+        }
+        if opened.applied != .none, journaled.isForgotten {
+            // The journal always knows a live replica, so an earlier replica left these files. `openMissing` removes them first.
+            return context.environment.log(.info, "\(directory) is left over from an earlier replica of \(topic.name)")
+        }
+        var configuration = Configuration(voters: image.firstVoters(of: record))
+        var partitionImage = PartitionImage()
+        if opened.applied != .none {
+            guard let state = Partition.decodeOwnerState(opened.ownerState) else {
+                throw .group(group, "the manifest in \(directory) was written by a newer Martlet; upgrade this node")
+            }
+            (configuration, partitionImage) = state
+            if context.node.configuration.mutant == .producersNotRestored { partitionImage = PartitionImage() }
+        }
+        let partition = Partition(
+            group: group, log: opened.log, image: partitionImage, directory: directory, settings: settings,
+            environment: context.environment, limits: context.node.configuration.limits, mutant: context.node.configuration.mutant)
+        let mark = SnapshotMark(
+            index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
+        context.engine.insert(partition)
+        features.include(partition)
+        let comes = image.moves[group].map { !$0.contains(context.nodeID) } ?? false
+        let origin = topic.configs["archive.origin"].flatMap { ArchiveOrigin($0) }
+        let replica = try opener.add(
+            group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
+            firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
+        partition.replica = replica
+        selfRepair.segments.watch(partition)
+        let usable = record.replicas.filter { image.servesAllClients($0) }
+        let first = SlowDiskAvoidance(context.replication).firstCandidate(among: usable.isEmpty ? record.replicas : usable)
+        if first == context.nodeID, !opened.log.isDamaged { replica.campaign() }
+    }
+
+    private func logConfiguration(_ settings: PartitionSettings) -> LogConfiguration {
+        var configuration = LogConfiguration()
+        configuration.segmentBytes = settings.segmentBytes
+        configuration.segmentTime = settings.segmentTime
+        configuration.indexIntervalBytes = settings.indexIntervalBytes
+        configuration.limits = context.node.configuration.limits.recordLog
+        configuration.mutant = context.node.configuration.mutant
+        return configuration
+    }
+}
+
+/// Whether any partition of a core may use an optional feature. While none does, the feature's service returns from its turn at once.
+final class PartitionFeatures {
+    var usesArchive = false
+    var usesPublishing = false
+
+    func include(_ partition: Partition) {
+        if partition.hasArchive { usesArchive = true }
+        if partition.settings.published != nil { usesPublishing = true }
+    }
+}

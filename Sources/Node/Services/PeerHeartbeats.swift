@@ -1,0 +1,60 @@
+import ClusterMetadata
+import Environment
+import Replication
+
+/// Sends heartbeats to the other nodes, and declares unresponsive ones lost. Runs on the home core.
+///
+/// Liveness is tracked per pair of nodes, not per Raft group.
+final class PeerHeartbeats: CoreService {
+    private static let interval: Duration = .milliseconds(100)
+    /// A node that has sent nothing for this long is lost. A node whose process ends is lost at once, because its connections break.
+    private static let silenceMax: Duration = .milliseconds(500)
+
+    private let context: CoreContext
+    private var lastSent: Instant?
+    /// Whether heartbeats were sent in the current turn. Later services in the list use it to run at the same pace.
+    private(set) var didBeat = false
+
+    init(_ context: CoreContext) { self.context = context }
+
+    func turn(at now: Instant) -> Instant? {
+        didBeat = false
+        let (node, peers) = (context.node, peers)
+        guard !peers.isEmpty else {
+            lastSent = nil
+            return nil
+        }
+        if let lastSent, now < lastSent + Self.interval { return lastSent + Self.interval }
+        // This node stalled, or the clock jumped. What the peers sent in the meantime may still be unread.
+        if lastSent.map({ now - $0 > Self.interval * 2.5 }) ?? true { node.nodes.forgive(at: now) }
+        (lastSent, didBeat) = (now, true)
+        for peer in peers { node.peers.send(PeerFrame(), to: peer) }
+        for silent in node.nodes.loseSilent(since: now + (.zero - Self.silenceMax)) { node.lost(silent) }
+        return now + Self.interval
+    }
+
+    /// All other nodes that are registered, configured or connected.
+    private var peers: [NodeID] {
+        let known = context.gateway.metadata.nodes.keys
+        let first = (context.node.configuration.firstVoters ?? []).map(\.node)
+        // An emptied node knows the others only from their connections.
+        let met: [NodeID] = context.node.acquaintances.map(\.node)
+        return Set(known).union(first).union(met).subtracting([context.nodeID]).sorted()
+    }
+}
+
+/// Passes the registered addresses of the other nodes, and the cluster's feature level, to the peer network. Runs on the home core.
+final class PeerAddressUpdater: CoreService {
+    private let node: Node
+
+    init(_ node: Node) { self.node = node }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        guard delta.nodesChanged else { return }
+        node.peers.agreed(featureLevel: image.featureLevel)
+        for other in image.nodesInOrder where other.id != node.configuration.id {
+            guard let endpoint = other.endpoint(listener: Endpoint.peers) else { continue }
+            node.peers.learn(other.id, host: endpoint.host, port: Int(endpoint.port))
+        }
+    }
+}
