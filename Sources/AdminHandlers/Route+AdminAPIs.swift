@@ -14,7 +14,7 @@ extension Route {
                 shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas, leaderWaits: $0.leaderWaits,
                 topicCreator: $0.topicCreator)
         },
-        Route { DeleteTopicsHandler(shared: $0.shared, cluster: $0.cluster, quotas: $0.quotas, controllerClient: $0.controllerClient) },
+        Route { DeleteTopicsHandler(cluster: $0.cluster, quotas: $0.quotas, controllerClient: $0.controllerClient) },
         Route { DescribeTopicPartitionsHandler(shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl) },
 
         // Configs

@@ -13,7 +13,6 @@ import KafkaProtocol
 struct DeleteTopicsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
 
-    let shared: GatewayShared
     let cluster: ClusterState
     let quotas: QuotaEnforcer
     let controllerClient: ControllerClient
@@ -50,7 +49,7 @@ struct DeleteTopicsHandler: RequestHandler {
             : message.topicNames.map { name in
                 .with { $0.name = name }
             }
-        guard cluster.metadata.brokerValue("delete.topic.enable", node: shared.node, staticConfigs: shared.staticConfigs) != "false" else {
+        guard cluster.settings[BrokerConfigs.deleteTopicEnable] else {
             let code: ErrorCode = request.version >= 3 ? .topicDeletionDisabled : .invalidRequest
             return Self.respond(asked.map { Self.failure($0, OperationError(.deletionDisabled), code) }, request)
         }

@@ -23,6 +23,9 @@ package final class ClusterState {
         return image
     }
 
+    /// The broker settings that are in force on this node.
+    package var settings: BrokerSettings { shared.settings(in: metadata) }
+
     func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
         policies.policy(of: topic, in: metadata, node: shared.node, staticConfigs: shared.staticConfigs)
     }

@@ -87,6 +87,6 @@ package final class TopicCreator {
 
     /// `auto.create.topics.enable`
     var autoCreatesTopics: Bool {
-        cluster.metadata.brokerValue("auto.create.topics.enable", node: shared.node, staticConfigs: shared.staticConfigs) == "true"
+        cluster.settings[BrokerConfigs.autoCreateTopicsEnable]
     }
 }

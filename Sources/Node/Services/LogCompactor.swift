@@ -27,16 +27,13 @@ final class LogCompactor: CoreService {
     }
 
     private func compactNext(at now: Instant) {
-        func value(_ name: String) -> String? {
-            context.gateway.metadata.brokerValue(
-                name, node: context.nodeID, staticConfigs: context.node.configuration.settings)
-        }
-        let pause = Duration.milliseconds(value("log.cleaner.backoff.ms").flatMap { Int64($0) } ?? 15_000)
+        let settings = context.node.configuration.brokerSettings(in: context.gateway.metadata)
+        let pause = settings[BrokerConfigs.logCleanerBackoff]
         state = .waiting(until: now + pause)
         let compacted = context.engine.compacted
         guard !compacted.isEmpty else { return }
         reportProgress(compacted)
-        guard value("log.cleaner.enable") != "false" else { return }
+        guard settings[BrokerConfigs.logCleanerEnable] else { return }
         let wall = context.environment.clock.wallTime
         func mostUrgent(by urgency: (Partition) -> Double?) -> Partition? {
             compacted.compactMap { partition in urgency(partition).map { (partition, $0) } }.max {
@@ -44,7 +41,7 @@ final class LogCompactor: CoreService {
             }?.0
         }
         let budget = CompactionBudget(
-            keyBytesMax: value("log.cleaner.dedupe.buffer.size").flatMap { Int($0) } ?? 128 << 20,
+            keyBytesMax: Int(settings[BrokerConfigs.logCleanerDedupeBufferSize]),
             freeBytesMin: 2 * context.node.configuration.limits.journal.freeBytesReserve)
         // Only one archived log at a time, because each pass keeps a table of keys in memory.
         if !compacted.contains(where: \.isCleaningArchive) {

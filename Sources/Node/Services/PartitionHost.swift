@@ -178,7 +178,7 @@ final class PartitionHost: CoreService {
         context.engine.insert(partition)
         features.include(partition)
         let comes = image.moves[group].map { !$0.contains(context.nodeID) } ?? false
-        let origin = topic.configs["archive.origin"].flatMap { ArchiveOrigin($0) }
+        let origin = ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: topic.configs))
         let replica = try opener.add(
             group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
             firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
