@@ -50,7 +50,7 @@ struct DeleteAclsHandler: RequestHandler {
                         guard filter != nil, let rules = next.next() else {
                             return Self.failure(.invalidRequest, "Unknown patternFilter or entryFilter: no ACL can match it")
                         }
-                        return .with { $0.matchingAcls = rules.map(describe) }
+                        return .with { $0.matchingAcls = rules.map(Self.describe) }
                     })
             }
         }

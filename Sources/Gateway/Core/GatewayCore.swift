@@ -3,7 +3,7 @@ public import Environment
 public import GroupCoordinator
 public import KafkaProtocol
 public import NIOCore
-public import Storage
+package import Storage
 public import TransactionCoordinator
 
 /// The gateway on one core: creates and connects its parts, and calls them in order for each turn and request. Confined to its core.

@@ -32,7 +32,7 @@ extension GatewayShared {
             let partitions = image.topics[name]?.partitions ?? []
             for (index, known) in leaders.leaders(of: partitions.lazy.map(\.group)).enumerated() {
                 let partition = partitions[index]
-                let leader = (known ?? leaders.caretaker(of: partition, presence))?.node
+                let leader = (known ?? leaders.readOnlyReplica(of: partition, presence))?.node
                 let lagging = leader.map { sync.lacking(partition.group, ledBy: $0) } ?? []
                 facts.partitions.append(
                     .init(

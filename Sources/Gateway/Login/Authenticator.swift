@@ -91,7 +91,7 @@ final class Authenticator {
 
     /// Serves a SASL token that has no request around it, as before Kafka 1.0.
     func serveBareToken(_ token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
-        authenticate(connection, token) { [unowned self] result in
+        authenticate(connection, token) { result in
             guard case .success(let answer) = result else { return connection.close(.authentication("authentication failed")) }
             let connections = connection.coreConnections
             connections.writer.beginFrame()

@@ -1,5 +1,5 @@
 package import ClusterMetadata
-package import Environment
+import Environment
 import Raft
 package import Replication
 

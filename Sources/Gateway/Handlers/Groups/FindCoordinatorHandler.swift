@@ -82,8 +82,8 @@ struct FindCoordinatorHandler: RequestHandler {
     private func refusal(_ keyType: Int8) -> (ErrorCode, String?) {
         let code: ErrorCode =
             switch keyType {
-            case group: .coordinatorNotAvailable
-            case transaction: cluster.metadata.transactionRefusal(shared.mutant) ?? .coordinatorNotAvailable
+            case Self.group: .coordinatorNotAvailable
+            case Self.transaction: cluster.metadata.transactionRefusal(shared.mutant) ?? .coordinatorNotAvailable
             default: .invalidRequest
             }
         guard code == .transactionalIdAuthorizationFailed else { return (code, code.message) }

@@ -24,7 +24,7 @@ struct DescribeTransactionsHandler: RequestHandler {
     func handle(_ message: DescribeTransactionsRequest, _ request: Request) {
         let ids = message.transactionalIds
         let metadata = cluster.metadata
-        let fanOut = GroupFanOut<State>(count: ids.count, for: request, bytes: bytes) { position in
+        let fanOut = GroupFanOut<State>(count: ids.count, for: request, bytes: Self.bytes) { position in
             Self.failure(ids[position], .policyViolation)
         } ask: { position, done in
             let id = ids[position]
