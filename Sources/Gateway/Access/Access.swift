@@ -118,7 +118,9 @@ package final class AccessControl {
     private func rights(of connection: Connection) -> Rights {
         guard authorizer != nil else { return .all }
         let metadata = cluster.metadata
-        if let known = connection.authentication.cachedRights, known.version == metadata.rulesVersion || shared.mutant == .rightsKept { return known.rights }
+        if let known = connection.authentication.cachedRights, known.version == metadata.rulesVersion || shared.mutant == .rightsKept {
+            return known.rights
+        }
         if authorizerVersion != metadata.rulesVersion {
             (authorizer, authorizerVersion) = (shared.authorization(in: metadata).map { Authorizer($0) }, metadata.rulesVersion)
         }

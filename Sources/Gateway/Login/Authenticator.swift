@@ -18,7 +18,9 @@ final class Authenticator {
     }
 
     /// Prepares the authentication of a new connection, if its listener uses SASL.
-    func connectionOpened(_ connection: Connection) { connection.authentication.login = shared.logins[connection.listener].map { Login($0) } }
+    func connectionOpened(_ connection: Connection) {
+        connection.authentication.login = shared.logins[connection.listener].map { Login($0) }
+    }
 
     /// Whether a request may be served. Closes the connection if the request needs an authentication that is missing or has expired.
     func isAdmitted(_ request: Request) -> Bool {
@@ -84,7 +86,8 @@ final class Authenticator {
 
     private func refuse(_ connection: Connection, _ refusal: LoginRefusal, _ done: @escaping () -> Void) {
         // No further request is read during the delay.
-        let user = connection.authentication.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
+        let user =
+            connection.authentication.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
         connection.finish(noteFailedLogin(of: connection, "\(refusal.cause)\(user)"))
         _ = runtime.setTimer(at: runtime.now + (connection.authentication.login?.rules.refusalDelay ?? .zero), done)
     }

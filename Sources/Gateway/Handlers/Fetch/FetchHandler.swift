@@ -22,7 +22,10 @@ final class FetchHandler: RequestHandler {
     let partitions: PartitionClient
     let fetchWaits: FetchWaits
 
-    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, accessControl: AccessControl, quotas: QuotaEnforcer, workers: RequestWorkers, partitions: PartitionClient, fetchWaits: FetchWaits) {
+    init(
+        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, accessControl: AccessControl, quotas: QuotaEnforcer,
+        workers: RequestWorkers, partitions: PartitionClient, fetchWaits: FetchWaits
+    ) {
         self.runtime = runtime
         self.shared = shared
         self.cluster = cluster

@@ -50,7 +50,8 @@ final class PendingFetch {
     /// Looks up the partitions and reads them. Metadata and ACLs may change during a wait, so this runs again after each one.
     func locateAndRead() {
         partitions.locate(
-            in: handler.cluster.metadata, usesTopicIDs: request.version >= 13, session: responseBuilder.session, access: handler.accessControl.access(of: request)
+            in: handler.cluster.metadata, usesTopicIDs: request.version >= 13, session: responseBuilder.session,
+            access: handler.accessControl.access(of: request)
         ) { partition, metadata in
             reader.mayFollow ? reader.nodes(near: partition, metadata, handler.shared) : nil
         }
@@ -71,7 +72,9 @@ final class PendingFetch {
     private var isDone: Bool { if case .done = state { true } else { false } }
 
     /// The limit for the records of the whole response: the client's, within the node's.
-    private var bytesMax: Int { min(Int(request.version >= 3 ? max(0, message.maxBytes) : .max), handler.quotas.fetchBytesMax(for: request)) }
+    private var bytesMax: Int {
+        min(Int(request.version >= 3 ? max(0, message.maxBytes) : .max), handler.quotas.fetchBytesMax(for: request))
+    }
 
     // MARK: - Reading
 
@@ -142,7 +145,8 @@ final class PendingFetch {
     private func convertForOldClients() {
         guard request.version < 10 else { return respondOrWait() }
         for index in partitions.targets.indices where partitions.hasRecords(at: index) {
-            if let topic = handler.cluster.metadata.topics[partitions.targets[index].key.topic], handler.cluster.policy(of: topic).settings.compression == "zstd"
+            if let topic = handler.cluster.metadata.topics[partitions.targets[index].key.topic],
+                handler.cluster.policy(of: topic).settings.compression == "zstd"
             {
                 partitions.fail(at: index, with: .unsupportedCompressionType)
             }
@@ -183,7 +187,8 @@ final class PendingFetch {
 
     private func respondOrWait() {
         let mustRespond =
-            message.maxWaitMs <= 0 || partitions.isSufficient(bytesMin: min(Int(message.minBytes), bytesMax)) || handler.runtime.now >= deadline
+            message.maxWaitMs <= 0 || partitions.isSufficient(bytesMin: min(Int(message.minBytes), bytesMax))
+            || handler.runtime.now >= deadline
             || request.connection.fetches.hasOtherRequest(after: request.slot) || request.connection.fetches.isMetadataRefreshDue
         if mustRespond { loadAndRespond(expiredWait: nil) } else { waitForRecordsOrDownloads() }
     }
@@ -227,7 +232,9 @@ final class PendingFetch {
 
     private func respond() {
         finish()
-        guard handler.quotas.takeFetched(partitions.data, for: request) else { return request.respond(responseBuilder.makeThrottledResponse()) }
+        guard handler.quotas.takeFetched(partitions.data, for: request) else {
+            return request.respond(responseBuilder.makeThrottledResponse())
+        }
         request.respond(responseBuilder.makeResponse(from: partitions, to: request, metadata: handler.cluster.metadata))
     }
 
