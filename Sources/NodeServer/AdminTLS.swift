@@ -5,7 +5,7 @@ import NodeConfig
 import Platform
 import TransportSecurity
 
-/// TLS on the admin HTTP, with certificates that are read anew when they change.
+/// TLS for the admin port. Certificates are reloaded when they change.
 struct AdminTLS: Sendable {
     let watcher: TLSWatcher
     private let contexts: TLSContexts
@@ -23,7 +23,7 @@ struct AdminTLS: Sendable {
         watcher = TLSWatcher([contexts], environment: environment, lane: ThreadLane(name: "admin-certs"))
     }
 
-    /// - Parameter loops: of the admin HTTP.
+    /// - Parameter loops: the admin server's event loops.
     func secure(_ loops: any EventLoopGroup) -> AdminServer.Secure {
         watcher.start(on: loops.next())
         Signals.onHangUp { watcher.readAnew() }

@@ -2,13 +2,13 @@ import Environment
 import NodeConfig
 import Synchronization
 
-/// The token of the admin HTTP as its file has it now: it is replaced as certificates are, while the node runs. Read for each request that needs it, on the
-/// admin HTTP's own thread: a few bytes, about once a second.
+/// The admin token from its file, which can be replaced while the node runs. The file is read for each request that needs the token, on the
+/// admin server's thread. That is a few bytes, about once a second.
 final class AdminTokenFile: Sendable {
     private struct State {
-        /// The last that could be used.
+        /// The last valid token.
         var token: String
-        /// What was told of the file.
+        /// The last problem with the file that was logged.
         var problem: String?
     }
 
@@ -16,7 +16,7 @@ final class AdminTokenFile: Sendable {
     private let environment: any NodeEnvironment
     private let state: Mutex<State>
 
-    /// - Parameter token: as the file had it at the start.
+    /// - Parameter token: the token that was read at startup.
     init(_ path: String, token: String, environment: any NodeEnvironment) {
         self.path = path
         self.environment = environment

@@ -6,13 +6,13 @@ import NodeConfig
 import Platform
 import TransportSecurity
 
-/// TLS on a listener for clients: who shows a certificate is the principal that its name and the rules say.
+/// TLS for a client listener. A client's principal is derived from its certificate's name and the mapping rules.
 struct ClientTLS: ConnectionSecurity {
     private let acceptor: TLSAcceptor
     private let name: TLSOptions.ClientName
     private let rules: PrincipalRules
 
-    /// TLS for those listeners that speak it. Listeners with the same files share what is read of them.
+    /// Sets up all TLS listeners. Listeners that use the same files share the loaded certificates.
     /// - Throws: `TLSProblem`, `PrincipalRules.Problem`.
     static func make(
         _ listeners: [ListenerOptions], cores: EventLoopCores, environment: MachineEnvironment, limits: ConnectionLimits

@@ -8,19 +8,19 @@ import Platform
 import Replication
 import TransportSecurity
 
-/// How a node comes to its cluster: alone, with the others that found it, or to one that exists.
+/// How a node becomes part of a cluster: it runs alone, bootstraps a cluster with its peers, or joins an existing one.
 struct ClusterEntry {
-    /// The way to the other nodes; nil for a node that has nothing to do with any.
+    /// The connections to the other nodes; nil for a node without peers.
     let mesh: PeerMesh?
     let cluster: ClusterIdentity
     private let router: PeerEventRouter?
-    /// Of the certificates; nil if nodes speak in plaintext.
+    /// Reloads the certificates; nil if the nodes use plaintext.
     let watcher: TLSWatcher?
 
-    /// How often is looked whether the others are there.
+    /// How often to check whether the other nodes have connected.
     private static let retry: Duration = .milliseconds(20)
 
-    /// Returns when this node belongs to a cluster, which stands on its disk then. Waits for the others as long as it takes.
+    /// Returns once this node belongs to a cluster and has stored that on disk. Waits for the other nodes without a timeout.
     static func make(_ options: ServeOptions, disk: any Disk, environment: any NodeEnvironment, logger: Logger) async throws -> ClusterEntry
     {
         var random = environment.random(for: "cluster")
@@ -61,11 +61,11 @@ struct ClusterEntry {
         return ClusterEntry(mesh: mesh, cluster: cluster, router: router, watcher: watcher)
     }
 
-    /// How long a node that founded its cluster alone looks for the others of its list.
+    /// How long a node that bootstrapped its cluster alone tries to reach the other nodes in its list of peers.
     private static let lookMax: Duration = .seconds(2)
 
-    /// Whoever founded a cluster alone may be a majority by itself: if its disk came here from elsewhere, only the others can tell. Clients would be served
-    /// by two clusters.
+    /// Checks that the peers do not belong to another cluster. A node that bootstrapped alone may be a majority by itself, so if its disk
+    /// was moved here from elsewhere, only the peers can reveal that. Otherwise two clusters would serve clients.
     private static func confirm(_ options: ServeOptions, _ others: [NodeID], _ router: PeerEventRouter) async throws {
         let deadline = ContinuousClock.now + lookMax
         while !router.hasTried(others), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
@@ -104,12 +104,12 @@ struct ClusterEntry {
         }
     }
 
-    /// From here on the node hears the others.
+    /// Routes peer events to the node from now on.
     func open(_ node: Node) { router?.open(node) }
 }
 
 extension ServeOptions {
-    /// Where other nodes reach this one, as the metadata shall have it.
+    /// This node's peer address, as it is registered in the metadata.
     func peerEndpoints() throws(ConfigurationError) -> [Endpoint] {
         try peerAddresses().map { [Endpoint(listener: Endpoint.peers, host: $0.advertised.host, port: $0.advertised.port)] } ?? []
     }

@@ -9,10 +9,10 @@ import Platform
 /// Writes each message as one line to standard error, in one call, so that lines of several threads do not mix.
 struct LineLogHandler: LogHandler {
     var metadata: Logger.Metadata = [:]
-    /// Shared by all copies: it can be changed while the process runs.
+    /// Shared by all copies, so that the level can be changed at run time.
     let threshold: LogThreshold
     let format: LogFormat
-    /// Of this logger alone.
+    /// A minimum level for this logger only.
     private var least = Logger.Level.trace
 
     var logLevel: Logger.Level {
@@ -20,7 +20,7 @@ struct LineLogHandler: LogHandler {
         set { least = newValue }
     }
 
-    /// By ``LogLevel``. A handler is made only once swift-metrics has its end.
+    /// One counter per ``LogLevel``. Handlers are created only after swift-metrics is bootstrapped.
     private static let lines = LogLevel.allCases.map { Counter(label: "martlet_log_lines_total", dimensions: [("level", $0.name)]) }
 
     init(threshold: LogThreshold, format: LogFormat) {
@@ -43,7 +43,7 @@ struct LineLogHandler: LogHandler {
             message: "\(event.message)", metadata: all.map { ($0.key, "\($0.value)") }.sorted { $0.0 < $1.0 })
         var text = line + "\n"
         text.withUTF8 { bytes in
-            // Nowhere is left to tell that the log cannot be written.
+            // A failure to write the log cannot be reported anywhere.
             _ = write(STDERR_FILENO, bytes.baseAddress, bytes.count)
         }
     }
@@ -51,14 +51,14 @@ struct LineLogHandler: LogHandler {
     /// A longer message is shortened. Messages contain names that clients choose.
     private static let messageBytesMax = 8 << 10
 
-    /// The line without its end.
+    /// Formats a log line, without the trailing newline.
     static func line(_ format: LogFormat, time: String, level: String, message: String, metadata: [(String, String)]) -> String {
         let kept = message.prefix(bytesMax: messageBytesMax)
         let message = kept.utf8.count == message.utf8.count ? message : "\(kept)... (\(message.utf8.count) bytes)"
         switch format {
         case .text:
             let extra = metadata.map { " \($0.0)=\($0.1)" }.joined()
-            // A message of several lines stays one line, so that what reads the log is not led astray by what a client sent.
+            // Escape line breaks, so that text from a client cannot forge log lines.
             return "\(time) \(level) \(message)\(extra)".plain()
         case .json:
             let fields = [("time", time), ("level", level), ("message", message)] + metadata

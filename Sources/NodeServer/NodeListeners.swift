@@ -8,18 +8,18 @@ import NodeConfig
 import Platform
 import TransportSecurity
 
-/// The listeners of a node: each with its address, what it tells clients, and its security.
+/// A node's client listeners, each with its bind address, advertised address and security.
 final class NodeListeners: CustomStringConvertible {
-    /// Where clients are told to connect, by listener.
+    /// The advertised address of each listener.
     let addresses: [ClientAddress]
-    /// Those at which anybody is answered: other nodes have no password to try the rest with.
+    /// The addresses of the listeners without SASL. Other nodes have no password with which to probe the rest.
     let openAddresses: [ClientAddress]
     let description: String
     private let configurations: [ClientListener.Configuration]
     private let cores: EventLoopCores
     private let environment: MachineEnvironment
     private let limits: ConnectionLimits
-    /// Of the certificates; nil if no listener speaks TLS.
+    /// Reloads the certificates; nil if no listener uses TLS.
     let watcher: TLSWatcher?
     private let needLogin: Set<ListenerName>
     private var listening: [ListenerName: ClientListener] = [:]
@@ -78,7 +78,7 @@ final class NodeListeners: CustomStringConvertible {
         }
     }
 
-    /// Accepts no more.
+    /// Stops accepting connections.
     func close() async throws {
         for listener in listening.values { try await listener.close() }
     }

@@ -4,16 +4,16 @@ import PeerProtocol
 import Replication
 import Synchronization
 
-/// Takes what the other nodes say: to the founding of the cluster until this node belongs to one, then to the node.
+/// Routes events from other nodes: to the cluster's bootstrap until this node belongs to a cluster, and then to the node.
 final class PeerEventRouter: PeerEvents {
     private struct State {
         var founding: Founding
         var node: Node?
-        /// Who has introduced themselves and has not gone.
+        /// The peers that have introduced themselves and are still connected.
         var present: [NodeID: VoterID] = [:]
-        /// Who could be reached, or could not.
+        /// The peers for which a connection attempt has ended, successfully or not.
         var tried: Set<NodeID> = []
-        /// Who belongs to another cluster.
+        /// The peers that belong to another cluster.
         var strangers: Set<NodeID> = []
     }
 
@@ -24,16 +24,16 @@ final class PeerEventRouter: PeerEvents {
     /// The cluster that this node belongs to, once that is known.
     func outcome(number: UInt64) -> ClusterIdentity? { state.withLock { $0.founding.outcome(number: number) } }
 
-    /// Nodes that have not been heard of and must be.
+    /// The nodes that the bootstrap is still waiting for.
     var missing: [NodeID] { state.withLock { $0.founding.missing } }
 
-    /// Whether it is known of all these nodes how they stand to this one, or that they are not there.
+    /// Whether a connection attempt has ended for each of these nodes.
     func hasTried(_ nodes: [NodeID]) -> Bool { state.withLock { $0.tried.isSuperset(of: nodes) } }
 
     /// Nodes that belong to another cluster.
     var strangers: [NodeID] { state.withLock { $0.strangers.sorted() } }
 
-    /// From here on the node hears everything.
+    /// Routes all events to the node from now on.
     func open(_ node: Node) {
         let present = state.withLock { state in
             state.node = node

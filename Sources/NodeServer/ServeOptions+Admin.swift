@@ -5,7 +5,7 @@ import NodeConfig
 import Platform
 
 extension ServeOptions {
-    /// The admin HTTP as it was asked for.
+    /// The admin server's configuration.
     func admin(logLevel: LogThreshold, _ reported: MetricRegistry, _ tls: AdminTLS?, _ environment: any NodeEnvironment)
         -> AdminServer.Configuration
     {

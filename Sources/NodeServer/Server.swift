@@ -13,16 +13,16 @@ import Replication
 import SeaweedMQ
 import WebConsole
 
-/// A node on this machine, from start to a graceful stop.
+/// Runs a node on this machine, from startup to graceful shutdown.
 package struct Server {
     let options: ServeOptions
     private let logger: Logger
-    /// For libraries, whose own affairs are of interest only when they fail.
+    /// For libraries: logs only warnings and errors.
     private let quietLogger: Logger
     private let logLevel: LogThreshold
     private let reported = MetricRegistry()
 
-    /// One a process: it takes over swift-metrics.
+    /// Create only one per process, because it bootstraps swift-metrics.
     package init(_ options: ServeOptions) {
         var options = options
         if !options.given.contains(where: { $0.key == LimitKeys.memory }) {
@@ -31,7 +31,7 @@ package struct Server {
         options.node.limits.fitMemory()
         self.options = options
         MetricsSystem.bootstrap(reported)
-        // A reload must not end a node that has no certificates to read anew.
+        // SIGHUP must not terminate a node that has no certificates to reload.
         Signals.onHangUp {}
         let logLevel = LogThreshold(options.logLevel)
         self.logLevel = logLevel
@@ -91,7 +91,7 @@ package struct Server {
         entry.open(node)
         let tokenKeys = options.listeners.compactMap(\.tokenKeys).map { TokenKeyUpdates(options: $0, environment: environment) }
         var updates: [Task<Void, Never>] = []
-        // All at once: a provider that does not answer is waited for.
+        // Fetch concurrently, because each unresponsive provider costs a timeout.
         for (keys, begun) in tokenKeys.map({ keys in (keys, Task { try await keys.begin() }) }) {
             let areRead = try await begun.value
             updates.append(Task { await keys.run(areRead: areRead) })
@@ -134,7 +134,7 @@ package struct Server {
         logger.info("stopped")
     }
 
-    /// Says at the start what would else show with the first object.
+    /// Probes the object store at startup, so that a problem is logged before the first upload.
     private static func visit(_ store: S3Store, _ environment: MachineEnvironment) {
         environment.archivingLane.run {
             do throws(ObjectStoreError) {
@@ -148,7 +148,7 @@ package struct Server {
         }
     }
 
-    /// For records: what a node has at least on a small machine.
+    /// The lowest default for the memory limit of records, on a small machine.
     private static let recordMemoryMin = 64 << 20
 
     /// Gives memory back to the system after each burst of records, until cancelled.
@@ -160,13 +160,14 @@ package struct Server {
         }
     }
 
-    /// With fewer files and sockets than these a node soon refuses clients.
+    /// With a lower limit on open files, a node soon has to reject clients.
     private static let filesWanted = 4096
 
-    /// How long the leaders of all groups here are waited for. Those that have none then may have lost the majority of their replicas: the others are served.
+    /// How long to wait for all local Raft groups to have a leader. A group without one may have lost its majority, and must not keep the
+    /// node from serving the others.
     private static let leaderTime: Duration = .seconds(5)
 
-    /// Until cancelled.
+    /// Steps the recovery survey once a second, until cancelled.
     private func surveyForRecovery(_ node: Node) async {
         var survey = RecoverySurvey(node)
         while !Task.isCancelled {
@@ -175,7 +176,7 @@ package struct Server {
         }
     }
 
-    /// - Parameter admitOperator: called again and again while only `martlet cluster recover` can make the node ready.
+    /// - Parameter admitOperator: called repeatedly while only `martlet cluster recover` can make the node ready.
     private func waitUntilReady(_ node: Node, admitOperator: (LostMajority) async throws -> Void) async throws {
         let deadline = ContinuousClock.now + Self.leaderTime
         var waited = 0
@@ -190,7 +191,7 @@ package struct Server {
         }
     }
 
-    /// How long others have to take over what this node leads.
+    /// How long to wait for other nodes to take over this node's leaderships.
     private static let handOverTime: Duration = .seconds(3)
 
     /// - Returns: whether there was anything to hand over.
@@ -208,8 +209,8 @@ package struct Server {
         return hadSome
     }
 
-    /// How long clients are told who leads now, before their connections end. From an answer they learn it at once; a connection that ends is to some of
-    /// them a fault after which they wait: for up to 0.8 s instead of 0.2 (librdkafka, aiokafka).
+    /// How long to keep serving clients after the handover, so that responses point them to the new leaders. Some clients treat a closed
+    /// connection as a failure and back off: librdkafka and aiokafka then stall for up to 0.8 s instead of 0.2 s.
     private static let farewellTime: Duration = .milliseconds(1500)
 
     private func letClientsMove(_ cores: EventLoopCores) async {
@@ -223,7 +224,7 @@ package struct Server {
         return count
     }
 
-    /// How long clients have to take their last answers.
+    /// How long clients have to read their last responses.
     private static let drainTime: Duration = .seconds(5)
 
     private func stop(_ node: Node, cores: EventLoopCores) async {
@@ -251,7 +252,7 @@ package struct Server {
         }
     }
 
-    /// Cancelled sleep is no sleep: the process is ending anyway.
+    /// Returns early if cancelled, because the process is then shutting down.
     private func pause(_ duration: Duration) async {
         do { try await Task.sleep(for: duration) } catch { return }
     }

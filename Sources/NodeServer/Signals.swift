@@ -1,7 +1,7 @@
 import Dispatch
 import Foundation
 
-/// Signals as something to wait for.
+/// Waits for POSIX signals, or runs handlers for them.
 enum Signals {
     /// Returns at the first SIGTERM or SIGINT. A second one ends the process at once.
     static func termination() async {
@@ -41,10 +41,10 @@ enum Signals {
 }
 
 extension Signals {
-    /// Once only: Dispatch puts a handler of its own in that place, and without it no source hears the signal.
+    /// Do this only once. Dispatch then installs its own handler, and replacing that would keep the signal from all sources.
     private static let ignoresHangUp: Void = { signal(SIGHUP, SIG_IGN) }()
 
-    /// Does something at every SIGHUP from now on, in place of ending the process.
+    /// Runs `action` on every SIGHUP from now on, instead of terminating the process.
     static func onHangUp(_ action: @escaping @Sendable () -> Void) {
         _ = ignoresHangUp
         let source = DispatchSource.makeSignalSource(signal: SIGHUP, queue: .global())

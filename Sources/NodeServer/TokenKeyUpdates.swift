@@ -4,7 +4,7 @@ import Environment
 import NodeConfig
 import TransportSecurity
 
-/// Keeps the keys by which tokens are checked as their provider has them now.
+/// Keeps the keys that verify OAuth tokens in sync with their provider.
 struct TokenKeyUpdates {
     struct Problem: Error, CustomStringConvertible {
         let description: String
@@ -13,14 +13,14 @@ struct TokenKeyUpdates {
     let options: TokenKeyOptions
     let environment: any NodeEnvironment
 
-    /// For the whole answer of a provider.
+    /// The timeout for a provider's whole response.
     private static let patience: Duration = .seconds(5)
-    /// A token that names an unknown key has them asked for, but not more often than this: anybody can send one.
+    /// A token with an unknown key id triggers a refresh, but at most this often, because anybody can send such a token.
     private static let askingPause: Duration = .seconds(10)
 
-    /// Reads the keys once, before clients come.
-    /// - Returns: whether they are there. A provider that does not answer may do so later.
-    /// - Throws: if they stand in a file that cannot be used.
+    /// Reads the keys once, before the node accepts clients.
+    /// - Returns: whether the keys were read. An unresponsive provider may recover later.
+    /// - Throws: if the keys are in a file that cannot be used.
     func begin() async throws(Problem) -> Bool {
         do throws(Problem) {
             try await read()
@@ -32,8 +32,8 @@ struct TokenKeyUpdates {
         }
     }
 
-    /// Reads them anew from time to time, until cancelled.
-    /// - Parameter areRead: what ``begin()`` has told.
+    /// Refreshes the keys periodically, until cancelled.
+    /// - Parameter areRead: the result of ``begin()``.
     func run(areRead: Bool) async {
         var wait = options.backoff.lowerBound
         var loggedError: String? = areRead ? nil : ""
@@ -51,7 +51,7 @@ struct TokenKeyUpdates {
         }
     }
 
-    /// A file is looked at as often as those with certificates.
+    /// A key file is checked as often as certificate files are.
     private var refresh: Duration {
         if case .file = options.place { min(options.refresh, .seconds(1)) } else { options.refresh }
     }
@@ -61,7 +61,7 @@ struct TokenKeyUpdates {
         let begin = ContinuousClock.now
         while !Task.isCancelled, ContinuousClock.now < begin + time {
             if !isFailing, options.tokens.missesKey, ContinuousClock.now >= begin + Self.askingPause { return }
-            // Cancelled sleep is no sleep: the node is stopping.
+            // The task is cancelled when the node stops.
             do { try await Task.sleep(for: min(time, .seconds(1))) } catch { return }
         }
     }

@@ -4,9 +4,9 @@ import KafkaClient
 import KafkaRecords
 import NIOCore
 
-/// Something that the console does to the cluster, as the JSON of its request says it.
+/// A change to the cluster, decoded from the JSON body of a console request.
 protocol ConsoleChange: Decodable, Sendable {
-    /// - Returns: what was done, for whoever asked and for the log.
+    /// - Returns: a description of what was done, for the user and for the log.
     func make(_ client: KafkaClient) async throws -> String
 }
 
@@ -94,7 +94,7 @@ enum ConsoleChanges {
         }
     }
 
-    /// Commits the very offsets that the preview has shown, if the group still stands where it did then.
+    /// Commits exactly the offsets that the preview showed, provided that the group's offsets have not changed since.
     private struct CommitPlan: ConsoleChange {
         var group: String
         var plan: [PlannedOffset]
@@ -128,7 +128,7 @@ enum ConsoleChanges {
 
     private struct AbortTransaction: ConsoleChange {
         var id: String
-        /// Tells the transaction that was shown from a later one of the same producer.
+        /// Distinguishes the transaction that was shown from a later one of the same producer.
         var startedAtMs: Int64
 
         func make(_ client: KafkaClient) async throws -> String {

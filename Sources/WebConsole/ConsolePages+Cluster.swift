@@ -7,7 +7,7 @@ import KafkaClient
 import KafkaMessages
 import KafkaProtocol
 
-// What is about the whole cluster: its nodes, its transactions, its users and rules.
+// The pages about the whole cluster: its nodes, transactions, users and ACLs.
 
 extension ConsolePages {
     struct ClusterPage: Encodable {
@@ -23,7 +23,7 @@ extension ConsolePages {
             var place: ClusterReport.Partition
         }
 
-        /// Without its lists of partitions, of which `lacking` has a page.
+        /// Without its lists of partitions. `lacking` holds one page of those.
         var report: ClusterReport
         var isWell: Bool
         var isComplete: Bool
@@ -36,7 +36,7 @@ extension ConsolePages {
 
     func cluster() async throws -> ClusterPage {
         var report = try await client.report()
-        // The report does not dial again where a connection has ended, and the node may be back by the next time.
+        // The report does not reconnect after a connection has closed. Use a new client next time, because the node may be back.
         if report.nodes.contains(where: { $0.problem != nil }) { await guest.viewer.replace(client) }
         var notes: [String] = []
         var disks: [ClusterPage.Disk] = []
@@ -54,7 +54,7 @@ extension ConsolePages {
             lacking: paging.rows(of: lacking), paging: paging, notes: notes)
     }
 
-    /// None for who may not describe the cluster.
+    /// Empty if the user lacks Describe on the cluster.
     private func disks(of node: Int32) async throws -> [ClusterPage.Disk] {
         try await client.send(DescribeLogDirsRequest.with { $0.topics = nil }, to: .node(node)).results.map { directory in
             let bytes = directory.topics.reduce(Int64(0)) { $1.partitions.reduce($0) { $0 + $1.partitionSize } }
@@ -64,9 +64,9 @@ extension ConsolePages {
 
     struct SettingRow: Encodable {
         var name: String
-        /// Nil: it has none, or it is a secret.
+        /// Nil if the setting has no value, or is a secret.
         var value: String?
-        /// By Kafka's numbers (KIP-226).
+        /// Kafka's number for the config source (KIP-226).
         var source: Int8
 
         init(_ config: DescribeConfigsResponse.DescribeConfigsResourceResult) {
@@ -112,7 +112,7 @@ extension ConsolePages {
         let open = try await client.openTransactions().sorted { $0.startedAtMs ?? .max < $1.startedAtMs ?? .max }
         let paging = try Paging(query, total: open.count)
         var notes: [String] = []
-        // All partitions are asked: a transaction that no coordinator knows holds readers back, too.
+        // Query all partitions, because a transaction that no coordinator knows also blocks consumers.
         let places = topics.flatMap { topic in topic.partitions.filter { $0.leader >= 0 }.map { TopicPartition(topic.name, $0.index) } }
         let held = await part("blocked consumers cannot be shown", &notes) {
             try await client.heldBack(in: client.offsets(of: .latest, in: places))
@@ -134,7 +134,7 @@ extension ConsolePages {
             var host: String
         }
 
-        /// One of the two, as was asked for.
+        /// Only the requested one of `users` and `rules` is set.
         var users: [User]?
         var rules: [Rule]?
         var paging: Paging

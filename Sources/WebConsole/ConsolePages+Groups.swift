@@ -8,11 +8,11 @@ import KafkaProtocol
 
 extension ConsolePages {
     struct GroupsPage: Encodable {
-        /// As they are now.
+        /// The current state of the groups on this page.
         var groups: [GroupCensus.Group]
         var paging: Paging
         var states: [String: Int]
-        /// How long ago it was decided which groups there are, and in which order.
+        /// The age of the cached list that determines which groups are shown, and in which order.
         var ageMs: Int
         var notes: [String]
     }
@@ -59,7 +59,7 @@ extension ConsolePages {
         var rows =
             await part("lag is not known", &notes) { try await client.partitionLags(of: group) }
             ?? PartitionLag.rows(committed: [:], starts: [:], ends: [:], owners: group.owners)
-        // Each member is told once, and what clients note with a commit may be long.
+        // Keep the response small: the members are listed separately, and commit metadata may be long.
         for index in rows.indices { (rows[index].client, rows[index].host, rows[index].metadata) = (nil, nil, nil) }
         let ends = rows.compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }
         let held = await part("blocking transactions cannot be shown", &notes) {
@@ -103,7 +103,7 @@ extension ConsolePages {
 }
 
 extension KafkaClient {
-    /// With the story of its rebalances.
+    /// Describes a group, with its history of rebalances.
     func existingGroup(_ name: String) async throws(KafkaClientError) -> GroupDescription {
         guard let group = try await describeGroups([name], explaining: true).first, group.exists else {
             throw .refused(.groupIdNotFound, about: "group \(name)", detail: "there is no such group")

@@ -10,9 +10,9 @@ extension ConsolePages {
         var name: String
         var partitions: Int
         var replicas: Int
-        /// Partitions without a leader, or with a replica that is behind.
+        /// The number of partitions that have no leader or are under-replicated.
         var lacking: Int
-        /// Sums of all partitions; nil if one of them is not known. Rates are the growth of `end`.
+        /// Totals over all partitions; nil if any partition's value is unknown. Rates are computed from the growth of `end`.
         var records: Int64?
         var end: Int64?
         var bytes: Int64?
@@ -60,12 +60,12 @@ extension ConsolePages {
         var topic: TopicRow
         var may: [String]
         var notes: [String]
-        /// What follows is there if its tab is open.
+        /// Each of the following fields is set only if its tab is open.
         var partitions: [Partition]?
         var paging: Paging?
         var settings: [SettingRow]?
         var groups: GroupsPage?
-        /// The newest, for who follows them.
+        /// The newest records, for a user who is tailing the topic.
         var records: RecordSearch.Page?
     }
 
@@ -103,9 +103,9 @@ extension ConsolePages {
         return page
     }
 
-    /// Partitions that are read together: the place in each must fit into the address of the next page.
+    /// The most partitions that one search reads. The offsets of all of them must fit into the URL of the next page.
     private static let partitionsMax = 500
-    /// Of a key or a value that is asked for whole; a longer one is cut all the same.
+    /// The size limit of a key or value that is requested in full. A longer one is still truncated.
     private static let wholeBytesMax = 8 << 20
 
     func records() async throws -> RecordSearch.Page {
@@ -132,7 +132,7 @@ extension ConsolePages {
         return try await search.page(of: ranges)
     }
 
-    /// Where the search begins in each partition; that may be outside of it.
+    /// The offset at which the search starts in each partition. It may be out of range.
     private func positions(_ from: String, in places: [TopicPartition]) async throws -> [Int64] {
         if let next = query["next"] {
             let offsets = next.split(separator: "_").compactMap { Int64($0) }

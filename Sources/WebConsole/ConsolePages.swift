@@ -1,7 +1,8 @@
 import Authorization
 import KafkaClient
 
-/// Makes the data of the console's pages from what the cluster tells one viewer. `web/types.d.ts` has the same shapes for the browser.
+/// Builds the data of the console's pages from the cluster's responses to one viewer. `web/types.d.ts` declares the same shapes for the
+/// browser.
 struct ConsolePages: Sendable {
     let client: KafkaClient
     let guest: WebConsole.Guest
@@ -23,7 +24,7 @@ struct ConsolePages: Sendable {
         }
     }
 
-    /// A part that a page can do without. If it fails, the page says why among its notes.
+    /// Computes an optional part of a page. If that fails, the error is added to the page's notes.
     func part<Value>(_ what: String, _ notes: inout [String], _ body: () async throws -> Value) async -> Value? {
         do {
             return try await body()
@@ -33,8 +34,8 @@ struct ConsolePages: Sendable {
         }
     }
 
-    /// The operations that buttons are shown for.
-    /// - Parameter ask: what the cluster allows the viewer, as bits (KIP-430).
+    /// The operations for which the page shows buttons.
+    /// - Parameter ask: returns the viewer's authorized operations, as a bit field (KIP-430).
     func allowed(_ ask: () async throws -> Int32?) async rethrows -> [String] {
         guard guest.readOnly == nil, let bits = try await ask() else { return [] }
         return AccessOperation.allCases.filter { OperationSet(rawValue: bits).contains(OperationSet($0)) }.map(\.description)

@@ -1,9 +1,9 @@
 import KafkaClient
 import KafkaProtocol
 
-/// Why the console does not do what it was asked.
+/// Why the console rejects or fails a request.
 struct ConsoleProblem: Error {
-    /// By the numbers of HTTP.
+    /// HTTP status codes.
     enum Status: Int {
         case badRequest = 400
         case needsLogin = 401

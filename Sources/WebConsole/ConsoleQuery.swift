@@ -1,6 +1,6 @@
 import ClusterTools
 
-/// What stands behind the question mark of a request for a page.
+/// The query string of a request for a page.
 struct ConsoleQuery: Sendable {
     let values: [String: String]
 
@@ -35,7 +35,7 @@ struct ConsoleQuery: Sendable {
         return max(0, time)
     }
 
-    /// - Parameter allowed: the first counts if nothing is said.
+    /// - Parameter allowed: the valid values. The first is the default.
     func choice(_ key: String, of allowed: String...) throws(ConsoleProblem) -> String {
         let value = values[key] ?? allowed[0]
         guard allowed.contains(value) else {
@@ -49,7 +49,7 @@ struct ConsoleQuery: Sendable {
 struct Paging: Encodable {
     let size = 50
     let total: Int
-    /// From 0. The last one if one behind it was asked for: lists shrink while somebody looks.
+    /// Counted from 0. A request past the end gets the last page, because a list can shrink while it is viewed.
     let page: Int
 
     init(_ query: ConsoleQuery, total: Int) throws(ConsoleProblem) {

@@ -5,16 +5,17 @@ import Environment
 import KafkaClient
 import TransportSecurity
 
-/// The cluster as one login sees it, or as everybody does who has none. Soon after the last look it has no connection, no timer and no data.
+/// The connections and cached results of one login, or of all anonymous users. An idle viewer soon releases its connections, timers and
+/// data.
 actor Viewer {
-    /// How long connections stay for the next page.
+    /// How long idle connections stay open for the next page.
     private static let idleMax: Duration = .seconds(15)
-    /// How long a node may take to answer. A page rather says what is missing than waits for it.
+    /// How long a node may take to respond. A page reports what is missing instead of waiting longer.
     private static let patience: Duration = .seconds(4)
-    /// How long the doctor's findings hold while the cluster looks the same: an examination dials every node anew.
+    /// How long the doctor's findings are cached while the cluster looks unchanged. An examination opens a new connection to every node.
     private static let findingsAgeMax: Duration = .seconds(30)
 
-    /// Where and how the console dials.
+    /// The listener that the console connects to.
     struct ConnectionTarget: Sendable {
         var address: BrokerAddress
         var speaksTLS: Bool
@@ -24,7 +25,7 @@ actor Viewer {
     nonisolated let login: ClientLogin?
     private let target: ConnectionTarget
     private var client: KafkaClient?
-    /// How many pages are being made with each client; one that was replaced is closed after the last.
+    /// The number of page requests that are using each client. A replaced client is closed when its last request ends.
     private var uses: [ObjectIdentifier: Int] = [:]
     private var closing: Task<Void, any Error>?
     private var census: (value: GroupCensus, at: ContinuousClock.Instant, isDoubted: Bool)?
@@ -67,10 +68,10 @@ actor Viewer {
         if used !== client { await used.close() }
     }
 
-    /// The next page gets new connections in place of those of a client that is in use.
+    /// Makes the next page use a new client. The replaced one stays open while it is in use.
     func replace(_ used: KafkaClient) { if used === client { client = nil } }
 
-    /// A change has connections of its own: it may take longer than a page, and a password that was taken back no longer does for it.
+    /// Runs a change on new connections. It may take longer than a page, and a revoked password must no longer work for it.
     func change<Value: Sendable>(_ body: @Sendable (KafkaClient) async throws -> Value) async throws -> Value {
         let client = try newClient(patience: .seconds(20))
         defer { census = nil }
@@ -95,12 +96,13 @@ actor Viewer {
         options.clientID = "martlet-console"
         (options.connectTimeout, options.requestTimeout, options.retryTimeout) = (patience, patience, patience / 2)
         options.login = login
-        // Never with the node's own certificate: that would lend its rights to whoever looks.
+        // Never present the node's own certificate: that would give the viewer the node's permissions.
         if target.speaksTLS { options.tls = try TLSDialler(authorities: target.authorities) }
         return KafkaClient(bootstrap: [target.address], options: options)
     }
 
-    /// All groups, counted the more seldom the more there are, so that it takes the same small share of a core.
+    /// All groups with their lag. The more groups there are, the longer the result is cached, so that it costs a small, constant share of a
+    /// core.
     func groups(_ client: KafkaClient) async throws -> (census: GroupCensus, age: Duration) {
         if let (value, at, isDoubted) = census {
             let ageMax = Duration.milliseconds(1000 + 2 * value.groups.count + value.offsetCount / 5)
@@ -114,7 +116,7 @@ actor Viewer {
         return (value, .zero)
     }
 
-    /// Has the groups counted again sooner: their coordinators may be others by now.
+    /// Expires the cached groups sooner, because their coordinators may have moved.
     func doubtGroups() { census?.isDoubted = true }
 
     /// What `martlet doctor` finds from this node.
@@ -122,15 +124,15 @@ actor Viewer {
         let signs =
             [report.withoutLeader.count, report.underReplicated.count, Int(report.controller ?? -1)].map(String.init)
             + report.problems.map { "\($0.kind) \($0.node?.rawValue ?? -1)" }
-        // What is wrong changes by the second, and who mends it wants to see that.
+        // Cache findings for a shorter time: problems change quickly, and an operator who is fixing one wants to see the effect.
         if let examined, examined.signs == signs, .now - examined.at < Self.findingsAgeMax / (examined.findings.isEmpty ? 1 : 6) {
             return examined.findings
         }
         var options = client.options
-        // A node that stands still is waited for twice, with and without TLS.
+        // An unresponsive node is tried twice, with and without TLS.
         (options.connectTimeout, options.requestTimeout) = (Self.patience / 2, Self.patience / 2)
         let findings = Diagnosis(await Examination(addresses: [target.address], options: options).facts()).findings
-        // An examination that was broken off finds just that, which is nothing to show to the next who looks.
+        // Do not cache the findings of a cancelled examination: they reflect only the cancellation.
         if !Task.isCancelled { examined = (findings, signs, .now) }
         return findings
     }

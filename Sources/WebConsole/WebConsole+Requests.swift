@@ -6,7 +6,7 @@ import Logging
 import NIOCore
 import Synchronization
 
-// Leads each request of the console to its page or its change.
+// Routes each console request to its page or change.
 
 extension WebConsole: ConsoleBackend {
     package nonisolated func answer(_ request: ConsoleRequest) async -> ConsoleAnswer {
@@ -24,7 +24,7 @@ extension WebConsole: ConsoleBackend {
 
     private func problem(_ error: any Error, _ request: ConsoleRequest) -> ConsoleProblem {
         let problem = ConsoleProblem(error)
-        // The cluster no longer takes the session's password.
+        // The cluster no longer accepts the session's password.
         if problem.status == .needsLogin { logOut(request) }
         return problem
     }
@@ -45,9 +45,9 @@ extension WebConsole: ConsoleBackend {
         }
     }
 
-    /// The page again and again. Each time its viewer is admitted anew: a stream does not outlive a session or a token.
+    /// Streams updates of a page. Each update checks access again, so that a stream does not outlive its session or token.
     private nonisolated func events(_ request: ConsoleRequest) -> ConsoleAnswer.Events {
-        // Nil: the stream is over.
+        // The delay before the next update; nil when the stream has ended.
         let pause = Mutex<Duration?>(.zero)
         return {
             guard let wait = pause.withLock({ $0 }) else { return nil }
@@ -58,7 +58,7 @@ extension WebConsole: ConsoleBackend {
                 let page = try await self.page(request)
                 event.writeString("event: page\ndata: ")
                 event.writeImmutableBuffer(page)
-                // A page that takes long to make is made more seldom.
+                // An expensive page is updated less often.
                 pause.withLock { $0 = min(max(.seconds(2), (.now - began) * 20), .seconds(6)) }
             } catch {
                 let problem = await self.problem(error, request)

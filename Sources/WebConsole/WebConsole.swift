@@ -12,14 +12,15 @@ import NIOCore
 package import Node
 package import NodeConfig
 
-/// Who may use the web console, and as whom. What they then see and do is up to the cluster, which is asked with their own login.
+/// Controls who may use the web console, and as which user. The cluster then authorizes each operation, because the console connects with
+/// that user's credentials.
 package actor WebConsole {
-    /// Somebody who is let in.
+    /// A user who has been admitted.
     struct Guest: Sendable {
         var viewer: Viewer
-        /// Why they may change nothing; nil: they may what the cluster allows them.
+        /// Why the user may make no changes; nil if only the cluster's ACLs apply.
         var readOnly: String?
-        /// Why they get no records; nil: they get what the cluster allows them.
+        /// Why the user may not read records; nil if only the cluster's ACLs apply.
         var noRecords: String?
     }
 
@@ -27,10 +28,10 @@ package actor WebConsole {
     struct Welcome: Encodable {
         var isAdmitted: Bool
         var isLoggedIn: Bool
-        /// What a login must bring.
+        /// The credentials that a login requires.
         var asksForToken: Bool
         var mechanisms: [String]
-        /// What follows is told only to who is admitted.
+        /// The following fields are set only for an admitted user.
         var user: String?
         var readOnly: String?
         var node: Int32?
@@ -47,27 +48,27 @@ package actor WebConsole {
 
     private struct Session {
         var viewer: Viewer
-        /// The admin token that it was begun with: it ends when that is replaced.
+        /// The admin token with which the session began. The session ends when that token is replaced.
         var authorization: String?
         var validity: LoginValidity
         var end: ContinuousClock.Instant
     }
 
     private static let sessionAgeMax: Duration = .seconds(12 * 3600)
-    /// At the limit the oldest ends.
+    /// At the limit, the oldest session ends.
     private static let sessionsMax = 256
-    /// Requests that are worked on at a time; more are refused. Who hangs up may leave work behind, so the number of connections is no limit.
+    /// The limit of concurrent requests; more are rejected. A connection limit is not enough, because work can outlive its connection.
     private static let requestsMax = 32
 
     let logger: Logger
     private let access: AdminAccess
     private let target: Viewer.ConnectionTarget?
-    /// Empty if nobody logs in at the console's listener.
+    /// Empty if the console's listener does not use SASL.
     private let mechanisms: [LoginMechanism]
     private let anonymous: Viewer?
-    /// Why a login allows no changes; nil: it does.
+    /// Why logged-in users may make no changes; nil if they may.
     private let loginIsReadOnly: String?
-    /// The names that the node may be dialled by; nil: any, since a token or TLS keeps other sites out.
+    /// The host names that requests may use; nil for any, because a token or TLS keeps other sites out.
     private let hosts: Set<String>?
     private var node: Node?
     private var sessions: [String: Session] = [:]
@@ -94,17 +95,17 @@ package actor WebConsole {
         hosts = access.token == nil && options.admin.tls == nil ? Set(names.map { $0.lowercased() }) : nil
     }
 
-    /// The node lets clients in from now on.
+    /// Starts serving. Call it once the node accepts clients.
     package func open(_ node: Node) { self.node = node }
 
-    /// Ends its connections, which a node that stops would wait for.
+    /// Closes the console's connections, which would otherwise delay the node's shutdown.
     package func close() async {
         node = nil
         await anonymous?.close()
         for session in sessions.values { await session.viewer.close() }
     }
 
-    /// Runs `work` unless too much is under way.
+    /// Runs `work` unless too many requests are in progress.
     func limited<Value: Sendable>(_ work: @Sendable () async throws -> Value) async throws -> Value {
         guard requests < Self.requestsMax else {
             throw ConsoleProblem(.unavailable, "the console is already handling \(Self.requestsMax) requests")
@@ -135,7 +136,7 @@ package actor WebConsole {
     }
 
     private func serving(_ request: ConsoleRequest) throws -> (node: Node, target: Viewer.ConnectionTarget) {
-        // Any site can have its own name lead to this address, and is then the same origin to a browser (DNS rebinding).
+        // Any site can point its own name at this address, and a browser then treats the console as that site's origin (DNS rebinding).
         if let hosts, !hosts.contains(request.host), IPAddress(request.host) == nil {
             throw ConsoleProblem(
                 .forbidden, "this node is not known as \(request.host): use its address or its advertised name, or set admin.token")
@@ -170,12 +171,13 @@ package actor WebConsole {
         return Guest(viewer: anonymous, readOnly: "to make changes, \(how)", noRecords: Self.addressBinding(of: nil, node))
     }
 
-    /// The cluster sees the node's address and not the browser's, so a rule that names addresses would be applied to the wrong one.
+    /// Why a user whose ACLs name hosts is restricted; nil for other users. The cluster sees the node's address and not the browser's, so
+    /// it would apply those ACLs to the wrong address.
     private static func addressBinding(of login: ClientLogin?, _ node: Node) -> String? {
         guard let settings = node.gateway.authorization(in: node.gateway.metadata.current), !settings.isTrial else { return nil }
         let all = node.gateway.metadata.current.rules
         let principal = Name("User:\(login?.user ?? "ANONYMOUS")")
-        // Whom a provider's token stands for, only the listener knows.
+        // Only the listener knows the principal of an OAuth token.
         let isKnown = login?.mechanism != .oauthBearer
         if isKnown, settings.superUsers.contains(principal) { return nil }
         let rules = isKnown ? Array(all.rules(of: principal)) + Array(all.rules(of: AccessRule.everybody)) : all.inOrder

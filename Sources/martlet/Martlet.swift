@@ -1,11 +1,11 @@
 import ArgumentParser
 import NodeConfig
 
-/// The one binary.
+/// The root command.
 @main
 struct Martlet: AsyncParsableCommand {
-    /// `packaging/stamp` overwrites the 32 bytes after the colon in the linked program, so that a new commit compiles nothing. They are read
-    /// at run time because this target is not optimised.
+    /// `packaging/stamp` overwrites the 32 bytes after the colon in the linked program, so that a new commit compiles nothing. They are
+    /// read at run time because this target is not optimised.
     private static let stamp: StaticString = "martlet-commit:unknown                         "
 
     /// The commit that the program was built from; "unknown" after a plain `swift build`.

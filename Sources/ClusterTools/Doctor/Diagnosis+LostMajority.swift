@@ -2,7 +2,8 @@ import Environment
 import struct Gateway.LostMajority
 import KafkaClient
 
-// A cluster that waits for `martlet cluster recover`. Its nodes refuse clients and nothing has a leader, so other findings would only mislead.
+// A cluster that waits for `martlet cluster recover`. Its nodes refuse clients and nothing has a leader, so other findings would only
+// mislead.
 
 extension Diagnosis {
     /// - Returns: whether the metadata has lost its majority.

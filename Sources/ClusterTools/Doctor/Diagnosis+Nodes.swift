@@ -24,7 +24,7 @@ extension Diagnosis {
         }
     }
 
-    /// A node that cannot be spoken with where clients are told to find it.
+    /// Adds a finding for a node that is unusable at its advertised address.
     private mutating func judge(
         _ broker: ClusterView.Broker, _ trouble: (kind: Finding.Kind, what: String, advice: String), _ facts: DoctorFacts
     ) {
@@ -47,7 +47,7 @@ extension Diagnosis {
 
     // MARK: Clocks
 
-    /// More is told: records carry the time, and retention and certificates go by it.
+    /// A larger clock skew is reported: record timestamps, retention and certificates depend on the clock.
     private static let clockMax: Duration = .seconds(1)
 
     mutating func judgeClocks(_ accounts: [Int32: NodeAccount]) {
@@ -55,7 +55,7 @@ extension Diagnosis {
             account.clockAhead.map { (node: node, ahead: $0) }
         }
         guard !clocks.isEmpty else { return }
-        // With three clocks or more the middle one is right; of two nobody knows which is wrong.
+        // With three or more clocks, trust the median. With fewer, compare each with this machine's clock.
         let middle = clocks.count < 3 ? .zero : clocks.map(\.ahead).sorted()[clocks.count / 2]
         if abs(middle) > Self.clockMax {
             add(
@@ -79,6 +79,6 @@ extension Diagnosis {
 private func abs(_ duration: Duration) -> Duration { duration < .zero ? .zero - duration : duration }
 
 extension BrokerAddress {
-    /// Whether it leads back to whoever dials it.
+    /// Whether this is a loopback address.
     var isLocal: Bool { host.isLoopbackHost }
 }

@@ -3,7 +3,7 @@ package import KafkaClient
 import TransportSecurity
 
 extension Diagnosis {
-    /// What a visit that came to nothing means; nil if it did not.
+    /// Explains a failed visit; nil if the visit succeeded.
     package static func trouble(_ visit: Visit, at address: BrokerAddress, _ now: WallTime) -> (Finding.Kind, what: String, advice: String)?
     {
         switch visit {
@@ -116,6 +116,6 @@ extension Diagnosis {
         }
     }
 
-    /// Whether a certificate is one of those that `docker/compose.yaml` makes for itself.
+    /// Whether a certificate is one of those that `docker/compose.yaml` generates.
     private static func isOfCompose(_ names: [String]) -> Bool { ["martlet-1", "martlet-2", "martlet-3"].contains(where: names.contains) }
 }

@@ -6,17 +6,17 @@ import KafkaClient
 package struct Diagnosis: Encodable, Equatable {
     package struct Node: Encodable, Equatable {
         var id: Int32
-        /// Where clients are told to find it.
+        /// The advertised address.
         var address: String
-        /// Nil: it did not answer as itself.
+        /// Nil if the node did not respond, or another node responded at its address.
         var answersInMs: Double?
         var certificateEndsOn: String?
     }
 
-    /// Nil: nobody told.
+    /// Nil if no node reported it.
     package var clusterID: String?
     package var nodes: [Node] = []
-    /// What is to be done first stands first.
+    /// The most urgent finding is first.
     package private(set) var findings: [Finding] = []
     /// What was not checked, because the nodes did not report their own problems.
     package private(set) var note: String?
@@ -36,7 +36,7 @@ package struct Diagnosis: Encodable, Equatable {
                     certificateEndsOn: answer?.account.certificates.map(\.end).min()?.day)
             }
             for broker in view.brokers { judge(broker, view, facts) }
-            // At a wrong address another node may have told of itself.
+            // A wrong advertised address may lead to another node. Ignore that node's response.
             let accounts = facts.nodes.compactMapValues(\.answer).filter { Self.isIt($0.key, $0.value, view) }.mapValues(\.account)
             let survey = facts.survey(of: view)
             note = survey.note
@@ -68,7 +68,7 @@ package struct Diagnosis: Encodable, Equatable {
     private mutating func judgeBootstrapServers(_ facts: DoctorFacts) {
         let advertised = Set(facts.view?.brokers.map(\.address) ?? [])
         for server in facts.bootstrapServers {
-            // What clients are told is judged with its node.
+            // An advertised address is judged together with its node.
             if !advertised.contains(server.address), let (kind, what, advice) = Self.trouble(server.visit, at: server.address, facts.now) {
                 add(kind, address: server.address, what, advice)
             }
@@ -81,7 +81,7 @@ package struct Diagnosis: Encodable, Equatable {
 
     // MARK: The cluster
 
-    /// Adds the verdict's problems, except that a node is unreachable where a finding already says more exactly why.
+    /// Adds the verdict's problems. Skips an unreachable node if a finding already gives the exact cause.
     private mutating func add(_ verdict: HealthVerdict, _ view: ClusterView, _ facts: DoctorFacts) {
         let explained = Set(findings.filter { $0.address != nil && $0.kind != .advertisedLocally }.compactMap(\.node))
         for problem in verdict.problems {
@@ -102,7 +102,7 @@ package struct Diagnosis: Encodable, Equatable {
         }
     }
 
-    /// Longer than this a transaction is seldom meant to be open.
+    /// A transaction that is open for longer is reported, because that is rarely intended.
     private static let transactionMaxMs: Int64 = 300_000
 
     private mutating func judgeTransactions(_ facts: DoctorFacts) {
@@ -124,7 +124,7 @@ package struct Diagnosis: Encodable, Equatable {
 }
 
 extension Diagnosis {
-    /// For people: who answered, then what is wrong, each with what to do.
+    /// The text report: the nodes that responded, then each finding with its advice.
     package var lines: [String] {
         var lines: [String] = []
         if !nodes.isEmpty {

@@ -1,7 +1,7 @@
 import Environment
 import KafkaClient
 
-/// What was found out about a cluster from here, without any judgement.
+/// The raw results of an ``Examination``. ``Diagnosis`` interprets them.
 package struct DoctorFacts: Sendable {
     struct BootstrapServer: Sendable {
         var address: BrokerAddress
@@ -11,17 +11,17 @@ package struct DoctorFacts: Sendable {
     var now: WallTime
     /// The addresses that were given, in order.
     var bootstrapServers: [BootstrapServer]
-    /// As the first of them that answered told it.
+    /// The cluster's metadata, from the first bootstrap server that responded.
     var view: ClusterView?
-    /// What became of the question for the cluster, if it was not told.
+    /// Why the metadata request failed, if it did.
     var viewFailure: String?
-    /// By node, at the address that the cluster tells clients.
+    /// The visit to each node's advertised address, by node id.
     var nodes: [Int32: Visit] = [:]
-    /// Why no coordinator of consumer groups was found; nil: there is one.
+    /// Why no group coordinator was found; nil if one was.
     var coordinatorFailure: String?
     /// Set if the cluster waits for `martlet cluster recover`.
     package var lostMajority: RecoveryProbe?
-    /// Transactions without an outcome.
+    /// Transactions that are neither committed nor aborted.
     var openTransactions: [TransactionDescription] = []
     /// See ``ClusterSurvey/legacyStates``.
     var legacyStates: [Int32: String] = [:]

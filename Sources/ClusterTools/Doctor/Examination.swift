@@ -8,12 +8,12 @@ package import NIOCore
 import NIOPosix
 import TransportSecurity
 
-/// Connects to a cluster as clients do, first to the addresses given, then to those that are told there, and notes what happens.
+/// Connects to a cluster as a client does, first to the bootstrap servers and then to the advertised addresses, and records the results.
 package struct Examination: Sendable {
-    /// Whose coordinator is looked for. Nothing is stored under it.
+    /// The group whose coordinator is looked up. Nothing is stored under this id.
     private static let group = "martlet-doctor"
 
-    /// What a producer or a consumer cannot do without.
+    /// The APIs that producers and consumers require.
     private static let needed: [ApiKey] = [
         .produce, .fetch, .listOffsets, .metadata, .findCoordinator, .joinGroup, .syncGroup, .heartbeat, .leaveGroup, .offsetCommit,
         .offsetFetch,
@@ -43,9 +43,9 @@ package struct Examination: Sendable {
             facts.nodes = Dictionary(uniqueKeysWithValues: zip(view.brokers.map(\.id), visits))
             facts.legacyStates = await client.states(of: facts.survey(of: view).legacyNodes)
             facts.coordinatorFailure = await coordinatorFailure(client)
-            // Older servers do not tell of them.
+            // Older servers do not support ListTransactions.
             if facts.coordinatorFailure == nil, try await client.version(of: ListTransactionsRequest.self, at: .any) != nil {
-                // What those that do not answer have coordinated is with others now.
+                // Skip unresponsive nodes: their transactions have moved to other coordinators.
                 let nodes = facts.nodes.filter { node, visit in visit.answer.map { Diagnosis.isIt(node, $0, view) } ?? false }
                 facts.openTransactions = try await client.openTransactions(on: nodes.keys.sorted())
             }
@@ -61,14 +61,14 @@ package struct Examination: Sendable {
             _ = try await client.coordinators(of: [Self.group])
             return nil
         } catch {
-            // That this user may not ask for the group is no fault of the cluster.
+            // A missing ACL for the group is not a fault of the cluster.
             return error.code == .groupAuthorizationFailed ? nil : "\(error)"
         }
     }
 
     // MARK: Visits
 
-    /// All at the same time.
+    /// Visits all addresses concurrently.
     private func visitAll(_ places: [(address: BrokerAddress, node: Int32?)]) async -> [Visit] {
         await withTaskGroup(of: (Int, Visit).self) { group in
             for (index, place) in places.enumerated() { group.addTask { (index, await visit(place.address, expecting: place.node)) } }
@@ -87,7 +87,7 @@ package struct Examination: Sendable {
         } catch let error where error.code.map(Self.loginErrors.contains) ?? false {
             return .loginRejected("\(error)")
         } catch {
-            // Whoever speaks TLS hangs up on plaintext, and the other way round.
+            // A TLS listener closes a plaintext connection, and the reverse.
             return await speaksOtherwise(address) ?? .mute("\(error)")
         }
         defer { connection.close() }
@@ -101,7 +101,8 @@ package struct Examination: Sendable {
         }
     }
 
-    /// A SASL listener closes the connection of a client that has not authenticated. It lists its mechanisms to one that asks for an unknown one.
+    /// A SASL listener closes the connection of a client that has not authenticated. It lists its mechanisms to one that asks for an
+    /// unknown one.
     /// - Returns: nil if it is no SASL listener.
     private func requiredMechanisms(at address: BrokerAddress) async -> [String]? {
         do throws(KafkaClientError) {
@@ -118,7 +119,7 @@ package struct Examination: Sendable {
         try await KafkaConnection.connect(to: address, on: loops, options: options)
     }
 
-    /// Tries TLS if it was not, and plaintext if TLS was; nil if that is not spoken there either.
+    /// Retries with the other protocol: TLS instead of plaintext, or the reverse. Nil if that fails too.
     private func speaksOtherwise(_ address: BrokerAddress) async -> Visit? {
         var other = options
         do throws(TLSProblem) {
@@ -130,7 +131,7 @@ package struct Examination: Sendable {
             try await connect(address, other).close()
             return options.tls == nil ? .speaksTLS : .speaksPlaintext
         } catch .cannotConnect(_, .tls(let refusal)) where refusal != .noTLS {
-            // It speaks TLS, and wants more: a certificate of ours.
+            // The listener uses TLS, but the handshake needs more, such as a client certificate.
             return .speaksTLS
         } catch {
             return nil
@@ -146,7 +147,7 @@ package struct Examination: Sendable {
         return answer
     }
 
-    /// Any server of Kafka's protocol tells a node's settings only if it is that node. Who may not ask does not learn it.
+    /// A Kafka-protocol server rejects DescribeConfigs for a node other than itself. Returns false if the user is not authorized.
     private func isOther(than node: Int32, _ connection: KafkaConnection) async throws(KafkaClientError) -> Bool {
         let request = DescribeConfigsRequest.with { request in
             request.resources = [

@@ -2,7 +2,7 @@ import ClusterHealth
 
 /// Something that is wrong, or soon will be, and what to do about it.
 package struct Finding: Encodable, Equatable {
-    /// In one word, for programs.
+    /// A stable one-word name, for JSON output.
     package enum Kind: Equatable {
         case unknownHost, refused, silent, noRoute, otherProtocol, noKafka
         case certificateNotTrusted, certificateExpired, certificateForOthers, certificateEnds, certificateWanted, tlsFailed
@@ -17,12 +17,12 @@ package struct Finding: Encodable, Equatable {
     }
 
     var kind: Kind
-    /// Whom it is about; nil: no single one.
+    /// The node concerned; nil if there is no single one.
     var node: Int32?
     var address: String?
     /// A sentence without its full stop.
     var what: String
-    /// What to do next; likewise.
+    /// What to do next, also without a full stop.
     var advice: String
 }
 

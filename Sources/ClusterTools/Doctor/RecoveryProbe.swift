@@ -3,7 +3,7 @@ package import KafkaMessages
 import KafkaProtocol
 import NIOPosix
 
-/// A cluster whose metadata has lost its majority for good, as any of its nodes reports it in DescribeQuorum: also one that accepts no clients.
+/// A cluster whose metadata has permanently lost its majority. Every node reports this in DescribeQuorum, even one that accepts no clients.
 package struct RecoveryProbe: Equatable, Sendable {
     /// The voters' nodes that run with new data directories.
     package var emptied: [Int32]

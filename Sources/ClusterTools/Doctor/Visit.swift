@@ -1,15 +1,15 @@
 package import KafkaClient
 import KafkaProtocol
 
-/// What became of a connection to one address, made as a client makes it.
+/// The result of connecting to one address as a client.
 package enum Visit: Hashable, Sendable {
     case answered(Answer)
     case failed(ConnectFailure)
-    /// TLS was not tried, and is what is spoken there.
+    /// The client used plaintext, but the listener uses TLS.
     case speaksTLS
-    /// TLS was tried, and is not spoken there.
+    /// The client used TLS, but the listener uses plaintext.
     case speaksPlaintext
-    /// The connection came about, and nothing that a Kafka listener says came back.
+    /// The connection was established, but no valid Kafka response arrived.
     case mute(String)
     /// The listener rejected the user's credentials or mechanism, with this message.
     case loginRejected(String)
@@ -18,9 +18,9 @@ package enum Visit: Hashable, Sendable {
 
     package struct Answer: Hashable, Sendable {
         package var account: NodeAccount
-        /// It says that it is another node than the one expected, and not which.
+        /// The server is not the expected node, and does not report its own id.
         var isOther = false
-        /// What clients need and the node does not serve.
+        /// The APIs that clients need and the node does not serve.
         var lacks: [ApiKey] = []
     }
 

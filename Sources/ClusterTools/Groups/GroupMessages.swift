@@ -1,9 +1,9 @@
 package import KafkaClient
 import KafkaProtocol
 
-/// What commands tell of groups in several places.
+/// Error messages about consumer groups that several commands and the console share.
 package enum GroupMessages {
-    /// - Throws: what to do if there is no such group.
+    /// - Throws: an error with advice if the group does not exist.
     package static func requireExists(_ group: GroupDescription) throws(KafkaClientError) {
         guard !group.exists else { return }
         throw .refused(
@@ -11,7 +11,7 @@ package enum GroupMessages {
         )
     }
 
-    /// Members by name, for an error: at most five.
+    /// Lists at most five members, for an error message.
     package static func names(of members: [GroupDescription.Member]) -> String {
         let names = members.prefix(5).map { member in
             let instance = member.instanceID.map { ", instance \($0)" } ?? ""
@@ -20,7 +20,7 @@ package enum GroupMessages {
         return names.joined(separator: "; ") + (members.count > 5 ? "; and \(members.count - 5) more" : "")
     }
 
-    /// - Throws: who the members are, if there are any.
+    /// - Throws: an error that lists the members, unless the group is empty.
     package static func requireNoMembers(_ group: GroupDescription, to what: String) throws(KafkaClientError) {
         guard !group.members.isEmpty || (group.exists && group.state != "Empty") else { return }
         let members = group.members.isEmpty ? "it is \(group.state)" : "its members are \(names(of: group.members))"

@@ -3,7 +3,7 @@ package import KafkaClient
 import KafkaRecords
 
 extension KafkaClient {
-    /// Adds how long ago the first record that is not read was written, by its batch: 0 where all is read.
+    /// Adds the age of each partition's first unconsumed record, from its batch's timestamp. The age is 0 if there is no lag.
     package func addAges(to rows: [PartitionLag]) async throws(KafkaClientError) -> [PartitionLag] {
         var rows = rows
         let now = Int64(Date().timeIntervalSince1970 * 1000)
@@ -12,7 +12,7 @@ extension KafkaClient {
             for row in rows where row.topic == topic && row.lag ?? 0 > 0 {
                 offsets[row.partition] = max(row.committed ?? 0, row.logStart ?? 0)
             }
-            // However little is asked for, the first batch comes whole.
+            // A fetch always returns the whole first batch, however small its limit.
             let found = offsets.isEmpty ? [:] : try await fetch(topic, from: offsets, wait: .zero, bytesMax: 1)
             for index in rows.indices where rows[index].topic == topic {
                 if rows[index].lag == 0 { rows[index].ageMs = 0 }
@@ -23,7 +23,7 @@ extension KafkaClient {
         return rows
     }
 
-    /// Nil if there is none: also for the message formats before Kafka 0.11.
+    /// Nil if the batch has no timestamp, or has a message format from before Kafka 0.11.
     private static func time(of records: FetchedRecords) -> Int64? {
         do throws(RecordsError) {
             let header = try RecordBatchHeader(parsing: records.bytes)

@@ -1,23 +1,23 @@
 package import KafkaClient
 
-/// How far a group is behind in one partition.
+/// A consumer group's lag in one partition.
 package struct PartitionLag: Encodable, Equatable {
     package var topic: String
     package var partition: Int32
-    /// Of the next record it will read; nil: nothing is committed.
+    /// The committed offset, which is that of the next record to read. Nil if there is none.
     package var committed: Int64?
-    /// Nil: there is no such partition (any more).
+    /// Nil if the partition does not exist.
     package var logStart: Int64?
     package var logEnd: Int64?
-    /// Records that are there and not read. Never negative, and records that retention has taken are not in it; nil if it cannot be known.
+    /// The number of unconsumed records, not counting those that retention has deleted. Never negative; nil if unknown.
     package var lag: Int64?
-    /// Since the first of them was written, in milliseconds; nil: it was not looked for, or has no time.
+    /// The age of the first unconsumed record, in milliseconds. Nil if it was not requested, or the record has no timestamp.
     package var ageMs: Int64?
-    /// Records that retention took before the group had read them.
+    /// Records that retention deleted before the group had read them.
     package var lost: Int64?
-    /// The client's own words with the commit.
+    /// The metadata that the client committed with the offset.
     package var metadata: String?
-    /// Who has the partition now.
+    /// The member to which the partition is assigned.
     package var member: String?
     package var client: String?
     package var host: String?
@@ -35,7 +35,7 @@ package struct PartitionLag: Encodable, Equatable {
                 metadata: offset.flatMap { $0.metadata.isEmpty ? nil : $0.metadata }, member: owner?.id, client: owner?.clientID,
                 host: owner?.host)
             if let committed = offset?.offset, let start = starts[place], let end = ends[place] {
-                // A commit may be newer than the end that was read, and older than what retention has left.
+                // The committed offset may be past the log end offset that was read, or before the log start offset.
                 row.lag = max(0, end - max(committed, start))
                 row.lost = committed < start ? start - committed : nil
             }
@@ -43,7 +43,7 @@ package struct PartitionLag: Encodable, Equatable {
         }
     }
 
-    /// The lag of all whose lag is known; nil: it is of none.
+    /// The total lag of the partitions whose lag is known; nil if there are none.
     package static func sum(_ rows: [PartitionLag]) -> Int64? {
         let known = rows.compactMap(\.lag)
         return known.isEmpty ? nil : known.reduce(0, +)
@@ -53,7 +53,7 @@ package struct PartitionLag: Encodable, Equatable {
 extension KafkaClient {
     package func partitionLags(of group: GroupDescription) async throws(KafkaClientError) -> [PartitionLag] {
         let owners = group.owners
-        // Offsets first: an end that is read later is never before them.
+        // Read the committed offsets first, so that the end offsets are never older than them.
         let committed = try await committedOffsets(of: group.id)
         let places = Set(committed.keys).union(owners.keys).sorted()
         let starts = try await offsets(of: .earliest, in: places)

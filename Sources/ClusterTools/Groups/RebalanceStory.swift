@@ -1,10 +1,10 @@
 import Foundation
 package import KafkaMessages
 
-/// A rebalance for people and programs.
+/// One rebalance, explained for text and JSON output.
 package struct RebalanceStory: Encodable, Equatable {
     struct Cause: Encodable, Equatable {
-        /// In one word, for programs.
+        /// A stable one-word name, for JSON output.
         var kind: String
         var member: String?
         var instance: String?
@@ -12,24 +12,24 @@ package struct RebalanceStory: Encodable, Equatable {
         /// The reason that the client gave (KIP-800).
         var reason: String?
         var milliseconds: Int64?
-        /// The whole of it in a clause.
+        /// The cause as a clause, for text output.
         var words: String
     }
 
-    /// Nil while it goes on.
+    /// Nil while the rebalance is in progress.
     var generation: Int32?
     /// UTC.
     var begunAt: String
     var begunAtMilliseconds: Int64
-    /// What began it, then what else happened before it was over.
+    /// The trigger, followed by further events during the rebalance.
     var causes: [Cause]
-    /// Until the generation was formed, or until now.
+    /// The duration of the join phase, or its duration so far.
     var joinMilliseconds: Int64
     var lastToJoin: String?
-    /// From there until the leader had assigned; nil: it has not.
+    /// The time from the end of the join phase to the leader's assignment; nil if there is no assignment yet.
     var syncMilliseconds: Int64?
     var members: Int32
-    /// While it goes on: who has not joined again.
+    /// The members that have not rejoined, while the rebalance is in progress.
     var waitsFor: [String]?
 
     package init(_ rebalance: DescribeGroupsResponse.Rebalance) {
@@ -45,7 +45,7 @@ package struct RebalanceStory: Encodable, Equatable {
         waitsFor = isOver ? nil : rebalance.waitsFor
     }
 
-    /// The story in sentences, the first of them not indented.
+    /// The explanation as lines of text. The first line is not indented.
     package var words: [String] {
         var lines: [String] = []
         let subject = generation.map { "generation \($0)" } ?? "a rebalance"
@@ -68,7 +68,7 @@ package struct RebalanceStory: Encodable, Equatable {
         return lines
     }
 
-    /// What to look at when the same thing comes again and again; empty for a group that is well.
+    /// Advice for each cause that triggered at least three rebalances; empty for a stable group.
     package static func advice(for stories: [RebalanceStory]) -> [String] {
         var counts: [String: Int] = [:]
         for kind in stories.compactMap(\.causes.first?.kind) { counts[kind, default: 0] += 1 }

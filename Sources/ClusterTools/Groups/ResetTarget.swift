@@ -1,31 +1,31 @@
 package import KafkaClient
 
-/// Where offsets are put.
+/// The position to which offsets are reset.
 package enum ResetTarget: Equatable {
     case earliest
     case latest
     case offset(Int64)
     /// The first record of that time or later, in milliseconds since the epoch; the end if there is none.
     case time(Int64)
-    /// From what is committed; negative is back.
+    /// Relative to the committed offset. A negative value moves backwards.
     case shift(Int64)
     case each([TopicPartition: Int64])
 }
 
-/// What becomes of one partition's committed offset.
+/// The planned change of one partition's committed offset.
 package struct PlannedOffset: Codable, Equatable {
     package var topic: String
     package var partition: Int32
-    /// Nil: nothing was.
+    /// Nil if no offset is committed.
     package var committed: Int64?
     package var new: Int64
-    /// Why it is another one than was asked for.
+    /// Why the new offset differs from the requested one.
     package var note: String?
 
-    /// One for each partition, in order. What lies outside of a partition is put to its nearer end.
+    /// Plans one offset per partition, in order. An offset outside the partition's range is clamped to that range.
     ///
-    /// - Parameter times: where `target` is a time, the offsets found for it; -1 if no record is that young.
-    /// - Throws: if a partition is not there, or nothing is committed that could be shifted.
+    /// - Parameter times: if `target` is a time, the offsets found for it; -1 if no record is that recent.
+    /// - Throws: if a partition does not exist, or a shift has no committed offset to start from.
     package static func plan(
         _ places: [TopicPartition], to target: ResetTarget, committed: [TopicPartition: GroupOffset], starts: [TopicPartition: Int64],
         ends: [TopicPartition: Int64], times: [TopicPartition: Int64] = [:]

@@ -3,47 +3,47 @@ import Environment
 import KafkaClient
 import NodeConfig
 
-/// What `martlet cluster status` shows: the nodes, the partitions that lack something, and the health verdict.
+/// What `martlet cluster status` shows: the nodes, the unhealthy partitions and the health verdict.
 package struct ClusterReport: Encodable, Equatable {
     package struct Node: Encodable, Equatable {
         package var id: Int32
         var address: String
         var rack: String?
         var isController: Bool
-        /// The version of its program; nil if it does not respond, or does not say.
+        /// The node's release; nil if it does not respond, or does not report one.
         var release: String?
         /// The setting `node.state`, or "unknown".
         var state = "unknown"
         /// Partitions that it leads now.
         var leads: Int
-        /// Partitions of which it is the first replica: what it leads when all is well.
+        /// The number of partitions of which it is the preferred leader.
         var preferred: Int
         var replicas: Int
-        /// Replicas here that are up to date.
+        /// The number of its replicas that are in sync.
         var inSync: Int
-        /// The newest feature level that its release knows; nil if nobody told.
+        /// The newest feature level that its release supports; nil if unknown.
         package var knowsFeatureLevel: Int?
-        /// Until it answered, in milliseconds; nil if it did not, or was not asked.
+        /// Its response time in milliseconds; nil if it did not respond, or was not contacted.
         var answersInMs: Double?
-        /// Why it did not answer.
+        /// Why it did not respond.
         package var problem: String?
-        /// How old its rules and settings may be; nil if it does not tell.
+        /// How stale its ACLs and settings may be; nil if it does not report that.
         var metadataAgeMs: Double?
-        /// Those that it uses, the first to end first; none without TLS.
+        /// Its certificates, the first to expire first. Empty without TLS.
         var certificates: [CertificateEnd] = []
-        /// What it keeps of records in memory, and may keep; empty if it does not tell.
+        /// Its memory use for records, and the limits. Empty if it does not report them.
         var memory: [NodeAccount.MemoryShare] = []
-        /// nil if it leads nothing that is archived.
+        /// Nil if it leads no partition with tiered storage.
         var archive: NodeArchive?
     }
 
-    /// A partition that lacks something.
+    /// A partition that lacks a leader or an in-sync replica.
     package struct Partition: Encodable, Equatable {
         var topic: String
         var partition: Int32
         var leader: Int32?
         var replicas: [Int32]
-        /// Replicas that are not up to date.
+        /// Replicas that are not in sync.
         var missing: [Int32]
     }
 
@@ -52,23 +52,23 @@ package struct ClusterReport: Encodable, Equatable {
     package var nodes: [Node]
     var topics: Int
     var partitions: Int
-    /// Neither written nor read until one is elected.
+    /// These accept neither writes nor reads until a leader is elected.
     package var withoutLeader: [Partition]
-    /// Their majority is gone: somebody serves readers, and nobody writes.
+    /// These have lost their majority: one replica serves reads, and none accepts writes.
     package var withoutMajority: [Partition]
-    /// Led, but with replicas that are behind or gone.
+    /// These have a leader, but some replicas are lagging or down.
     package var underReplicated: [Partition]
     /// Replicas on nodes that the cluster does not list: they are down, or never registered.
     var unknownNodes: [Int32]
 
-    /// Coordinator shards with replicas that are behind or gone.
+    /// The number of under-replicated coordinator shards.
     var shardsLacking = 0
-    /// What all nodes may do together; nil if nobody told.
+    /// The cluster's feature level; nil if unknown.
     package var featureLevel: Int?
 
-    /// Of the health verdict.
+    /// The problems that the health verdict found.
     package var problems: [HealthProblem]
-    /// Whether there is no problem at all.
+    /// True if there are no problems.
     package var isWell: Bool
     /// Whether the problems are only warnings. The exit status follows this.
     package var hasOnlyWarnings: Bool
@@ -137,10 +137,10 @@ extension ClusterReport.Node {
 }
 
 extension ClusterReport {
-    /// How many partitions of a kind are named on a screen.
+    /// The text report lists at most this many partitions of each kind.
     private static let namedMax = 10
 
-    /// One screen.
+    /// The text report.
     package var lines: [String] {
         var lines = [
             "cluster \(clusterID ?? "-")  controller \(controller.map { "node \($0)" } ?? "none: topics cannot be created or changed now")"
@@ -159,7 +159,7 @@ extension ClusterReport {
         return lines + TextLayout.problems(problems.map { ($0.text, $0.remedy) }, note: note)
     }
 
-    /// Who keeps the cluster from a level that others know.
+    /// Names the nodes whose old release keeps the cluster from raising its feature level.
     private var waitingForUpgrade: String {
         let known = nodes.compactMap(\.knowsFeatureLevel)
         guard let newest = known.max(), let featureLevel, newest > featureLevel else { return "" }
@@ -179,7 +179,7 @@ extension ClusterReport {
             })
     }
 
-    /// A column a kind; none if no node tells.
+    /// A table with one column per kind of memory; empty if no node reports its memory.
     private var memoryLines: [String] {
         let reporting = nodes.filter { !$0.memory.isEmpty }
         guard let kinds = reporting.first?.memory.map(\.kind) else { return [] }
@@ -215,12 +215,12 @@ extension ClusterReport {
     }
 }
 
-/// When a node's certificate ends.
+/// The expiry of a node's certificate.
 struct CertificateEnd: Encodable, Equatable {
-    /// Where the node reads it; nil: the node does not tell.
+    /// The file on the node; nil if the node does not report it.
     var file: String?
     var endsOn: String
-    /// Whole days; negative: it has ended.
+    /// Whole days; negative if the certificate has expired.
     var daysLeft: Int64
 
     init(_ certificate: NodeAccount.Certificate, at now: WallTime) {

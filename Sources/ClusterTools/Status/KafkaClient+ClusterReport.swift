@@ -4,7 +4,7 @@ import Foundation
 package import KafkaClient
 
 extension KafkaClient {
-    /// All topics as one node sees them, and whether each node answers.
+    /// Builds the report from one node's metadata and a request to every node.
     package func report() async throws(KafkaClientError) -> ClusterReport {
         let view = try await retrying { () async throws(KafkaClientError) in try await self.wholeCluster() }
         var survey = ClusterSurvey(view: view, now: WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000)))
@@ -36,7 +36,7 @@ extension KafkaClient {
         return states
     }
 
-    /// Other servers do not know what is asked, and the report goes without.
+    /// Other Kafka-protocol servers do not report feature levels, so the report omits them.
     private func addFeatureLevels(_ report: inout ClusterReport, asking node: Int32) async {
         let facts: [String: String]
         do throws(KafkaClientError) { facts = try await nodeFacts(node) } catch { return }
@@ -51,9 +51,10 @@ extension KafkaClient {
 }
 
 extension NodeAccount {
-    /// How long it took, as people want to read it.
+    /// The response time in milliseconds, rounded to two decimals.
     var tookMs: Double { (took / .milliseconds(1) * 100).rounded() / 100 }
 
-    /// The node's release; nil if it reports nothing about itself. The two releases that do not state theirs differ in what else they report.
+    /// The node's release; nil if it reports nothing about itself. The two releases that do not state theirs differ in what else they
+    /// report.
     var knownRelease: String? { release ?? (node == nil ? nil : metadataAge == nil ? "0.1.0" : "0.2.0") }
 }

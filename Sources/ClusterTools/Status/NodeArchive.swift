@@ -1,16 +1,16 @@
 package import ClusterHealth
 package import KafkaClient
 
-/// How far the partitions that one node leads are archived.
+/// The state of tiered storage for the partitions that one node leads.
 package struct NodeArchive: Encodable, Equatable {
     var bytes: Int64
     var waitingBytes: Int64
-    /// What its disk takes until producers are refused; nil if it does not tell.
+    /// The disk space left before producers are rejected; nil if the node does not report it.
     var diskRoomBytes: Int64?
-    /// Why the store cannot be used: all partitions have the same trouble, as a rule.
+    /// Why the object store cannot be used. All partitions usually have the same error.
     var trouble: String?
 
-    /// - Returns: nil if it leads nothing that is archived.
+    /// - Returns: nil if the node leads no partition with tiered storage.
     package init?(_ account: NodeAccount) {
         guard !account.archives.isEmpty else { return nil }
         bytes = account.archives.reduce(0) { $0 + $1.bytes }
@@ -19,6 +19,6 @@ package struct NodeArchive: Encodable, Equatable {
         trouble = account.archives.compactMap(\.trouble).first
     }
 
-    /// As the health verdict takes it.
+    /// The input for the health verdict.
     package var facts: NodeReport.Archive { .init(waitingBytes: waitingBytes, diskRoomBytes: diskRoomBytes, failure: trouble) }
 }

@@ -1,6 +1,6 @@
 import Environment
 
-/// Times of log lines, in UTC as RFC 3339 has it.
+/// Formats the timestamps of log lines, in UTC (RFC 3339).
 package enum LogTime {
     /// - Parameter seconds: since the Unix epoch, not negative.
     package static func text(seconds: Int, milliseconds: Int) -> String {

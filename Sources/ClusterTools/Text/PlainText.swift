@@ -1,11 +1,11 @@
 extension String {
-    /// The same with what would end a line or steer a terminal written out: much that is shown was named by a client.
+    /// Escapes the characters that could end a line or control a terminal, because clients choose many of the names that are shown.
     /// - Parameters:
-    ///   - kept: such characters that may stay.
-    ///   - marked: others that get a backslash.
+    ///   - kept: control characters to leave unescaped.
+    ///   - marked: further characters to prefix with a backslash.
     package func plain(keeping kept: String = "", marking marked: String = "") -> String {
         guard utf8.contains(where: { $0 < 0x20 || $0 >= 0x7F }) || !marked.isEmpty else { return self }
-        // By code points: a quote and an accent behind it are one character.
+        // Iterate over scalars, because a quote followed by a combining accent is a single `Character`.
         let (kept, marked) = (Set(kept.unicodeScalars), Set(marked.unicodeScalars))
         var text = String.UnicodeScalarView()
         for scalar in unicodeScalars {
@@ -21,12 +21,12 @@ extension String {
 }
 
 extension Unicode.Scalar {
-    /// Ends a line, steers a terminal, or turns the direction of what follows.
+    /// Whether this scalar ends a line, controls a terminal or changes the direction of the text.
     fileprivate var isInvisibleCommand: Bool {
         [.control, .lineSeparator, .paragraphSeparator].contains(properties.generalCategory) || properties.isBidiControl
     }
 
-    /// As JSON has it.
+    /// The JSON escape sequence for this scalar.
     fileprivate var writtenOut: String {
         switch self {
         case "\n": return "\\n"
@@ -44,7 +44,7 @@ extension String {
     package var shellWord: String {
         let isSafe = !isEmpty && allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:/@".contains($0)) }
         if isSafe { return self }
-        // By code points: a quote and an accent behind it are one character.
+        // Iterate over scalars, because a quote followed by a combining accent is a single `Character`.
         let escaped: [String] = unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }
         return "'" + escaped.joined() + "'"
     }

@@ -32,7 +32,7 @@ package enum StartPoint: Hashable {
         return formatter.date(from: text)
     }
 
-    /// The offset in a partition; that of its end if no record is that young.
+    /// Resolves the start point in a partition. A timestamp later than all records resolves to the end offset.
     package func offset(in topic: String, _ partition: Int32, _ client: KafkaClient) async throws(KafkaClientError) -> Int64 {
         switch self {
         case .offset(let offset): return offset

@@ -3,7 +3,7 @@ package import KafkaClient
 /// `TOPIC`, or `TOPIC:PARTITION,PARTITION,...` as Kafka's tools write it.
 package struct TopicSelection: Hashable {
     package var topic: String
-    /// Nil: all.
+    /// Nil for all partitions.
     package var partitions: [Int32]?
 
     package init?(argument: String) {
@@ -17,7 +17,7 @@ package struct TopicSelection: Hashable {
         partitions = read
     }
 
-    /// The partitions meant, in order.
+    /// The selected partitions, sorted.
     ///
     /// - Throws: if there is no such topic or partition.
     package func places(_ client: KafkaClient) async throws(KafkaClientError) -> [TopicPartition] {

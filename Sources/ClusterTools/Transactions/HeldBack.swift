@@ -1,13 +1,13 @@
 package import KafkaClient
 
-/// Readers of committed records wait in a partition for a transaction that stays open.
+/// A partition in which an open transaction blocks `read_committed` consumers.
 package struct HeldBack: Encodable, Equatable {
     var topic: String
     var partition: Int32
-    /// They do not get beyond it.
+    /// The last stable offset. These consumers cannot read past it.
     var offset: Int64
     var producer: Int64
-    /// Nil: no coordinator knows of the transaction.
+    /// Nil if no coordinator knows the transaction.
     var transaction: String?
     var openForMs: Int64?
 
@@ -25,10 +25,10 @@ package struct HeldBack: Encodable, Equatable {
 }
 
 extension KafkaClient {
-    /// Transactions last a moment; those that do longer are worth a word.
+    /// Transactions are normally brief. Only those that are open for longer than this are reported.
     private static var youngMs: Int64 { 10_000 }
 
-    /// - Parameter ends: where partitions end for who reads all records.
+    /// - Parameter ends: the end offset of each partition for `read_uncommitted` consumers.
     package func heldBack(in ends: [TopicPartition: Int64]) async throws(KafkaClientError) -> [HeldBack] {
         let committed = try await offsets(of: .latest, in: ends.keys.sorted(), committedOnly: true)
         let behind = committed.filter { $0.value < ends[$0.key] ?? 0 }.keys.sorted()

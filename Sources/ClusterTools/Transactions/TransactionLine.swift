@@ -7,13 +7,13 @@ package struct TransactionLine: Encodable {
     package var state: String
     package var producer: Int64
     package var coordinator: Int32
-    /// What follows is known if it was asked for.
+    /// This and the following fields are set only if the transaction was described, and not just listed.
     package var producerEpoch: Int16?
     package var timeoutMs: Int32?
     var startedAtMs: Int64?
-    /// Nil: nothing is open.
+    /// Nil if no transaction is open.
     package var openForMs: Int64?
-    /// With records of the transaction, until it has ended.
+    /// The partitions in the transaction, until it is complete.
     package var partitions: [String]?
 
     package init(_ summary: TransactionSummary) {

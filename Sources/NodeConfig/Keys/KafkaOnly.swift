@@ -1,11 +1,11 @@
-/// Settings of Kafka's brokers that Martlet does not have. Most are ignored, so that a `server.properties` works without changes. Refused are those without which
-/// a node would be less protected, or connected to other nodes, than its owner believes.
+/// Kafka broker settings that Martlet does not have. Most are ignored, so that a `server.properties` works without changes. A setting is
+/// rejected if ignoring it would leave the node less protected, or less connected to other nodes, than its operator believes.
 enum KafkaOnly {
     /// Ignored; the log names it.
     case idle
     /// Ignored; the log also says why.
     case ignored(String)
-    /// Refused, with what to do instead.
+    /// Rejected, with advice on what to do instead.
     case refused(String)
 
     /// Nil if Kafka has no such setting either.
@@ -21,7 +21,7 @@ enum KafkaOnly {
                 self = .idle
                 return
             }
-            // With several addresses there is a cluster. This node would not join it, since the addresses have no ids.
+            // Several addresses describe a cluster. This node would not join it, because the addresses have no node ids.
             let isForSeveral = setting.key != "zookeeper.connect" && setting.value.contains(",")
             let advice = "nodes find each other through the peers setting, for instance 1@host1:9094,2@host2:9094,3@host3:9094"
             self = isForSeveral ? .refused(advice) : .ignored("\(advice); without it this node is a single-node cluster")
@@ -42,14 +42,14 @@ enum KafkaOnly {
         ["confluent.", "remote.", "kafka.metrics.", "zookeeper."].contains(where: key.hasPrefix)
     }
 
-    /// Every setting that begins like this is Kafka's alone. No family of security settings belongs here: it would hide misspelt names.
+    /// Prefixes of settings that only Kafka has. Do not add a prefix of security settings: it would hide misspelt names.
     private static let families = [
         "alter.log.dirs.", "confluent.", "group.share.", "group.streams.", "kafka.metrics.", "metadata.",
         "password.encoder.", "quota.", "remote.", "replica.", "replication.quota.", "share.", "transaction.", "unstable.",
         "zookeeper.",
     ]
 
-    /// The others of Kafka 2.8 to 4.2 that have no effect here.
+    /// The remaining settings of Kafka 2.8 to 4.2 that have no effect here.
     private static let names = Set(
         """
         add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms

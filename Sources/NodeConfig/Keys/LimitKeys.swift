@@ -1,6 +1,6 @@
 package import Environment
 
-/// The limits of a node that a configuration may set, by name. Those that Kafka has a name for are settings of nodes (`BrokerConfigs`).
+/// The node's configurable limits, by setting name. Limits for which Kafka has a name are in `BrokerConfigs` instead.
 package enum LimitKeys {
     package enum Place: Sendable {
         case bytes(any WritableKeyPath<Limits, Int> & Sendable)
@@ -79,12 +79,12 @@ package enum LimitKeys {
         "limits.connections.linger-max-ms": .duration(\.connections.lingerMax),
     ]
 
-    /// Defaults that the machine decides, in words.
+    /// Descriptions of the defaults that depend on the machine.
     static let standardsInWords = [memory: "a quarter of the memory of the machine or container"]
     package static let memory = "limits.memory.bytes-max"
 
     /// Sets a limit.
-    /// - Returns: false if the key is none.
+    /// - Returns: false if the key does not name a limit.
     static func set(_ setting: Setting, in limits: inout Limits) throws(ConfigurationError) -> Bool {
         guard let place = all[setting.key] else { return false }
         func number(_ value: Int?) throws(ConfigurationError) -> Int {
@@ -112,7 +112,7 @@ extension LimitKeys.Place {
         }
     }
 
-    /// The limit in a set of limits, as it would be written.
+    /// This limit's value in `limits`, formatted as in a configuration file.
     func text(in limits: Limits) -> String {
         switch self {
         case .bytes(let path): ByteSize(bytes: limits[keyPath: path]).description

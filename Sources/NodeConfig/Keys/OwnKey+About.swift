@@ -1,9 +1,9 @@
 extension OwnKey {
-    /// What people are told of a setting. Help, errors and docs/configuration.md come from here.
+    /// The documentation of a setting. The help, error messages and docs/configuration.md are generated from it.
     package struct About {
-        /// Stands for the value in help.
+        /// The placeholder for the value in the help.
         package var value: String
-        /// What it is if nobody says, as it would be written or in words. Nil: nothing.
+        /// The default, as a literal value or a description. Nil if there is none.
         package var standard: String?
         var allowed: String
         package var documentation: String

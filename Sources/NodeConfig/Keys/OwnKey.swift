@@ -1,7 +1,7 @@
 import ClusterMetadata
 
-/// Martlet's own settings, by their names in the file; as flags they have two dashes before them and no dots, as environment variables they are upper
-/// case with `MARTLET_` before them.
+/// Martlet's own settings. The raw value is the key in the configuration file. The flag is that key with a `--` prefix and dashes for dots.
+/// The environment variable is the key in upper case with a `MARTLET_` prefix.
 package enum OwnKey: String, CaseIterable {
     case dataDir = "data-dir"
     case listen
@@ -34,10 +34,10 @@ package enum OwnKey: String, CaseIterable {
 
     package var environmentName: String { "MARTLET_" + rawValue.uppercased().replacing("-", with: "_").replacing(".", with: "_") }
 
-    /// As a flag of `martlet serve`.
+    /// The flag of `martlet serve` that sets this key.
     package var flagName: String { "--" + rawValue.replacing(".", with: "-") }
 
-    /// Names of Kafka's that say the same.
+    /// The Kafka settings that are aliases of this key.
     var kafkaNames: [String] {
         switch self {
         case .dataDir: [BrokerConfigs.logDirs.name, BrokerConfigs.logDir.name]
@@ -52,7 +52,7 @@ package enum OwnKey: String, CaseIterable {
 
     private static let byKafkaName = Dictionary(uniqueKeysWithValues: allCases.flatMap { key in key.kafkaNames.map { ($0, key) } })
 
-    /// The key that a name of Kafka's stands for, if it is one of those that say the same.
+    /// The key for which a Kafka setting is an alias; nil if it is not an alias.
     init?(kafka name: String) {
         guard let key = Self.byKafkaName[name] else { return nil }
         self = key

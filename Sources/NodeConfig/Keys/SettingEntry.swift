@@ -1,28 +1,28 @@
 import ClusterMetadata
 import Environment
 
-/// A setting of `martlet serve` as people are told of it.
+/// One entry in the reference of the settings of `martlet serve`.
 package struct SettingEntry: Encodable {
     package enum Change: String, Encodable {
         case atStart = "at the start"
-        /// By AlterConfigs, for one node or all.
+        /// Can be changed with AlterConfigs, for one node or for all.
         case live = "while nodes run"
-        /// By AlterConfigs, for one node; not in the file.
+        /// Can be set only with AlterConfigs, for one node.
         case ofNode = "while the node runs, and only so"
-        /// By AlterConfigs, for all nodes; not in the file.
+        /// Can be set only with AlterConfigs, for all nodes.
         case ofCluster = "while nodes run, for all of them"
     }
 
     package var name: String
-    /// Kafka's names for the same.
+    /// Kafka's aliases for this setting.
     package var alsoCalled: [String] = []
     var type: String
-    /// As it would be written, or in words. Nil: none.
+    /// The default, as a literal value or a description. Nil if there is none.
     package var standard: String?
-    /// With its unit, in words. Nil: any text.
+    /// A description of the valid values, with their unit. Nil if any text is valid.
     package var allowed: String?
     package var changes: Change
-    /// Sentences.
+    /// The description, in full sentences.
     package var meaning: String
     /// The variable that sets it.
     package var environment: String

@@ -1,14 +1,14 @@
 import ClusterMetadata
 
-/// Every setting that `martlet serve` takes. From here come `martlet settings` and docs/configuration.md; what is valid is read from the same
-/// definitions: ``OwnKey``, ``LimitKeys`` and `BrokerConfigs`.
+/// Every setting that `martlet serve` accepts, for `martlet settings` and docs/configuration.md. Validation uses the same definitions:
+/// ``OwnKey``, ``LimitKeys`` and `BrokerConfigs`.
 package enum SettingTable {
     package struct Section: Encodable {
         package var title: String
         package var settings: [SettingEntry]
     }
 
-    /// - Parameter limitTexts: what limits mean, by their names.
+    /// - Parameter limitTexts: the description of each limit, by name.
     package static func sections(limitTexts: [String: String] = LimitKeys.texts) -> [Section] {
         let limits = LimitKeys.all.sorted { $0.key < $1.key }.map { name, place in
             SettingEntry(limit: name, place, meaning: limitTexts[name] ?? "")
@@ -21,7 +21,7 @@ package enum SettingTable {
         return sections
     }
 
-    /// The names that a file may have, Kafka's for the same included, in order.
+    /// All valid keys of a configuration file, including Kafka's aliases, sorted.
     package static let names = Set(
         OwnKey.allCases.flatMap { [$0.rawValue] + $0.kafkaNames } + BrokerConfigs.all.map(\.name) + LimitKeys.all.keys
     )

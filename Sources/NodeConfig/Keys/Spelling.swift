@@ -1,16 +1,16 @@
-/// Finds what somebody may have meant who wrote a name that does not exist.
+/// Suggests corrections for a misspelt name.
 package enum Spelling {
-    /// - Returns: to be added to a sentence: `; did you mean num.partitions?`, or nothing.
+    /// - Returns: a suffix for an error message, such as `; did you mean num.partitions?`. Empty if no name is similar.
     package static func suggestion(for name: String, among known: [String]) -> String {
         let near = near(name, among: known)
         return near.isEmpty ? "" : "; did you mean \(near.joined(separator: ", "))?"
     }
 
-    /// The four nearest names at most, the nearest first: those that differ only in case, punctuation and the order of words, or in a letter or two, or that
-    /// begin alike.
+    /// At most four similar names, the closest first. A name is similar if it differs only in case, punctuation, word order or a letter or
+    /// two, or if it has the same beginning.
     static func near(_ name: String, among known: [String]) -> [String] {
         let wanted = folded(name)
-        // Nothing that is known is longer, and comparing costs the product of the lengths.
+        // No known name is longer, and a comparison costs the product of the two lengths.
         guard (3...100).contains(wanted.count) else { return [] }
         let words = words(name)
         if words.count > 1, let same = known.first(where: { self.words($0) == words }) { return [same] }
@@ -30,7 +30,7 @@ package enum Spelling {
         return found.sorted { ($0.distance, $0.name) < ($1.distance, $1.name) }.prefix(4).map(\.name)
     }
 
-    /// In order, and without the `limits` before Martlet's own: Kafka has names for many limits.
+    /// The name's words, sorted. Drops `limits`, the prefix of Martlet's own limits, because Kafka's names for many limits lack it.
     private static func words(_ name: String) -> [Substring] {
         name.lowercased().split { ".-_".contains($0) }.filter { $0 != "limits" }.sorted()
     }
@@ -41,7 +41,8 @@ package enum Spelling {
         }
     }
 
-    /// How many letters must be changed, added, removed or exchanged with their neighbour to make one text the other.
+    /// The edit distance: the number of substitutions, insertions, deletions and swaps of adjacent letters that turn one text into the
+    /// other.
     static func distance(_ one: [UInt8], _ other: [UInt8]) -> Int {
         var beforeLast: [Int] = []
         var last = Array(0...other.count)

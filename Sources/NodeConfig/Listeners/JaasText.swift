@@ -1,6 +1,6 @@
 import KafkaProtocol
 
-/// A line of Java's JAAS, as Kafka's settings have it: `org...PlainLoginModule required username="admin" user_alice="alice-secret";`
+/// Parses a JAAS line from Kafka's settings: `org...PlainLoginModule required username="admin" user_alice="alice-secret";`
 enum JaasText {
     struct Problem: Error, Hashable, CustomStringConvertible {
         var description: String
@@ -36,7 +36,7 @@ enum JaasText {
         return String(word)
     }
 
-    /// In quotes, where a backslash takes away the meaning of the character behind it, or a word without.
+    /// Reads a bare word, or a quoted string in which a backslash escapes the next character.
     private static func value(_ rest: inout Substring) -> String? {
         guard let quote = rest.first, quote == "\"" || quote == "'" else { return word(&rest) }
         rest.removeFirst()

@@ -1,10 +1,11 @@
 import Foundation
 
-/// Security settings of Kafka 2.8 to 4.2 that Martlet does not implement. Each is listed by its full name, so that a misspelt name is an error.
+/// Security settings of Kafka 2.8 to 4.2 that Martlet does not implement. Each is listed by its full name, so that a misspelt name is an
+/// error.
 enum KafkaSecuritySettings {
     /// A setting that loads Java code, which cannot run here.
     private struct PlugIn {
-        /// The values with which Kafka does what Martlet does. No value at all is one, too.
+        /// The values with which Kafka behaves as Martlet does. An empty value is accepted too.
         var builtIn: [String] = []
         /// What to do instead.
         var advice: String
@@ -38,7 +39,7 @@ enum KafkaSecuritySettings {
 
     private static let tlsAdvice = "configure TLS with tls.certificate, tls.key and tls.ca"
 
-    /// Ignoring these admits nobody. They configure a broker as a client of other brokers, or Kerberos, which no listener offers.
+    /// Ignoring these grants no access. They configure a broker as a client of other brokers, or Kerberos, which no listener offers.
     private static let harmless = Set(
         """
         delegation.token.expiry.check.interval.ms delegation.token.master.key

@@ -1,12 +1,12 @@
-/// Addresses as settings carry them: `HOST:PORT`, or Kafka's `NAME://HOST:PORT`, where the name is that of a listener.
+/// An address in a setting: `HOST:PORT`, or Kafka's `NAME://HOST:PORT`, where NAME is a listener's name.
 package struct ListenAddress: Hashable {
-    /// As Kafka has it: in upper case. Nil: not said.
+    /// The listener's name, in upper case as in Kafka. Nil if none was given.
     package var name: String?
-    /// The port is 0 where none was said.
+    /// The port is 0 if none was given.
     package var address: HostPort
 
-    /// The one address of a setting that has no names.
-    /// - Parameter portNeeded: if not, a host alone will do; its port is then 0.
+    /// Parses a setting that holds a single address without a listener name.
+    /// - Parameter portNeeded: if false, a bare host is accepted and gets port 0.
     static func read(_ setting: Setting, portNeeded: Bool) throws(ConfigurationError) -> HostPort {
         let found = try list(setting, portNeeded: portNeeded)
         guard found.count == 1, let only = found.first, only.name == nil else {
@@ -15,7 +15,7 @@ package struct ListenAddress: Hashable {
         return only.address
     }
 
-    /// The most that a setting has: more are refused.
+    /// A setting with more addresses is rejected.
     private static let addressesMax = 100
 
     /// The addresses of a setting, separated by commas; at least one.
@@ -45,7 +45,7 @@ package struct ListenAddress: Hashable {
             guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "_-.".contains($0)) }) else { return nil }
             self.name = name.uppercased()
             text = text[separator.upperBound...]
-            // Kafka's empty host stands for all addresses.
+            // In Kafka, an empty host means all interfaces.
             if text.hasPrefix(":") { text = "0.0.0.0" + text }
         }
         if let address = HostPort(text), address.port > 0 {

@@ -1,25 +1,25 @@
 package import Gateway
 package import TransportSecurity
 
-/// A listener: an address where clients connect, where they are told to connect, and what is spoken there.
+/// A client listener: its bind address, its advertised address and its security protocol.
 package struct ListenerOptions {
     package enum Security: Hashable {
         case plaintext
         case tls(TLSOptions)
     }
 
-    /// In upper case; unique in a node. Other nodes' addresses are told by the listener of the same name.
+    /// In upper case, and unique within a node. A client is given the addresses of other nodes' listeners of the same name.
     package var name: String
     package var address: HostPort
-    /// Nil, or with port 0: see ``advertisedAddress(hostName:)``.
+    /// May be nil, or have port 0. ``advertisedAddress(hostName:)`` fills in what is missing.
     var advertised: HostPort?
     package var security = Security.plaintext
-    /// How clients log in; nil: they do not.
+    /// The SASL configuration; nil if the listener does not use SASL.
     package var login: LoginRules?
-    /// Where the keys come from by which tokens of OAUTHBEARER are checked; nil: it is not among the mechanisms.
+    /// The source of the keys that verify OAUTHBEARER tokens; nil if that mechanism is not enabled.
     package var tokenKeys: TokenKeyOptions?
 
-    /// Where clients are told to connect: as given; else the listener's own address; else, if it listens on all, the machine's name.
+    /// The address to advertise to clients. If none is configured, this is the bind address, or the host name for a wildcard bind address.
     ///
     /// - Returns: the address, and a warning if it was guessed.
     package func advertisedAddress(hostName: @autoclosure () -> String) -> (address: HostPort, warning: String?) {
@@ -32,9 +32,9 @@ package struct ListenerOptions {
     }
 }
 
-/// How a listener speaks TLS.
+/// A listener's TLS configuration.
 package struct TLSOptions: Hashable {
-    /// Which name in a client's certificate stands for the client, before `ssl.principal.mapping.rules`.
+    /// Which name in a client's certificate identifies the client. `ssl.principal.mapping.rules` is then applied to it.
     package enum ClientName: String, CaseIterable {
         /// `CN=alice,OU=users,C=US`, as in Kafka.
         case subject

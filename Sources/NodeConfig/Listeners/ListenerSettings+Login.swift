@@ -6,14 +6,14 @@ import KafkaProtocol
 
 extension ListenerSettings {
     private static let plainUsers = "plain.sasl.jaas.config"
-    /// What a listener on which clients log in may have for itself.
+    /// The SASL settings that can be set per listener.
     static let ofLogin: Set<String> = ofTokens.union([
         plainUsers, BrokerConfigs.saslEnabledMechanisms.name, BrokerConfigs.connectionsMaxReauth.name, "scram-sha-256.sasl.jaas.config",
         "scram-sha-512.sasl.jaas.config", BrokerConfigs.saslServerMaxReceiveSize.name,
         BrokerConfigs.connectionFailedAuthenticationDelay.name,
     ])
 
-    /// How clients log in on a listener that speaks SASL.
+    /// Reads the authentication settings of a SASL listener.
     mutating func login(
         of listener: String, _ listen: Setting
     ) throws(ConfigurationError) -> (rules: LoginRules, tokenKeys: TokenKeyOptions?) {
@@ -66,7 +66,7 @@ extension ListenerSettings {
 
     private func passwords(_ setting: Setting) throws(ConfigurationError) -> PlainPasswords {
         let options = try Self.jaasOptions(setting)
-        // `username` and `password` are those of Kafka's brokers among each other.
+        // Kafka uses `username` and `password` between brokers, so only the `user_` options define users.
         let users = options.inOrder.filter { $0.name.utf8.starts(with: "user_".utf8) && $0.name.utf8.count > 5 }
         guard !users.isEmpty else { throw ConfigurationError(setting, "\(setting.key) has no users: add user_alice=\"...\"") }
         return PlainPasswords(users: users.map { (String(decoding: $0.name.utf8.dropFirst(5), as: UTF8.self), $0.value) })

@@ -3,9 +3,10 @@ import Gateway
 import TransportSecurity
 
 extension ListenerSettings {
-    /// TLS between nodes: mutual, always, unless `peer-security` says plaintext. Settings of its own stand under `listener.name.peers.`.
+    /// TLS between nodes. It is always mutual, unless `peer-security` is plaintext. Its own settings have the prefix
+    /// `listener.name.peers.`.
     ///
-    /// - Parameter areLocal: whether all nodes are on this machine: without certificates they speak plaintext then.
+    /// - Parameter areLocal: whether all nodes are on this machine. Such nodes use plaintext if they have no certificates.
     mutating func peers(areLocal: Bool) throws(ConfigurationError) -> TLSOptions? {
         let name = "PEERS"
         if let security = settings[OwnKey.peerSecurity.rawValue] {
@@ -43,7 +44,7 @@ extension ListenerSettings {
         settings["\(Self.ownPrefix)\(listener.lowercased()).\(key)"] ?? settings[key]
     }
 
-    /// A setting of Kafka's in its plain form.
+    /// The normalized value of a Kafka setting for this listener.
     func value(_ key: String, of listener: String) throws(ConfigurationError) -> (value: String, setting: Setting)? {
         guard let setting = setting(key, of: listener) else { return nil }
         do throws(ConfigProblem) {
@@ -120,7 +121,7 @@ extension ListenerSettings {
         return policy
     }
 
-    /// Java's list names suites of both versions; a version without any is not spoken.
+    /// Java's list mixes the cipher suites of TLS 1.2 and 1.3. A version without any suite is disabled.
     private func choose(_ names: [String], _ setting: Setting, _ policy: inout TLSPolicy) throws(ConfigurationError) {
         let ofTLS13 = names.filter(CipherSuite.ofTLS13.contains)
         let ofTLS12 = names.compactMap(CipherSuite.init)

@@ -7,11 +7,11 @@ extension ListenerSettings {
     private static let module = "oauthbearer.sasl.jaas.config"
     private static let validator = "oauthbearer.sasl.server.callback.handler.class"
     static let bearerTokenFile = BrokerConfigs.saslOAuthBearerJWKSEndpointTokenFile.name
-    /// What a listener may have for itself where clients log in by tokens.
+    /// The OAUTHBEARER settings that can be set per listener.
     static let ofTokens = Set(BrokerConfigs.all.map(\.name).filter { $0.hasPrefix("sasl.oauthbearer.") } + [module, validator])
 
-    /// Which tokens are good on a listener, and where their keys come from.
-    /// - Parameter asked: says that clients log in by tokens.
+    /// Reads which tokens a listener accepts, and where their signing keys come from.
+    /// - Parameter asked: the setting that enables OAUTHBEARER.
     mutating func tokenKeys(of listener: String, _ asked: Setting) throws(ConfigurationError) -> TokenKeyOptions {
         let own = "\(Self.ownPrefix)\(listener.lowercased())."
         if let handler = settings["\(own)\(Self.validator)"],
@@ -64,7 +64,7 @@ extension ListenerSettings {
         return rules
     }
 
-    /// Kafka has the CAs of the provider in the line for its module.
+    /// Kafka configures the identity provider's CAs in the JAAS line of its login module.
     private static func authorities(_ setting: Setting) throws(ConfigurationError) -> String? {
         let options = try jaasOptions(setting)
         if let unsigned = options.names.first(where: { $0.hasPrefix("unsecured") }) {

@@ -1,10 +1,10 @@
 import ClusterMetadata
 
-/// Puts the listeners together from all settings that speak of them: `listen`, `advertised`, `listener.security.protocol.map`, and those of TLS, which
-/// a listener may have for itself: `listener.name.NAME.ssl.client.auth`.
+/// Builds the listeners from `listen`, `advertised`, `listener.security.protocol.map` and the TLS settings. A listener can override the TLS
+/// settings, as in `listener.name.NAME.ssl.client.auth`.
 package struct ListenerSettings {
     static let ownPrefix = "listener.name."
-    /// What a listener may have for itself.
+    /// The TLS settings that can be set per listener.
     static let ofTLS: Set<String> = [
         "tls.certificate", "tls.key", "tls.ca", "tls.principal", BrokerConfigs.sslCipherSuites.name, BrokerConfigs.sslClientAuth.name,
         BrokerConfigs.sslEnabledProtocols.name,
@@ -15,7 +15,7 @@ package struct ListenerSettings {
     /// By ``canonical(_:)`` key.
     let settings: [String: Setting]
     var warnings: [String] = []
-    /// Those that name files, the listeners' own among them.
+    /// The settings that name files, including per-listener settings.
     var files: [Setting] {
         let keys = [OwnKey.tlsCertificate, .tlsKey, .tlsCA].map(\.rawValue)
         return settings.sorted { $0.key < $1.key }.filter { key, setting in
@@ -24,7 +24,7 @@ package struct ListenerSettings {
         }.map(\.value)
     }
 
-    /// Kafka's listeners for controllers: clients do not connect there, and nodes have an address of their own for each other.
+    /// Kafka's controller listeners. Martlet does not open them: clients do not use them, and nodes have a separate peer address.
     private let ofControllers: Set<String>
 
     init(_ settings: [String: Setting]) {
@@ -34,7 +34,7 @@ package struct ListenerSettings {
 
     private func isForClients(_ entry: ListenAddress) -> Bool { entry.name.map { !ofControllers.contains($0) } ?? true }
 
-    /// One name for keys that mean the same.
+    /// Maps all aliases of a setting to one key.
     package static func canonical(_ key: String) -> String {
         guard let (listener, rest) = split(key) else {
             return key == BrokerConfigs.brokerID.name ? BrokerConfigs.nodeID.name : OwnKey(kafka: key)?.rawValue ?? key
@@ -42,10 +42,10 @@ package struct ListenerSettings {
         return "\(ownPrefix)\(listener).\(OwnKey(kafka: rest)?.rawValue ?? rest)"
     }
 
-    /// Whether a key is one listener's own.
+    /// Whether a key is a per-listener setting.
     static func isOwn(_ key: String) -> Bool { key.hasPrefix(ownPrefix) }
 
-    /// `listener.name.NAME.KEY` as NAME in lower case, and KEY.
+    /// Splits `listener.name.NAME.KEY` into NAME, in lower case, and KEY.
     private static func split(_ key: String) -> (listener: String, key: String)? {
         guard key.hasPrefix(ownPrefix) else { return nil }
         let parts = key.dropFirst(ownPrefix.count).split(separator: ".", maxSplits: 1)
@@ -134,7 +134,7 @@ package struct ListenerSettings {
         let found = try ListenAddress.list(setting, portNeeded: false)
         for entry in found where isForClients(entry) {
             guard let name = entry.name else {
-                // One host for all, each with its own port.
+                // A bare host applies to all listeners, and each keeps its own port.
                 guard found.count == 1, listeners.count == 1 || entry.address.port == 0 else {
                     throw ConfigurationError(
                         setting,
@@ -151,7 +151,7 @@ package struct ListenerSettings {
         }
     }
 
-    /// A listener's own settings must be for one that there is, and mean something.
+    /// Checks that each per-listener setting names an existing listener and has an effect.
     private mutating func checkOwn(_ listeners: [ListenerOptions]) throws(ConfigurationError) {
         for (key, setting) in settings.sorted(by: { $0.key < $1.key }) where Self.isOwn(key) {
             let (listener, rest) = Self.split(key) ?? ("", key)
@@ -183,7 +183,8 @@ package struct ListenerSettings {
         if exists, let objection = kafkaName.flatMap({ KafkaSecuritySettings.objection(to: $0, setting.value) }) {
             throw ConfigurationError(setting, "\(setting.key) is not supported: \(objection)")
         }
-        // A file may configure listeners that only other nodes have. A name that is declared nowhere is a misspelling of one that authenticates.
+        // A file may configure listeners that only other nodes have. An undeclared name may be a misspelling of a listener that
+        // authenticates, so it is an error.
         let authenticates = listeners.contains { $0.login != nil || $0.security != .plaintext }
         guard exists || !authenticates || isDeclared(listener) else { throw missing }
         // Kafka's examples name a listener after its protocol. Here the listener with that protocol has another name.

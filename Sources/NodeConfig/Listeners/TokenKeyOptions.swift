@@ -2,7 +2,7 @@ package import Authentication
 import Environment
 import Foundation
 
-/// Where a listener has the keys from by which tokens of OAUTHBEARER are checked, and which tokens these are.
+/// Which OAUTHBEARER tokens a listener accepts, and where it gets the keys that verify them.
 package struct TokenKeyOptions {
     package enum Place: Equatable {
         case file(String)
@@ -11,23 +11,23 @@ package struct TokenKeyOptions {
 
     package let tokens: ProviderTokens
     package let place: Place
-    /// As it was set, for the log.
+    /// The configured URL, for log messages.
     package let address: String
-    /// The CAs that the provider's certificate may come from, a PEM file; nil: what the system trusts.
+    /// A PEM file with the CAs that may issue the provider's certificate; nil for the system's trusted CAs.
     package var authorities: String?
     /// A file with the bearer token that requests for the keys carry; nil: they carry none.
     package var bearerTokenFile: String?
     package var refresh: Duration
-    /// Between two attempts after a failure: doubled each time.
+    /// The range of the delay before a retry. The delay doubles after each failure.
     package var backoff: ClosedRange<Duration>
 
-    /// - Returns: nil if that is no such address.
+    /// - Returns: nil unless the address is a valid file, http or https URL.
     static func place(_ address: String) -> Place? {
         guard let parts = URLComponents(string: address), let scheme = parts.scheme?.lowercased(), parts.user == nil else { return nil }
         if scheme == "file" { return parts.host ?? "" == "" && parts.path.hasPrefix("/") ? .file(parts.path) : nil }
         guard scheme == "https" || scheme == "http", let host = parts.host, !host.isEmpty else { return nil }
         guard let port = UInt16(exactly: parts.port ?? (scheme == "https" ? 443 : 80)) else { return nil }
-        // Addresses of IPv6 stand in brackets.
+        // IPv6 addresses are enclosed in brackets.
         let plain = host.hasPrefix("[") && host.hasSuffix("]") ? String(host.dropFirst().dropLast()) : host
         let path = parts.percentEncodedPath.isEmpty ? "/" : parts.percentEncodedPath
         return .server(

@@ -1,18 +1,18 @@
-/// Where the admin HTTP is, and who may see more there than health.
+/// The admin port's address, and who may access more than its health endpoints.
 package struct AdminOptions {
     package var listen = HostPort(host: "127.0.0.1", port: 9095)
     /// Nil: HTTP without TLS.
     package var tls: TLSOptions?
     package var token: String?
-    /// Where the token was read, and may change.
+    /// The file that the token was read from. Its content may change at run time.
     package var tokenFile: String?
     /// `admin.security=open`
     package var isOpen = false
 }
 
 extension ListenerSettings {
-    /// Whoever reaches the admin HTTP sees who consumes what, and from where. So one that others can reach asks for a token or a certificate, unless it is
-    /// said that it shall be open.
+    /// The admin port reveals who consumes what, and from where. If other machines can reach it, it therefore requires a token or a client
+    /// certificate, unless `admin.security` is `open`.
     func admin() throws(ConfigurationError) -> AdminOptions {
         var options = AdminOptions()
         options.token = try adminToken()
@@ -55,6 +55,6 @@ extension ListenerSettings {
 }
 
 extension String {
-    /// Whether a host of this name is reached by programs on the same machine alone.
+    /// Whether only programs on the same machine can reach this host.
     package var isLoopbackHost: Bool { self == "localhost" || self == "::1" || hasPrefix("127.") }
 }

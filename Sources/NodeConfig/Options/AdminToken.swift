@@ -1,8 +1,8 @@
 import Foundation
 
-/// The secret that requests to the admin HTTP bring.
+/// The secret that authenticates requests to the admin port.
 package enum AdminToken {
-    /// Why one cannot be used. The token itself is told to nobody.
+    /// Why a token cannot be used. The description never contains the token.
     package struct Problem: Error, CustomStringConvertible { package var description: String }
 
     static func checked(_ token: String) throws(Problem) -> String {

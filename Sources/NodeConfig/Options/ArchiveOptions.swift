@@ -1,10 +1,10 @@
 package import ObjectStorage
 
-/// Where records are archived. Credentials come from where the tools of S3 have them, never from Martlet's own settings.
+/// The object store for tiered storage. Credentials come from the same places as for the AWS tools, never from Martlet's own settings.
 package struct ArchiveOptions: Equatable {
     package let address: StoreAddress
     package let credentials: StoreCredentials
-    /// The CAs that the store's certificate may come from, a PEM file; nil: what the system trusts.
+    /// A PEM file with the CAs that may issue the store's certificate; nil for the system's trusted CAs.
     package let authorities: String?
     var warnings: [String] = []
 
@@ -21,7 +21,7 @@ package struct ArchiveOptions: Equatable {
         let secrets = variable("AWS_SHARED_CREDENTIALS_FILE") ?? "\(home)/.aws/credentials"
         var warnings: [String] = []
         func profile(_ path: String) throws(ConfigurationError) -> StoreProfile {
-            // The tools go on without them, too.
+            // The AWS tools also ignore missing files.
             guard !home.isEmpty || !path.hasPrefix("/.aws"), FileProblem(path) == nil else { return StoreProfile("", profile: name) }
             do throws(FileProblem) {
                 return StoreProfile(try TextFile.read(path), profile: name)

@@ -4,15 +4,16 @@ import Foundation
 import KafkaProtocol
 
 extension Authorizer.Settings {
-    /// Kafka's own authorizers, of all its releases: they read the same rules. The code of others cannot run here.
+    /// The built-in authorizers of all Kafka releases. They all evaluate the same ACLs. Any other class is Java code, which cannot run
+    /// here.
     private static let known = [
         "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer",
         "kafka.security.auth.SimpleAclAuthorizer",
     ]
 
-    /// - Parameter settings: those given, by name.
-    /// - Returns: nil: there are no rules to go by.
-    /// - Throws: if something would be less guarded than its owner believes.
+    /// - Parameter settings: the configured settings, by name.
+    /// - Returns: nil if authorization is disabled.
+    /// - Throws: if the cluster would be less protected than its operator believes.
     static func read(_ settings: [String: Setting], warnings: inout [String]) throws(ConfigurationError) -> Authorizer.Settings? {
         guard let authorizer = settings[BrokerConfigs.authorizerClassName.name], !authorizer.value.isEmpty else {
             guard let idle = settings[BrokerConfigs.superUsers.name] ?? settings[BrokerConfigs.authorizerTrial.name] else { return nil }
@@ -38,7 +39,7 @@ extension Authorizer.Settings {
 
     /// - Parameter text: a value of `super.users`.
     package static func principals(in text: String) -> [String] {
-        // By bytes: to `String`, the Greek question mark is a semicolon.
+        // Split bytes, because `String` treats the Greek question mark as a semicolon.
         let parts = text.utf8.split(separator: UInt8(ascii: ";")).map { String(decoding: $0, as: UTF8.self) }
         return parts.map { $0.trimmingCharacters(in: CharacterSet(charactersIn: "\0"..." ")) }.filter { !$0.isEmpty }
     }

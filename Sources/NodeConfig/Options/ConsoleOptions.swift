@@ -2,11 +2,11 @@ import TransportSecurity
 
 /// How the web console reaches the cluster. It is a client like any other, and has no identity of its own.
 package struct ConsoleOptions {
-    /// Nil: each would give whoever reaches the admin HTTP more than they have as a client.
+    /// Nil if every listener would give users of the admin port more access than they have as clients.
     package var listener: ListenerOptions?
-    /// The file of the CAs that it trusts there; nil: those of the system.
+    /// A file with the CAs that the console trusts on that listener; nil for the system's trusted CAs.
     package var authorities: String?
-    /// Only where the operator has named the listener: a token that was handed out for metrics must not come to delete topics by an upgrade.
+    /// True only if the operator has named the listener. Otherwise an upgrade would let a token that was issued for metrics delete topics.
     package var tokenAllowsChanges = false
 
     /// Nil if the console is switched off.
@@ -24,13 +24,15 @@ package struct ConsoleOptions {
             tokenAllowsChanges = true
         } else {
             let fit = Self.fit(listeners, admin: admin).filter { !$0.requiresCertificate }
-            // Where nodes find each other they also find each other's listeners; a port that is published for a container's host they do not.
+            // Prefer a listener on a host that the nodes use for each other. They may not reach a port that is published for a container's
+            // host.
             listener = fit.first { peerHosts.contains(($0.advertised ?? $0.address).host) } ?? fit.first
         }
         authorities = settings[OwnKey.consoleCA.rawValue]?.value ?? listener?.tls?.files.authorities
     }
 
-    /// A listener without logins beside one that asks who comes is the operator's own, and so is one that fewer reach than the admin HTTP.
+    /// The listeners that the console may use. SASL listeners come first. Without any, an admin port that other machines can reach may use
+    /// only a listener that is as widely reachable, and none if a listener requires client certificates.
     private static func fit(_ listeners: [ListenerOptions], admin: HostPort) -> [ListenerOptions] {
         let withLogins = listeners.filter { $0.login != nil }
         if !withLogins.isEmpty { return withLogins }

@@ -1,11 +1,11 @@
 package import SeaweedMQ
 
-/// Where topics with `seaweedmq.topic` are published to.
+/// The SeaweedMQ servers to which topics with `seaweedmq.topic` are published.
 package struct QueueOptions: Equatable {
     package let broker: ServerAddress
     package let filer: ServerAddress
 
-    /// - Returns: nil if there is no such place.
+    /// - Returns: nil if SeaweedMQ is not configured.
     static func read(_ settings: [Setting]) throws(ConfigurationError) -> QueueOptions? {
         func address(_ key: OwnKey) throws(ConfigurationError) -> (setting: Setting, ServerAddress)? {
             guard let setting = settings.first(where: { $0.key == key.rawValue && !$0.value.isEmpty }) else { return nil }

@@ -1,17 +1,17 @@
 import Environment
 import Foundation
 
-// What can only be seen on the machine itself.
+// Checks that need the machine itself, and not only the settings.
 
 extension ServeOptions {
-    /// - Throws: if a file that a setting names cannot be read, two doors have the same address, or the data directory is Kafka's.
+    /// - Throws: if a file that a setting names cannot be read, two listeners have the same address, or the data directory is Kafka's.
     package func check() throws(ConfigurationError) {
         for file in files {
             if let problem = FileProblem(file.value) {
                 throw ConfigurationError(file, "\(file.key)=\(file.value) cannot be read: \(problem)")
             }
         }
-        // Two programs' files in one directory: neither could tell what is its own.
+        // In a shared directory, neither Kafka nor Martlet could tell which files are its own.
         if FileManager.default.fileExists(atPath: dataDirectory + "/meta.properties") {
             throw ConfigurationError(
                 "the data directory \(dataDirectory) holds Kafka's data: set data-dir (which replaces log.dirs) to a separate directory for Martlet"
@@ -27,7 +27,7 @@ extension ServeOptions {
 }
 
 extension HostPort {
-    /// Whether not both can be listened on.
+    /// Whether the two addresses cannot both be bound.
     fileprivate func collides(with other: HostPort) -> Bool {
         port == other.port && port != 0 && (host == other.host || isOnAllAddresses || other.isOnAllAddresses)
     }

@@ -5,7 +5,8 @@ extension ServeOptions {
         .featureLevelMax,
     ]
 
-    /// The settings that DescribeConfigs lists besides Kafka's, from which `martlet cluster add-node` builds its command. A secret is empty.
+    /// The settings that DescribeConfigs lists besides Kafka's, from which `martlet cluster add-node` builds its command. A secret is
+    /// empty.
     package var describedSettings: [String: String] {
         // Only known keys are listed: an unknown one may hold a secret.
         let ofListeners = (listeners.map { $0.name.lowercased() } + ["peers"]).flatMap { listener in

@@ -7,46 +7,46 @@ package import Node
 import Platform
 import Replication
 
-/// What `martlet serve` was told, checked and complete.
+/// The validated, complete configuration of `martlet serve`.
 package struct ServeOptions {
     package var dataDirectory = "./martlet-data"
     /// Where clients connect; at least one.
     package var listeners = [ListenerOptions(name: "PLAINTEXT", address: HostPort(host: "127.0.0.1", port: 9092))]
     package var admin = AdminOptions()
-    /// Nil: it is switched off.
+    /// Nil if the console is disabled.
     package var console: ConsoleOptions?
-    /// The nodes that found the cluster, this one among them or not; empty: this one alone.
+    /// The nodes that bootstrap the cluster, which need not include this one. Empty for a single-node cluster.
     package var peers = PeerList()
-    /// Where other nodes connect; nil: see ``peerAddress``.
+    /// The bind address for other nodes. For the default, see ``peerAddresses()``.
     var peerListen: HostPort?
-    /// Where other nodes are told to connect; nil: see ``peerAddress``.
+    /// The address advertised to other nodes. For the default, see ``peerAddresses()``.
     var peerAdvertised: HostPort?
-    /// How nodes speak TLS with each other; nil: they do not.
+    /// TLS between nodes; nil for plaintext.
     package var peerTLS: TLSOptions?
-    /// nil: there is none.
+    /// Nil without tiered storage.
     package var archive: ArchiveOptions?
     package var queue: QueueOptions?
-    /// Event loops; nil: by the machine.
+    /// The number of event loops; nil to derive it from the machine.
     package var cores: Int?
     package var logLevel = LogLevel.info
     package var logFormat = LogFormat.text
     package var node = NodeConfiguration()
-    /// Settings that name files which must be there.
+    /// The settings that name files, which must be readable.
     var files: [Setting] = []
-    /// All that was set, in order of name.
+    /// All configured settings, sorted by name.
     package var given: [Setting] = []
-    /// What is to be said at the start.
+    /// Warnings to log at startup.
     package var warnings: [String] = []
     /// Settings that only Kafka has.
     private var kafkaOnly: [String] = []
 
     init() {}
 
-    /// - Parameter places: what each says, the strongest first: flags, environment, file.
+    /// - Parameter places: the settings of each source, in order of precedence: flags, environment, file.
     init(places: [[Setting]]) throws(ConfigurationError) {
         let effective = try SettingReader(places).settings
         given = effective.sorted { $0.key < $1.key }.map(\.value)
-        // In order of name, so that of several faults it is always the same that is told.
+        // Sorted by name, so that the same error is reported every time when there are several.
         for (key, setting) in effective.sorted(by: { $0.key < $1.key }) where !ListenerSettings.isOwn(key) {
             if let own = OwnKey(rawValue: key) {
                 try set(own, setting)
@@ -55,7 +55,7 @@ package struct ServeOptions {
             }
         }
         if let problem = BrokerConfigs.problem(together: node.settings) {
-            // Its words begin with the setting that they are about.
+            // The message begins with the key of the offending setting.
             let setting = effective.values.first { problem.message.hasPrefix("\($0.key)=") }
             throw setting.map { ConfigurationError($0, problem.message) } ?? ConfigurationError(problem.message)
         }
@@ -79,7 +79,7 @@ package struct ServeOptions {
         if !idle.isEmpty { warnings.append("without effect in Martlet: \(idle.joined(separator: ", "))") }
     }
 
-    /// Bytes may be written as people write them, too: in the cluster's own settings they stand in plain numbers, as in Kafka.
+    /// Accepts sizes with units, such as `2GiB`. The cluster's settings store them as plain numbers, as in Kafka.
     private static func normalized(_ setting: Setting, _ definition: ConfigDefinition) throws(ConfigurationError) -> String {
         let size = definition.unit == .bytes ? ByteSize(setting.value) : nil
         do throws(ConfigProblem) {
@@ -152,7 +152,7 @@ package struct ServeOptions {
         node.settings[setting.key] = value
         switch setting.key {
         case BrokerConfigs.nodeID.name, BrokerConfigs.brokerID.name:
-            // The older name's -1 asks for a number by the cluster: ours is the default's.
+            // `broker.id=-1` asks Kafka to generate an id. Martlet keeps the default id instead.
             if let number = Int32(value), number >= 0 { node.id = NodeID(number) }
             node.settings[BrokerConfigs.nodeID.name] = "\(node.id)"
         case BrokerConfigs.brokerRack.name: node.rack = value.isEmpty ? nil : value
@@ -162,8 +162,8 @@ package struct ServeOptions {
 }
 
 extension ServeOptions {
-    /// Where other nodes connect to this one, and where they are told to: the list of peers says both, unless there are settings of their own. nil: this node
-    /// has nothing to do with others.
+    /// This node's bind address and advertised address for other nodes. Both come from the list of peers, unless they are set explicitly.
+    /// Nil if this node has no peers.
     package func peerAddresses() throws(ConfigurationError) -> (listen: HostPort, advertised: HostPort)? {
         let listed = peers.address(of: node.id)
         guard let listen = peerListen ?? listed else {

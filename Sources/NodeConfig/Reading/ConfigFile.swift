@@ -24,7 +24,7 @@ enum ConfigFile {
     }
 
     static func parse(_ text: String, path: String) throws(ConfigurationError) -> [Setting] {
-        // Text that is copied from a web page may have non-breaking spaces, which YAML does not take for spaces.
+        // Text that is copied from a web page may have non-breaking spaces, which YAML does not treat as spaces.
         let text = text.replacing("\u{A0}", with: " ")
         guard !path.lowercased().hasSuffix(".properties"), !PropertiesText.isOne(text) else {
             return try PropertiesText.entries(text).map { entry throws(ConfigurationError) in
@@ -61,7 +61,7 @@ enum ConfigFile {
         }
     }
 
-    /// - Parameter room: how many more bytes of settings are allowed. YAML's aliases can make a small file stand for endlessly many settings.
+    /// - Parameter room: how many more bytes of settings are allowed. YAML aliases can expand a small file without bound.
     private static func flatten(
         _ mapping: Node.Mapping, under prefix: String, _ path: String, _ room: inout Int, into settings: inout [Setting]
     ) throws(ConfigurationError) {

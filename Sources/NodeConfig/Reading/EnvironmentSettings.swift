@@ -1,9 +1,9 @@
 import Foundation
 
-/// Settings from environment variables: `MARTLET_DATA_DIR` for `data-dir` and so on, and `MARTLET_SET_num_partitions` for any other key, with `_` for
-/// its dots and dashes, in upper or lower case.
+/// Settings from environment variables: `MARTLET_DATA_DIR` for `data-dir` and so on, and `MARTLET_SET_num_partitions` for any other key,
+/// with `_` for its dots and dashes, in upper or lower case.
 enum EnvironmentSettings {
-    /// Names that mean something to other parts of the program or to its scripts.
+    /// Variables that other commands or the scripts read.
     private static let others: Set<String> = [
         "MARTLET_CONFIG", "MARTLET_BOOTSTRAP", "MARTLET_BIN", "MARTLET_PASSWORD", "MARTLET_PORT", "MARTLET_RECORD", "MARTLET_SEEDS",
         "MARTLET_SHARED",
@@ -11,13 +11,13 @@ enum EnvironmentSettings {
     ]
     private static let prefix = "MARTLET_SET_"
 
-    /// - Returns: the settings in order of name, and the names of variables that look like ours and mean nothing.
+    /// - Returns: the settings, sorted by name, and the names of unknown `MARTLET_` variables.
     static func read(_ environment: [String: String]) throws(ConfigurationError) -> (settings: [Setting], unknown: [String]) {
         var settings: [Setting] = []
         var unknown: [String] = []
         for (name, value) in environment.sorted(by: { $0.key < $1.key }) where name.hasPrefix("MARTLET_") {
             if let own = OwnKey.allCases.first(where: { $0.environmentName == name }) {
-                // None of them can be empty, and compose files have no other way to take one back.
+                // An empty value means unset. No such setting can be empty, and a Compose file has no other way to unset a variable.
                 guard !value.isEmpty else { continue }
                 settings.append(Setting(key: own.rawValue, value: value, source: .environment(name)))
             } else if name.hasPrefix(prefix) {
@@ -48,18 +48,18 @@ enum EnvironmentSettings {
 
     private static func underscored(_ key: String) -> String { key.lowercased().replacing(".", with: "_").replacing("-", with: "_") }
 
-    /// The variable that sets a key that is none of ``OwnKey``.
+    /// The variable that sets a key that is not an ``OwnKey``.
     static func variable(for key: String) -> String { prefix + underscored(key) }
 
-    /// What to say of a variable that means nothing.
+    /// The warning for an unknown variable.
     static func warning(ofUnknown name: String) -> String {
         let near = Spelling.suggestion(for: name, among: OwnKey.allCases.map(\.environmentName) + ["MARTLET_CONFIG"])
         return "environment variable \(name) is not used by martlet serve\(near)"
     }
 }
 
-/// The environment's variables without what surrounds their values in a file. Shells and systemd remove quotes when they read a file of variables, but
-/// `docker run --env-file` does not, and neither does it remove the carriage returns of a file from Windows.
+/// The environment variables, with surrounding quotes and white space removed. Shells and systemd remove quotes when they read a file of
+/// variables. `docker run --env-file` does not, and it also keeps the carriage returns of a file from Windows.
 package enum Variables {
     package static let ofProcess = meant(ProcessInfo.processInfo.environment)
 

@@ -1,12 +1,12 @@
 import Foundation
 
-/// Why a file that was named cannot be read.
+/// Why a file that the user has named cannot be read.
 package struct FileProblem: Error, CustomStringConvertible {
     package var description: String
 
     init(description: String) { self.description = description }
 
-    /// Nil if it can be.
+    /// Nil if the file can be read.
     package init?(_ path: String) {
         var isDirectory: ObjCBool = false
         if access(path, R_OK) != 0 {

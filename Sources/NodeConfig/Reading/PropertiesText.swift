@@ -3,11 +3,11 @@ enum PropertiesText {
     struct Entry: Equatable {
         var key: String
         var value: String
-        /// Where it begins, from 1 on.
+        /// The line on which the entry begins, counted from 1.
         var line: Int
     }
 
-    /// Whether a text is in this format and not in YAML: the first line that is no comment has an equals sign behind its key, and no colon.
+    /// Whether a text is in this format and not YAML: its first line that is not a comment has an equals sign after the key, and no colon.
     static func isOne(_ text: String) -> Bool {
         for line in text.split(separator: "\n") {
             let content = line.drop(while: isBlank)
@@ -54,7 +54,7 @@ enum PropertiesText {
 
     private static func isBlank(_ character: Character) -> Bool { " \t\u{0C}".contains(character) }
 
-    /// Key and value end at the first `=`, `:` or white space that has no backslash before it.
+    /// The key ends at the first unescaped `=`, `:` or white space.
     private static func divided(_ line: String) -> (key: String, value: String) {
         var key = ""
         var rest = line[...]

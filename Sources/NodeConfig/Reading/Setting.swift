@@ -15,7 +15,7 @@ package enum SettingSource: Hashable, CustomStringConvertible {
     }
 }
 
-/// A key with its value, both as they were written, and where.
+/// A key and its value as the user wrote them, and their source.
 package struct Setting: Hashable {
     package var key: String
     package var value: String
@@ -23,7 +23,7 @@ package struct Setting: Hashable {
 
     package init(key: String, value: String, source: SettingSource) { (self.key, self.value, self.source) = (key, value, source) }
 
-    /// The value as it may stand in a log.
+    /// The value for log messages, with secrets hidden.
     package var shownValue: String {
         // Nobody knows which settings of Kafka's plug-ins hold secrets, and their values have no effect here.
         if isSecret || KafkaOnly.isOfPlugIn(key) { return "[hidden]" }
@@ -37,7 +37,7 @@ package struct Setting: Hashable {
     ]
 }
 
-/// A setting that cannot be. Says where it stands, what it is, and what is allowed.
+/// An invalid configuration. The message names the source, the setting and the valid values.
 package struct ConfigurationError: Error, Hashable, CustomStringConvertible {
     package var description: String
 

@@ -1,10 +1,10 @@
-/// What several places say of the settings, put together: of each setting the first place that has it is heard.
+/// Merges the settings of several sources. For each key, the first source that sets it wins.
 struct SettingReader {
-    /// All that is said, by ``ListenerSettings/canonical(_:)`` key.
+    /// The effective settings, by ``ListenerSettings/canonical(_:)`` key.
     let settings: [String: Setting]
 
-    /// - Parameter places: the strongest first: flags, environment, file.
-    /// - Throws: if a place has a setting twice.
+    /// - Parameter places: the sources, in order of precedence: flags, environment, file.
+    /// - Throws: if one source sets a key twice.
     init(_ places: [[Setting]]) throws(ConfigurationError) {
         var settings: [String: Setting] = [:]
         for place in places {

@@ -3,7 +3,7 @@ import Foundation
 
 /// Reads the files that people write for Martlet: settings, offsets, tokens. ``WrittenText`` decodes them all.
 package enum TextFile {
-    /// A larger file of settings is refused: somebody has named the wrong file.
+    /// A larger settings file is rejected, because it is probably the wrong file.
     package static let settingsBytesMax = 1 << 20
 
     package static func read(_ path: String, bytesMax: Int = settingsBytesMax) throws(FileProblem) -> String {

@@ -8,7 +8,7 @@ package struct ByteSize: Hashable, CustomStringConvertible {
 
     init(bytes: Int) { self.bytes = bytes }
 
-    /// Nil for anything else, for 0, and for more than an Int holds.
+    /// Nil for any other text, for 0, and for a size that overflows `Int`.
     package init?(_ text: String) {
         let unit = Self.units.first { text.hasSuffix($0.0) }
         guard let count = Int(unit == nil ? text[...] : text.dropLast(3)), count >= 1 else { return nil }
@@ -17,10 +17,10 @@ package struct ByteSize: Hashable, CustomStringConvertible {
         self.bytes = bytes
     }
 
-    /// For people: `900 B`, `1.2 MiB`.
+    /// An approximate size for display: `900 B`, `1.2 MiB`.
     package static func rounded(_ bytes: Int64) -> String { roundedSize(bytes) }
 
-    /// In the largest unit that leaves no rest.
+    /// The exact size, in the largest unit that divides it.
     package var description: String {
         guard bytes > 0, let unit = Self.units.first(where: { bytes % $0.1 == 0 }) else { return "\(bytes)" }
         return "\(bytes / unit.1)\(unit.0)"

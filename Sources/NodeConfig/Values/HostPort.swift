@@ -14,7 +14,7 @@ package struct HostPort: Hashable, Sendable, CustomStringConvertible {
         var host = text[..<colon]
         let isBracketed = host.hasPrefix("[") && host.hasSuffix("]")
         if isBracketed { host = host.dropFirst().dropLast() }
-        // Without brackets nobody can tell an IPv6 address from its port.
+        // Without brackets, an IPv6 address cannot be separated from its port.
         guard !host.isEmpty, isBracketed || !host.contains(":") else { return nil }
         self.init(host: String(host), port: port)
     }

@@ -1,7 +1,6 @@
 package import Environment
 
-/// The nodes that found a cluster, as settings carry them: `1@host1:9094,2@host2:9094`, the same list on every node. So does Kafka's
-/// `controller.quorum.voters`.
+/// The nodes that bootstrap a cluster: `1@host1:9094,2@host2:9094`, as in Kafka's `controller.quorum.voters`. Every node has the same list.
 package struct PeerList: Equatable {
     package struct Peer: Equatable {
         package var node: NodeID

@@ -2,16 +2,16 @@ import Environment
 import Node
 import TransportSecurity
 
-/// Soon after a start, has other nodes try the addresses that this one tells clients, and tells the log what clients would find only later.
+/// Soon after startup, asks other nodes to connect to this node's advertised addresses, and logs the problems that clients would hit later.
 struct AddressCheck {
     let node: Node
     let addresses: [ClientAddress]
 
-    /// Before each look. A name takes a moment to be known everywhere, and so does a port to be published.
+    /// The delay before each attempt. DNS names and published ports take a moment to become available.
     private static let pause: Duration = .seconds(3)
-    /// So many looks in a row must fail, by one other node after the other.
+    /// This many attempts in a row must fail before an error is logged. The attempts rotate through the other nodes.
     private static let looks = 3
-    /// How long another node may take for all addresses.
+    /// How long another node may take to probe all addresses.
     private static let patience: Duration = .seconds(30)
 
     /// Starts to probe other nodes' advertised addresses at their request.
@@ -50,7 +50,7 @@ struct AddressCheck {
         }
     }
 
-    /// Ends when it is known, or cannot be; or when the task is cancelled.
+    /// Returns when the node is found reachable, when all attempts are used, or when the task is cancelled.
     func run() async {
         guard !addresses.isEmpty else { return }
         var failure: AddressVerdict?
@@ -71,7 +71,7 @@ struct AddressCheck {
         if let note = failure?.note { node.environment.log(.error, note) }
     }
 
-    /// Nil: it does not say, perhaps since it is of an older release.
+    /// Nil if the peer does not respond in time, for example because it runs an older release.
     private func ask(_ peer: NodeID) async -> [String]? {
         let (answers, answer) = AsyncStream.makeStream(of: [String].self)
         let forget = node.addresses.ask(peer, toTry: addresses) { answer.yield($0) }

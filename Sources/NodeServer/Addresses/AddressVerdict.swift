@@ -1,15 +1,16 @@
 import Environment
 import Node
 
-/// What another node has found where this one tells clients to connect.
+/// What another node found when it probed this node's advertised addresses.
 struct AddressVerdict: Equatable {
-    /// Whether clients can reach this node at all. With several listeners one will do: the others may be for clients elsewhere, as where containers
-    /// and their host dial different addresses.
+    /// Whether clients can reach this node at all. One working listener is enough, because the others may be meant for clients elsewhere:
+    /// containers and their host use different addresses.
     let isReached: Bool
-    /// For the log; nil: all is well.
+    /// The message to log; nil if all addresses work.
     let note: String?
 
-    /// - Parameter troubles: for each address that was tried, which are the first; "" if it leads here. Nil for an answer that is none.
+    /// Nil if the response is malformed.
+    /// - Parameter troubles: the problem at each probed address, or "" if it leads to this node. The peer may probe only the first few.
     init?(_ addresses: [ClientAddress], _ troubles: [String], by peer: NodeID) {
         guard !troubles.isEmpty, troubles.count <= addresses.count else { return nil }
         let found = zip(addresses, troubles).filter { !$1.isEmpty }.map { "\($1) (listener \($0.endpoint.listener))" }

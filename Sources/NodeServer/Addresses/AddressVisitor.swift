@@ -6,19 +6,19 @@ import NIOPosix
 import Node
 import TransportSecurity
 
-/// Tries the addresses that other nodes tell clients, as a client on this machine would.
+/// Probes other nodes' advertised addresses, as a client on this machine would.
 struct AddressVisitor: Sendable {
-    /// Who tries.
+    /// This node's id.
     let own: NodeID
     let clusterID: @Sendable () -> String
-    /// Shown to listeners that ask for a certificate.
+    /// Presented to listeners that require a client certificate.
     let certificate: TLSFiles?
 
-    /// How long a connection may take to come about, and then an answer.
+    /// The timeout for connecting, and again for a response.
     private static let patience: Duration = .seconds(2)
 
-    /// One address after the other, on a thread that is there only for this.
-    /// - Returns: for each what keeps clients from that node there; "" if nothing does.
+    /// Probes the addresses one after the other, on a dedicated thread.
+    /// - Returns: for each address, why clients cannot reach the node there; "" if they can.
     func troubles(at addresses: [ClientAddress], of node: NodeID) async throws -> [String] {
         let tls = try TLSDialler.trustingAnybody(as: certificate)
         let loops = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -37,8 +37,8 @@ struct AddressVisitor: Sendable {
         return troubles
     }
 
-    /// What a visit says of an address that is to lead to `node`; nil: nothing bad. It is not enough that somebody answers: 127.0.0.1 leads every node to
-    /// itself.
+    /// The problem with an address that should lead to `node`; nil if there is none. A response alone is not enough, because 127.0.0.1
+    /// leads every node to itself.
     static func trouble(
         _ visit: Visit, at address: BrokerAddress, of node: NodeID, own: NodeID, clusterID: String, _ now: WallTime
     ) -> String? {
@@ -48,7 +48,7 @@ struct AddressVisitor: Sendable {
             guard account.clusterID == clusterID, let found = account.node else { return "\(address) leads to another cluster" }
             if found == node.rawValue { return nil }
             return "\(address) leads to node \(found)\(found == own.rawValue ? " itself" : "")"
-        // Somebody speaks TLS there and wants to know more of us than there is to know.
+        // A TLS listener is there, but this node may lack the certificate that it requires.
         case .failed(.tls): return nil
         default: return Diagnosis.trouble(visit, at: address, now)?.what
         }

@@ -1,9 +1,9 @@
 import KafkaClient
 
-/// The nodes to ask first, as people write them: `HOST:PORT,HOST:PORT`, or `SSL://HOST:PORT` for TLS, as a listener of theirs is written.
+/// The bootstrap servers as users write them: `HOST:PORT,HOST:PORT`, or `SSL://HOST:PORT` for TLS.
 struct Bootstrap: Hashable {
     var addresses: [BrokerAddress]
-    /// One prefix stands for all: a cluster's nodes are alike.
+    /// One prefix applies to all addresses, because a cluster's nodes use the same protocol.
     var speaksTLS: Bool
 
     /// Nil for anything else, and if TLS and plaintext are mixed.

@@ -5,7 +5,7 @@ import KafkaClient
 import NodeConfig
 import TransportSecurity
 
-/// Where a cluster is: the options of every command that talks to one.
+/// The connection options of every command that talks to a cluster.
 struct ClusterOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
@@ -47,7 +47,7 @@ struct ClusterOptions: ParsableArguments {
         _ = try addresses()
     }
 
-    /// The nodes to ask first.
+    /// The bootstrap servers.
     func addresses(environment: [String: String] = Variables.ofProcess) throws -> [BrokerAddress] {
         try nodes(environment).addresses
     }
@@ -63,14 +63,14 @@ struct ClusterOptions: ParsableArguments {
         return nodes
     }
 
-    /// How to speak with them. Reads the files of TLS.
+    /// The client's options. Reads the TLS files.
     func client(environment: [String: String] = Variables.ofProcess) throws -> ClientOptions {
         var options = ClientOptions()
         options.requestTimeout = .seconds(timeout)
         options.retryTimeout = .seconds(timeout)
         options.waits = { [timeout] in Console.note("\($0); trying again, for up to \(Int(timeout.rounded(.up))) s (--timeout)") }
         options.login = try login(environment)
-        // The variables are those of martlet serve: they may be there though this client goes to a plaintext listener.
+        // `martlet serve` uses the same TLS variables, so they may be set although this client connects to a plaintext listener.
         guard try nodes(environment).speaksTLS || tlsCa != nil || tlsCertificate != nil else { return options }
         func variable(_ key: OwnKey) -> String? { environment[key.environmentName].flatMap { $0.isEmpty ? nil : $0 } }
         options.tls = try TLSDialler(

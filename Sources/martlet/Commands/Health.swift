@@ -33,7 +33,7 @@ struct Health: AsyncParsableCommand {
     }
 
     func run() async throws {
-        // Whether that port may be open is the node's own business.
+        // Skip the check that the admin port is protected: that is the node's concern, not this command's.
         let flags = [(OwnKey.adminListen, admin), (.adminSecurity, admin.map { _ in "open" })].compactMap { key, value in
             value.map { Setting(key: key.rawValue, value: $0, source: .flag("--admin")) }
         }
@@ -50,7 +50,8 @@ struct Health: AsyncParsableCommand {
         if !answer.isGood { throw ExitCode.failure }
     }
 
-    /// Health is no secret: whoever listens there on this machine is believed. A node that asks for certificates takes its own.
+    /// Health is not secret, so the server's certificate is not verified. If the node requires a client certificate, present the node's
+    /// own.
     private static func secure(_ tls: TLSOptions, _ host: String) throws(TLSProblem) -> HTTPAnswer.Secure {
         let dialler = try TLSDialler.trustingAnybody(as: tls.policy.peerCertificate == .none ? nil : tls.files)
         return { channel, failed in try dialler.secure(channel, host: host, secured: { _ in }, failed: failed) }
@@ -58,7 +59,7 @@ struct Health: AsyncParsableCommand {
 }
 
 extension HostPort {
-    /// Where this machine itself finds who listens here: all addresses are no address.
+    /// The address at which this machine reaches the listener. A wildcard address becomes the loopback address.
     var dialled: HostPort {
         switch host {
         case "0.0.0.0": HostPort(host: "127.0.0.1", port: port)

@@ -16,7 +16,7 @@ enum Acks: String, ExpressibleByArgument, CaseIterable {
         if argument == "-1" { self = .all } else { self.init(rawValue: argument) }
     }
 
-    /// As the protocol has it.
+    /// The value on the wire.
     var number: Int16 {
         switch self {
         case .all: -1

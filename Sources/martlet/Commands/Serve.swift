@@ -73,7 +73,7 @@ struct Serve: AsyncParsableCommand {
         try await Server(options).run()
     }
 
-    /// What `martlet serve` was told by flags.
+    /// The settings that were given as flags.
     var flags: [Setting] {
         let own: [(OwnKey, String?)] = [
             (.dataDir, dataDir), (.listen, listen), (.adminListen, adminListen), (.adminToken, adminToken),

@@ -80,7 +80,7 @@ struct Simulate: ParsableCommand {
                 coverage.merge(report.coverage, uniquingKeysWith: +)
                 if hashes { print("seed \(seed): \(String(report.traceHash, radix: 16)), \(report.events) events") }
             } catch  where hunting {
-                // A cluster that hangs is no proof: the weather is rough.
+                // A liveness failure does not count as catching the fault: the injected failures alone can stall a cluster.
                 if error.failure.kind != .liveness {
                     print("seed \(seed): \(error.failure)")
                     throw ExitCode.failure

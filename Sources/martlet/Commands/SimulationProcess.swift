@@ -1,11 +1,11 @@
 import ArgumentParser
 import Foundation
 
-/// Runs `martlet simulate` in a process of its own, so that a broken invariant, which ends the process, is reported like any other failure.
+/// Runs `martlet simulate` in a child process. A violated invariant terminates that process, and is then reported like any other failure.
 enum SimulationProcess {
     private static let mark = "\u{1}"
 
-    /// In that process: tells what is run next. Not shown.
+    /// Called in the child: sends the arguments of the next run to the parent, which does not print them.
     static func announce(_ arguments: String) {
         FileHandle.standardOutput.write(Data((mark + arguments + "\n").utf8))
     }
@@ -17,7 +17,7 @@ enum SimulationProcess {
 
     struct Outcome {
         var status: Status
-        /// What was announced last: the arguments that repeat it.
+        /// The arguments that the child announced last. They reproduce its last run.
         var announced = ""
         var lastLine = ""
 
@@ -40,14 +40,14 @@ enum SimulationProcess {
         }
     }
 
-    /// Runs it with these arguments, shows what it prints, and ends as it ends; exit code 3 if it was ended by a signal.
+    /// Runs the child with these arguments, prints its output and exits with its exit code, or with 3 if a signal ended it.
     static func run(_ arguments: [String]) throws {
         let outcome = try start(arguments + ["--in-process"]) { print($0) }
         for line in outcome.violation { print(line) }
         if let code = outcome.exitCode { throw code }
     }
 
-    /// Runs it with these arguments to its end.
+    /// Runs the child with these arguments until it exits.
     static func start(_ arguments: [String], show: (String) -> Void = { _ in }) throws -> Outcome {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()

@@ -3,14 +3,14 @@ public import Authentication
 import Glibc
 import NodeConfig
 
-/// Where passwords come from: never from the arguments, which everybody on the machine can see.
+/// Reads passwords. They never come from arguments, which every user of the machine can see.
 enum Password {
     /// The first line of a file.
     static func read(_ path: String) throws -> String {
         do throws(FileProblem) { return try PasswordText.read(path) } catch { throw ValidationError("\(error)") }
     }
 
-    /// Asks whoever sits at the terminal, who does not see what he types; else takes the first line of standard input.
+    /// Prompts on the terminal, without echo. If standard input is not a terminal, reads its first line.
     static func ask(_ prompt: String) throws -> String {
         guard isatty(STDIN_FILENO) == 1 else { return try first(of: readLine() ?? "", from: "standard input") }
         guard let typed = getpass("\(prompt): ") else { throw ValidationError("there is no terminal to prompt for a password") }

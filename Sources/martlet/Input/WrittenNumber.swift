@@ -2,10 +2,10 @@
 enum WrittenNumber {
     struct Problem: Error, CustomStringConvertible { var description: String }
 
-    /// Takes `3000`, `3000.0` (a column with gaps, as pandas saves it) and, where there is one meaning only, marks between thousands: `3 000`, `1,234,567`.
+    /// Accepts `3000`, `3000.0` (as pandas saves a column with gaps) and unambiguous thousands separators: `3 000`, `1,234,567`.
     static func read<Number: FixedWidthInteger & Sendable>(_ text: String, as _: Number.Type = Number.self) throws(Problem) -> Number {
         let digits = text.hasSuffix(".0") ? text.dropLast(2) : text[...]
-        // A number with zeros in front may be the rest of a larger one: the row orders,0,3,000 has four columns if 3,000 has no quotes.
+        // A number with leading zeros may be the tail of a larger one: the row orders,0,3,000 has four columns if 3,000 is not quoted.
         if let number = Number(digits), digits.first != "0" || digits.count == 1 { return number }
         let groups = text.split(omittingEmptySubsequences: false) { ",.'\u{2019} \u{A0}\u{202F}".contains($0) }
         let isGrouped =

@@ -8,9 +8,9 @@ enum Console {
 
     static func line(_ text: String) { write(Data((text.plain(keeping: layout) + "\n").utf8)) }
 
-    /// Standard error: what is no result.
+    /// Writes to standard error, for anything that is not the command's result.
     static func note(_ text: String) {
-        // Where it cannot be written there is nobody to tell.
+        // A failure to write to standard error cannot be reported anywhere.
         do { try FileHandle.standardError.write(contentsOf: Data((text.plain(keeping: layout) + "\n").utf8)) } catch { return }
     }
 
@@ -21,7 +21,7 @@ enum Console {
         line(String(decoding: try encoder.encode(value), as: UTF8.self))
     }
 
-    /// Writes all of it. Who reads may have had enough (`| head`): then the program ends as others do, by the signal.
+    /// Writes all bytes. If the reader has closed the pipe (`| head`), the program ends by SIGPIPE, as other tools do.
     static func write(_ bytes: Data) {
         do {
             try FileHandle.standardOutput.write(contentsOf: bytes)
@@ -36,13 +36,13 @@ enum Console {
         }
     }
 
-    /// Columns as wide as their widest cell; numbers are up to the caller.
+    /// Prints a table. Each column is as wide as its widest cell.
     static func table(_ heads: [String], _ rows: [[String]]) {
         for text in TextLayout.table(heads, rows) { line(text) }
     }
 }
 
-/// How a command tells what it found.
+/// The format of a command's output.
 enum OutputFormat: String, ExpressibleByArgument, CaseIterable {
     /// For people.
     case table

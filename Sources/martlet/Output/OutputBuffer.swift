@@ -1,7 +1,7 @@
 import Foundation
 import NIOCore
 
-/// Lines for standard output that are written together: a call of the system for each record would be most of the work.
+/// Buffers lines for standard output. One system call per record would cost more than everything else.
 struct OutputBuffer {
     private static let bytesMax = 256 << 10
 
@@ -13,7 +13,7 @@ struct OutputBuffer {
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
     }
 
-    /// Bytes as they are, and the end of a line.
+    /// Appends the bytes unchanged, and a newline.
     mutating func line(_ text: ByteBufferView?) {
         if let text { bytes.writeBytes(text) }
         endLine()

@@ -19,7 +19,7 @@ struct AclsCommand: ParsableCommand {
         subcommands: [ListRules.self, AddRules.self, RemoveRules.self, ExplainAccess.self, RefusedAccess.self])
 }
 
-/// A rule as programs read it.
+/// An ACL in JSON output.
 struct RuleLine: Encodable {
     var permission: String
     var operation: String

@@ -69,7 +69,7 @@ struct ExplainAccess: AsyncParsableCommand {
 }
 
 extension KafkaClient {
-    /// What the cluster allows without an ACL. If it has adopted nothing, the settings of one node.
+    /// The cluster's settings for access without an ACL. If the cluster has adopted none, one node's settings are used.
     fileprivate func authorizerSettings() async throws(KafkaClientError) -> Authorizer.Settings {
         let node = try await wholeCluster().brokers.first?.id
         var values: [String: String] = [:]

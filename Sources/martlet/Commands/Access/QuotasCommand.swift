@@ -20,7 +20,7 @@ struct QuotasCommand: ParsableCommand {
         subcommands: [ListQuotas.self, SetQuotas.self, RemoveQuotas.self, ThrottledClients.self])
 }
 
-/// Whom quotas are for.
+/// The options that select the entity to which a quota applies.
 struct QuotaOptions: ParsableArguments {
     @Option(help: ArgumentHelp("A user. With --client-id: only that user's clients with that id.", valueName: "name")) var principal:
         String?
@@ -45,7 +45,7 @@ struct QuotaOptions: ParsableArguments {
         }
     }
 
-    /// Quotas name users without the type that rules have.
+    /// Quotas name a user without the `User:` prefix that ACLs have.
     private static func name(_ principal: String) -> String {
         principal.hasPrefix("User:") ? String(principal.dropFirst(5)) : principal
     }

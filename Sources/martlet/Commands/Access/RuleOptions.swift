@@ -2,7 +2,7 @@ import ArgumentParser
 import Authorization
 import KafkaProtocol
 
-/// What rules are about: the options of commands that name some.
+/// The options that select the resources of ACLs.
 struct ResourceOptions: ParsableArguments {
     @Option(help: "A topic, or * for all.") var topic: [String] = []
 
@@ -24,7 +24,7 @@ struct ResourceOptions: ParsableArguments {
     }
 }
 
-/// Which rules: what `acls add` makes, and `acls remove` takes back.
+/// The options that describe the ACLs that `acls add` creates and `acls remove` deletes.
 struct RuleOptions: ParsableArguments {
     @Argument(help: "The user's name, or * for all users.") var principal: String
 
@@ -69,7 +69,7 @@ struct RuleOptions: ParsableArguments {
         AccessRule(permission, operation, on: pattern, to: Self.principal(principal), from: host)
     }
 
-    /// What programs of this kind do to such resources.
+    /// The operations that a producer or consumer needs on this type of resource.
     private func usual(on type: ResourceType) -> [AccessOperation] {
         switch type {
         case .topic: (producer ? [.write, .create] : []) + (consumer ? [.read] : [])
@@ -79,7 +79,7 @@ struct RuleOptions: ParsableArguments {
         }
     }
 
-    /// A user's name, with or without its kind. It may have a colon itself.
+    /// Adds the `User:` prefix if it is missing. The name itself may contain a colon.
     static func principal(_ text: String) -> String { text.hasPrefix("User:") ? text : "User:\(text)" }
 
     private static func parse(_ text: String?) throws -> [AccessOperation] {

@@ -2,27 +2,27 @@ import Environment
 import KafkaProtocol
 import RecordLog
 
-/// What the archive has, by the names of its objects.
+/// The contents of tiered storage, derived from the names of its objects.
 struct ArchiveCatalogue {
     struct Topic {
         var name: String
         var id: String
-        /// By number, those that are its history.
+        /// The objects that form each partition's history, by partition index.
         var partitions: [Int32: [ArchivedName]] = [:]
-        /// Others: of no use to anybody.
+        /// The number of objects that are not part of any history.
         var leftovers = 0
-        /// In words, where objects are missing between others. A partition's history begins behind its last gap.
+        /// Describes each place where objects are missing. A partition's history begins after its last gap.
         var gaps: [String] = []
 
         func place(_ partition: Int32) -> ArchivePlace { ArchivePlace(topic: name, topicID: id, partition: partition) }
 
-        /// When it was made, as far as its id tells.
+        /// The topic's creation time, if its id contains one.
         var madeAt: Int64 { KafkaUUID(id)?.milliseconds ?? 0 }
-        /// The newest leader epoch in a name.
+        /// The highest leader epoch in the objects' names.
         var epoch: Int32 { partitions.values.joined().map(\.epoch).max() ?? 0 }
     }
 
-    /// In order of name, and those of one name in the order in which they were made.
+    /// Sorted by name, and topics of the same name by creation time.
     let topics: [Topic]
 
     init(_ store: any ObjectStore) throws(ObjectStoreError) {
@@ -31,7 +31,7 @@ struct ArchiveCatalogue {
             let parts = name.split(separator: "/")
             guard parts.count == 5, let partition = Int32(parts[3]) else { continue }
             let key = "\(parts[1])/\(parts[2])"
-            // Taken out, so that its lists grow in place.
+            // Remove the topic from the dictionary, so that its arrays grow in place without a copy.
             var topic = found.removeValue(forKey: key) ?? Topic(name: String(parts[1]), id: String(parts[2]))
             if let object = topic.place(partition).parts(of: name) { topic.partitions[partition, default: []].append(object) }
             found[key] = topic
@@ -52,7 +52,7 @@ struct ArchiveCatalogue {
         }.sorted { ($0.name, $0.madeAt, $0.id) < ($1.name, $1.madeAt, $1.id) }
     }
 
-    /// The latest topic of each name, or of those that are named.
+    /// The newest topic of each given name, or of every name if none is given.
     func latest(_ names: [String]) throws(ArchiveProblem) -> [Topic] {
         let latest = Dictionary(topics.map { ($0.name, $0) }) { $1 }
         if let missing = names.first(where: { latest[$0] == nil }) { throw ArchiveProblem("the archive has no topic \(missing)") }

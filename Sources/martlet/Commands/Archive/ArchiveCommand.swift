@@ -22,7 +22,7 @@ struct ArchiveCommand: ParsableCommand {
         subcommands: [ArchiveStatus.self, ListArchive.self, VerifyArchive.self, RestoreArchive.self])
 }
 
-/// Where the archive is.
+/// The options that locate the archive.
 struct ArchivePlaceOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The archive, as configured on the nodes. Default: $MARTLET_ARCHIVE.", valueName: "s3://..."))
     var archive: String?
@@ -73,7 +73,7 @@ struct ListArchive: AsyncParsableCommand {
         var id: String
         var partitions: Int
         var objects: Int
-        /// Offsets that can be read, of all partitions.
+        /// The number of readable offsets in all partitions.
         var records: Int64
         var leftovers: Int
     }

@@ -29,7 +29,7 @@ struct RestoreArchive: AsyncParsableCommand {
     @Flag(help: "If objects are missing in the middle of a partition, discard the records before the gap. The nodes then delete them.")
     var skipGaps = false
 
-    /// How long a partition may take to look through its part of the archive.
+    /// How long a partition may take to scan its objects in the archive.
     private static let patience: Duration = .seconds(600)
 
     func run() async throws {
@@ -55,7 +55,7 @@ struct RestoreArchive: AsyncParsableCommand {
         }
     }
 
-    /// - Returns: false if the cluster has another topic of that name, as a client makes one that comes too early.
+    /// - Returns: false if the cluster has another topic of that name, for example one that a client auto-created too early.
     private func restore(_ topic: ArchiveCatalogue.Topic, from store: S3Store, _ client: KafkaClient, _ progress: String) async throws
         -> Bool
     {
@@ -81,7 +81,7 @@ struct RestoreArchive: AsyncParsableCommand {
                 return false
             }
         }
-        // Also for one that is there: the command may have been ended while its partitions were being looked through.
+        // Wait for an existing topic too: an earlier run may have been interrupted while the partitions were scanning the archive.
         let records = try await Self.records(of: made.partitions.map { TopicPartition(topic.name, $0.index) }, client)
         Console.line(isNew ? "\(progress) \(records) records restored" : "\(progress) already exists")
         return true
@@ -94,7 +94,7 @@ struct RestoreArchive: AsyncParsableCommand {
             let labels = try topic.partitions.compactMap { partition, history in
                 try history.last.map { try ArchiveLabel.read(topic.place(partition).name(of: $0), in: store) }
             }
-            // The latest: partitions come, and never go.
+            // Use the latest label, because a topic's partition count only grows.
             guard
                 let latest = labels.max(by: {
                     ($0.topic.partitions, $0.segment.maxTimestamp) < ($1.topic.partitions, $1.segment.maxTimestamp)
@@ -114,8 +114,8 @@ struct RestoreArchive: AsyncParsableCommand {
         }
     }
 
-    /// Commits what groups had committed for these topics. The newest records may be lost: an offset behind them would have consumers skip what comes in their place,
-    /// so it goes back to the end.
+    /// Restores the groups' committed offsets for these topics. The newest records may be lost, so an offset past the end is lowered to the
+    /// end. Otherwise consumers would skip the records that are written next.
     private static func restoreOffsets(of topics: Set<String>, from store: S3Store, _ client: KafkaClient) async throws {
         var restored = 0
         for name in try store.names(OffsetFile.prefix) {

@@ -28,7 +28,7 @@ struct AddNode: AsyncParsableCommand {
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
-    /// Moves under way at a time: each costs a copy of the partition.
+    /// The limit of concurrent reassignments. Each one copies a partition.
     private static let movesMax = 20
 
     struct Settings: Encodable {
@@ -79,7 +79,7 @@ struct AddNode: AsyncParsableCommand {
         let configs = try await client.retrying { () async throws(KafkaClientError) in try await client.nodeConfigs(other.id) }
         let started = configs.filter { $0.configSource == ConfigSourceName.start }
         let reported = Dictionary(started.map { ($0.name, $0.value) }) { first, _ in first }
-        // Its own address is its own business.
+        // Leave out the new node's own entry: its command sets its address separately.
         let peers = (reported["controller.quorum.voters"].flatMap(\.self) ?? "").split(separator: ",").filter { !$0.hasPrefix("\(node)@") }
             .joined(
                 separator: ",")

@@ -22,12 +22,12 @@ struct Cluster: ParsableCommand {
         ])
 }
 
-/// What a command has made of a node, for programs.
+/// The JSON output of a command that changes a node's state.
 struct NodeChange: Encodable, Equatable {
     var node: Int32
     var state: String
 
-    /// Tells it in the way that was asked for.
+    /// Prints the change in the requested format.
     func report(_ output: OutputFormat, _ text: String) throws {
         switch output {
         case .json: try Console.json(self)

@@ -2,7 +2,7 @@ import ArgumentParser
 import KafkaClient
 
 extension KafkaClient {
-    /// What each node tells of itself. Of those that do not answer the user is told.
+    /// Each node's report on itself. Prints a note for each node that is left out.
     func accounts() async throws -> [(node: Int32, account: NodeAccount)] {
         var accounts: [(node: Int32, account: NodeAccount)] = []
         let view = try await wholeCluster()

@@ -2,9 +2,9 @@ import ArgumentParser
 import Foundation
 import KafkaClient
 
-/// Waiting for a cluster, with a line whenever it has come nearer.
+/// Waits for the cluster, and prints a line whenever it makes progress.
 enum ProgressWait {
-    /// Until `count` finds nothing left.
+    /// Waits until `count` returns 0.
     /// - Parameter timeout: seconds.
     static func wait(
         _ what: String, _ client: KafkaClient, timeout: Double, count: (ClusterView) -> Int

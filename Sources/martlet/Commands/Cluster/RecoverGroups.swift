@@ -35,11 +35,11 @@ struct RecoverGroups: AsyncParsableCommand {
     struct Place: Encodable, Equatable {
         var name: String
         var isRecovered: Bool
-        /// Why it is not.
+        /// Why it was not recovered.
         var problem: String?
     }
 
-    /// As Kafka calls the metadata, the group coordinators and the transaction coordinators.
+    /// Kafka's topic names for the metadata, the group coordinators and the transaction coordinators.
     private static let metadata = "__cluster_metadata"
     private static let coordinators = ["__consumer_offsets", "__transaction_state"]
 
@@ -80,14 +80,14 @@ struct RecoverGroups: AsyncParsableCommand {
         try await orphans(client).map { Place(name: "\($0)", isRecovered: false) }
     }
 
-    /// Partitions that nobody leads, as far as they were asked for.
+    /// The selected partitions that have no leader or no majority.
     private func orphans(_ client: KafkaClient) async throws -> [TopicPartition] {
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
         return view.topics.flatMap { topic in
             topic.partitions.filter { partition in
                 let isAsked =
                     self.topic.isEmpty || self.topic.contains { $0.topic == topic.name && $0.partitions?.contains(partition.index) ?? true }
-                // One that is read without a majority has somebody who answers for it.
+                // A partition without a majority still reports a leader, which serves reads.
                 return isAsked && (partition.leader < 0 || partition.inSync.count <= partition.replicas.count / 2)
             }.map { TopicPartition(topic.name, $0.index) }
         }
@@ -95,7 +95,7 @@ struct RecoverGroups: AsyncParsableCommand {
 
     private func recover(_ client: KafkaClient) async throws -> [Place] {
         var results: [ElectionResult] = []
-        // One after the other: nodes tell the metadata who they are now, and only then can they have a part in the rest.
+        // Recover in order. The nodes must register their new identities in the metadata before they can take part in the other groups.
         if topic.isEmpty {
             results = try await client.electUnclean([(Self.metadata, [])])
             guard results.allSatisfy({ $0.error.isNone || $0.error == .electionNotNeeded }) else { return places(results) }

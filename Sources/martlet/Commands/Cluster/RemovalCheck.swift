@@ -3,11 +3,11 @@ import ClusterTools
 import Environment
 import KafkaClient
 
-/// What `cluster remove-node` checks before it starts and while it waits. The controller enforces ``NodeRemoval`` too, but it waits for nodes
-/// that are down, and a controller of an earlier release checks nothing.
+/// What `cluster remove-node` checks before it starts and while it waits. The controller enforces ``NodeRemoval`` too, but it waits for
+/// nodes that are down, and a controller of an earlier release checks nothing.
 struct RemovalCheck {
     let node: Int32
-    /// Of the metadata and the coordinators.
+    /// The voters of the metadata quorum and the coordinator shards.
     let voters: [Int32]
 
     /// - Returns: how the removal lowers fault tolerance, if it does.

@@ -1,6 +1,6 @@
 import KafkaClient
 
-/// Gives a node that has few replicas its share of them, taken from those that have most.
+/// Plans the moves that give a node its share of the replicas, taken from the nodes that have the most.
 struct ReplicaSpread {
     private let node: Int32
     private let racks: [Int32: String]
@@ -8,11 +8,11 @@ struct ReplicaSpread {
     private let staying: Set<Int32>
     private var load: [Int32: Int] = [:]
     private var preferred = 0
-    /// What the node shall have: an equal part of all replicas, and of all leaderships.
+    /// The node's target: an equal share of all replicas, and of all preferred leaderships.
     private let replicasWanted: Int
     private let preferredWanted: Int
 
-    /// - Parameter nodes: that may have replicas, this one among them.
+    /// - Parameter nodes: the nodes that may hold replicas, including this one.
     init(onto node: Int32, of view: ClusterView, among nodes: [Int32]) {
         self.node = node
         staying = Set(nodes)
@@ -26,7 +26,7 @@ struct ReplicaSpread {
         preferred = partitions.count { $0.replicas.first == node }
     }
 
-    /// Partitions with the replicas that they shall have. Each gets one replica on the node at most, in the place of another.
+    /// The new replicas of the partitions to move. In each partition, the node replaces one other replica.
     mutating func moves() -> [TopicPartition: [Int32]] {
         var moves: [TopicPartition: [Int32]] = [:]
         while load[node, default: 0] < replicasWanted, let (index, donor) = next() {
@@ -39,7 +39,7 @@ struct ReplicaSpread {
         return moves
     }
 
-    /// The replica to be taken next: of the node that has most, and such that leaderships come along in proportion.
+    /// The next replica to move. Prefers the most loaded node, and keeps the preferred leaderships in proportion.
     private func next() -> (partition: Int, donor: Int)? {
         var best: (partition: Int, donor: Int, rank: (Int, Int, Int))?
         for (index, partition) in partitions.enumerated() where !partition.replicas.contains(node) {

@@ -31,9 +31,9 @@ struct TransferLeaders: AsyncParsableCommand {
 
     struct Result: Encodable, Equatable {
         var node: Int32
-        /// Those that it leads now and did not before.
+        /// The partitions that the node now leads and did not lead before.
         var transferred: [String]
-        /// Those asked for of which it has no replica.
+        /// The requested partitions of which the node has no replica.
         var withoutReplica: [String]
     }
 
@@ -85,12 +85,12 @@ struct TransferLeaders: AsyncParsableCommand {
     }
 }
 
-/// Which partitions a node shall lead, and the order of their replicas that says so.
+/// The partitions that a node should lead, each with the replica order that makes the node its preferred leader.
 struct LeaderTransfer {
     private(set) var moves: [TopicPartition: [Int32]] = [:]
     private(set) var withoutReplica: [TopicPartition] = []
 
-    /// - Parameter asked: nil: all.
+    /// - Parameter asked: nil for all partitions.
     init(to node: Int32, from: Int32?, asked: Set<TopicPartition>?, count: Int?, _ view: ClusterView) {
         for topic in view.topics {
             for partition in topic.partitions where partition.leader != node && (from == nil || partition.leader == from) {

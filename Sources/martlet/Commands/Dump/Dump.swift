@@ -10,7 +10,7 @@ struct Dump: ParsableCommand {
             """,
         subcommands: [DumpJournal.self, DumpSegment.self])
 
-    /// A path in two: where, and what.
+    /// Splits a path into its directory and its file name.
     static func split(_ path: String) -> (directory: String, name: String) {
         guard let slash = path.lastIndex(of: "/") else { return (".", path) }
         let directory = String(path[..<slash])

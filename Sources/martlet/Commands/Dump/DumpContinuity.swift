@@ -1,20 +1,20 @@
 import Journal
 
-/// Tells the end of a segment from damage within it: flushes are numbered without gaps over all segments, so bytes that are none between flush n and
-/// flush n + 1 were never used.
+/// Distinguishes the end of a segment from damage within it. Flushes are numbered without gaps across all segments, so invalid bytes
+/// between flush n and flush n + 1 were never used.
 struct DumpContinuity {
     struct Shown: Equatable {
         var line: JournalDump.Line
-        /// Unused bytes behind the last flush of a segment, or of the journal.
+        /// Whether these are unused bytes after the last flush of a segment, or of the journal.
         var isEnd: Bool
     }
 
     private(set) var isDamaged = false
     private var lastSequence: UInt64?
-    /// Waits for the next flush, which tells what it is.
+    /// Invalid bytes that only the next flush can classify as damaged or unused.
     private var doubtful: JournalDump.Line?
 
-    /// What can be shown now, in order.
+    /// Returns the lines that can be printed now, in order.
     mutating func take(_ line: JournalDump.Line) -> [Shown] {
         var shown: [Shown] = []
         switch line.item {
@@ -30,7 +30,7 @@ struct DumpContinuity {
         return shown + [Shown(line: line, isEnd: false)]
     }
 
-    /// What is left when there is no more.
+    /// Returns the remaining lines at the end of the input.
     mutating func finish() -> [Shown] { settle(as: .end) }
 
     private enum Verdict { case end, damage }

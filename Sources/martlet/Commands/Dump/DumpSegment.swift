@@ -77,7 +77,7 @@ struct DumpSegment: AsyncParsableCommand {
         Console.line(text + (line.checksumHolds ? "" : "  CHECKSUM FAILS"))
     }
 
-    /// Bytes that a batch may become when it is decompressed.
+    /// The limit for the decompressed size of a batch.
     private static let decompressedBytesMax = 512 << 20
 
     private func showRecords(_ batch: SegmentDump.Batch, _ file: any DiskFile) throws {

@@ -34,7 +34,7 @@ struct DescribeGroups: AsyncParsableCommand {
         var client: String
         var host: String
         var topics: [String]?
-        /// Topic to partitions; nil: the assignment is not of the consumer protocol.
+        /// The partitions by topic; nil if the assignment does not use the consumer protocol.
         var assigned: [String: [Int32]]?
     }
 
@@ -48,9 +48,9 @@ struct DescribeGroups: AsyncParsableCommand {
         var coordinator: Int32
         var members: [Member]?
         var partitions: [PartitionLag]?
-        /// Of all partitions whose lag is known; nil: it is of none.
+        /// The total lag of the partitions whose lag is known; nil if there are none.
         var lag: Int64?
-        /// Where consumers of committed records wait for a transaction.
+        /// The partitions in which a transaction blocks `read_committed` consumers.
         var heldBack: [HeldBack]?
     }
 

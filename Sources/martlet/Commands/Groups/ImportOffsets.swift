@@ -83,7 +83,7 @@ struct ImportOffsets: AsyncParsableCommand {
         try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: name)
     }
 
-    /// What lies outside of a partition goes to its nearer end.
+    /// An offset outside a partition's range is clamped to that range.
     static func plan(
         _ lines: [OffsetLine], _ name: String, _ committed: [TopicPartition: GroupOffset], skipMissing: Bool, _ client: KafkaClient
     ) async throws -> [PlannedOffset] {

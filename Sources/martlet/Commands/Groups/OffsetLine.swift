@@ -21,7 +21,7 @@ struct OffsetLine: Codable, Equatable {
     var topic: String
     var partition: Int32
     var offset: Int64
-    /// For information: another cluster has other epochs, so an import leaves them out.
+    /// Informational only. An import ignores it, because another cluster has other epochs.
     var leaderEpoch: Int32?
     var metadata: String?
 
@@ -46,7 +46,7 @@ struct OffsetLine: Codable, Equatable {
         }
     }
 
-    /// Reads a file's text: JSON or a table, which its first character tells.
+    /// Parses a file's text. Its first character determines whether it is JSON or CSV.
     static func read(_ text: String) throws(Malformed) -> [OffsetLine] {
         let isJSON = text.first { !$0.isWhitespace }.map { "{[".contains($0) } ?? false
         let lines = isJSON ? try OffsetObjects.read(text) : try OffsetsCSV.read(text)

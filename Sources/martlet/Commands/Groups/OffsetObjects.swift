@@ -1,6 +1,7 @@
 import Foundation
 
-/// Committed offsets as JSON objects: one on each line, as `martlet groups export` writes them, or in a list, or spread over several lines, as jq prints them.
+/// Committed offsets as JSON objects: one on each line, as `martlet groups export` writes them, or in a list, or spread over several lines,
+/// as jq prints them.
 enum OffsetObjects {
     static func read(_ text: String) throws(OffsetLine.Malformed) -> [OffsetLine] {
         let bytes = Array(text.utf8)
@@ -31,7 +32,7 @@ enum OffsetObjects {
         return lines
     }
 
-    /// Behind the brace that closes the object, or the end of all.
+    /// The index after the object's closing brace, or the end of the input.
     private static func end(of bytes: [UInt8], from start: Int) -> Int {
         var depth = 0
         var isText = false

@@ -1,8 +1,8 @@
 import Environment
 import Foundation
 
-/// Committed offsets as a table: the CSV of Kafka's own tool, and what spreadsheets make of it: semicolons or tabs, a heading, a title above it, empty rows,
-/// more columns.
+/// Parses committed offsets from the CSV of Kafka's own tool, also after a spreadsheet has saved it: with semicolons or tabs, a heading, a
+/// title, empty rows or extra columns.
 struct OffsetsCSV {
     private enum Column: CaseIterable {
         case group, topic, partition, offset
@@ -27,13 +27,13 @@ struct OffsetsCSV {
     private var separator: Character = ","
     private var places: [Column: Int] = [:]
     private var width = 0
-    /// As it stands in the file; nil if there is none.
+    /// The heading line as it is in the file; nil if there is none.
     private var heading: Substring?
 
     static func read(_ text: String) throws(OffsetLine.Malformed) -> [OffsetLine] {
         let all = text.split(separator: "\n", omittingEmptySubsequences: false).enumerated()
         let filled = all.filter { !$0.element.allSatisfy { $0.isWhitespace || $0 == "\"" || separators.contains($0) } }
-        // The line sep=; tells Excel the separator, which the rows tell us.
+        // Skip Excel's `sep=;` line. The separator is detected from the rows.
         let rows = Array(filled.drop { $0.element.hasPrefix("sep=") })
         guard let first = rows.first else { return [] }
         let found = headingPlace(rows.map(\.element))
@@ -47,7 +47,7 @@ struct OffsetsCSV {
     private static func headingPlace(_ rows: [Substring]) -> Int? {
         for (index, line) in rows.prefix(titleLinesMax).enumerated() {
             if OffsetsCSV(heading: line) != nil { return index }
-            // A line with at least three columns and a number in one of them is a row, even if it is wrong, and no title.
+            // A line with at least three columns, one of them a number, is a data row and not a title, even if it is invalid.
             if separators.contains(where: { cells(line, $0).count >= 3 && cells(line, $0).contains { Int64($0) != nil } }) { return nil }
         }
         return nil
@@ -108,7 +108,8 @@ struct OffsetsCSV {
         }
     }
 
-    /// The cells of a line of CSV (RFC 4180) up to the last that holds something, without line breaks inside of quotes: no name here can hold one.
+    /// Splits a line of CSV (RFC 4180) into cells, and drops trailing empty ones. Quoted line breaks are not supported, because no name
+    /// here can contain one.
     private static func cells(_ line: Substring, _ separator: Character) -> [String] {
         var cells = [""]
         var isQuoted = false

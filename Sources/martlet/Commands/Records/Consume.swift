@@ -69,16 +69,16 @@ struct Consume: AsyncParsableCommand {
         }
     }
 
-    /// Bytes that a batch may become when it is decompressed.
+    /// The limit for the decompressed size of a batch.
     private static let decompressedBytesMax = 512 << 20
 
-    /// - Returns: where to go on.
+    /// - Returns: the offset of the next fetch.
     private func show(
         _ fetched: FetchedRecords, _ partition: Int32, from start: Int64, until end: Int64, _ left: inout Int
     ) throws -> Int64 {
         var position = start
         var lines = OutputBuffer()
-        // Also what was read before something failed.
+        // Print the records that were read, even if an error follows.
         defer { lines.flush() }
         let batches = try RecordBatch.all(in: fetched.bytes)
         if batches.isEmpty, fetched.bytes.readableBytes > 0 {

@@ -65,12 +65,12 @@ struct Produce: AsyncParsableCommand {
         }
     }
 
-    /// The topic; a server that makes missing ones is given the chance.
+    /// Returns the topic once it is ready. Lets the server auto-create it, if that is enabled.
     private func readyTopic(_ client: KafkaClient) async throws -> ClusterView.Topic {
         let name = topic
         let known = try await client.cluster(topics: [name], creating: true).topic(name)
         if let known, known.isReady { return known }
-        // What was just made may be unknown for a moment; what cannot be made stays so.
+        // A new topic may be unknown for a moment, so only an error that is not retriable is final.
         if let known, !known.error.isNone, !known.error.retriable {
             throw KafkaClientError.refused(known.error, about: "topic \(name)", detail: nil)
         }

@@ -2,7 +2,7 @@ import Foundation
 import KafkaRecords
 import NIOCore
 
-/// A record as JSON. Bytes that are no UTF-8 come in base64, under a name that says so.
+/// A record as JSON. Bytes that are not UTF-8 are encoded in base64, in a field whose name says so.
 struct RecordLine: Encodable {
     struct Header: Encodable {
         var name: String
@@ -10,7 +10,7 @@ struct RecordLine: Encodable {
         var valueBase64: String?
     }
 
-    /// Left out where only a file is known.
+    /// Omitted for a record that was read from a file.
     var topic: String?
     var partition: Int32?
     var offset: Int64

@@ -34,7 +34,7 @@ struct DescribeTopics: AsyncParsableCommand {
         var inSync: [Int32]
         var offline: [Int32]
         var error: String?
-        /// Nil: the leader has not said.
+        /// Nil if the leader did not report it.
         var logStart: Int64?
         var logEnd: Int64?
         var bytes: Int64?
@@ -47,7 +47,7 @@ struct DescribeTopics: AsyncParsableCommand {
         var id: String?
         var `internal`: Bool
         var partitions: [Partition]
-        /// Nil: the server does not tell.
+        /// Nil if the server does not report them.
         var configs: [String: String?]?
     }
 

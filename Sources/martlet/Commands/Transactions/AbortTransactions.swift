@@ -41,7 +41,7 @@ struct AbortTransactions: AsyncParsableCommand {
                     Console.line("\(id) has no open transaction")
                     continue
                 }
-                // One whose outcome is decided is ended by that.
+                // If the commit or abort is already decided, this completes it.
                 try await client.abortTransaction(of: id, timeoutMs: known.timeoutMs)
                 Console.line("\(id): \(known.summary.state == "PrepareCommit" ? "already committed" : "aborted"); its producer is fenced")
             }

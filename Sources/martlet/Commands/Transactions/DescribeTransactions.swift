@@ -40,7 +40,7 @@ struct DescribeTransactions: AsyncParsableCommand {
 }
 
 extension KafkaClient {
-    /// - Throws: what to do if there is no such id.
+    /// - Throws: an error with advice if the id is unknown.
     nonisolated func known(_ transaction: TransactionDescription?, _ id: String) throws(KafkaClientError) -> TransactionDescription {
         if let transaction { return transaction }
         throw .refused(

@@ -2,7 +2,7 @@ import ArgumentParser
 import KafkaClient
 import NodeConfig
 
-/// How a node is restarted. Each way comes to a line for the shell.
+/// How to restart a node. Every method results in one shell command.
 struct RestartOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Restart with systemd over ssh, for example root@{host} or kafka-{id}.", valueName: "destination"))
     var ssh: String?
@@ -36,7 +36,7 @@ struct RestartOptions: ParsableArguments {
         }
     }
 
-    /// With `{id}` and `{host}` still in it.
+    /// The shell command, with the placeholders `{id}` and `{host}`.
     var template: String {
         if let command { return command }
         guard let ssh else {
@@ -49,12 +49,12 @@ struct RestartOptions: ParsableArguments {
         return Self.line(["ssh", "-o", "BatchMode=yes", "--", ssh, remote])
     }
 
-    /// The line for each node.
+    /// The shell command for each node.
     func lines(for nodes: [ClusterView.Broker]) throws(KafkaClientError) -> [Int32: String] {
         var lines: [Int32: String] = [:]
         for node in nodes {
             let host = node.address.host
-            // It comes from the network, and goes to a shell.
+            // The host comes from the network and is passed to a shell, so it must be validated.
             guard !template.contains("{host}") || (Self.isPlain(host, besides: ".-_:") && !host.hasPrefix("-")) else {
                 throw .invalid("node \(node.id) advertises '\(host)', which is not a valid host name to substitute for {host}")
             }

@@ -2,12 +2,13 @@ import Foundation
 import KafkaClient
 import NodeConfig
 
-/// A restart command at work. It has a session of its own and is never killed, not by Ctrl-C either: cut short, it might leave a node stopped
-/// or half installed. Foundation's `Process` cannot begin a session.
+/// A running restart command. It has its own session and is never killed, not even by Ctrl-C: an interrupted command could leave a node
+/// stopped or half installed. Foundation's `Process` cannot start a session.
 struct RestartProcess {
     /// `POSIX_SPAWN_SETSID`, which glibc declares only with `_GNU_SOURCE`.
     private static let newSession: Int32 = 0x80
-    /// The outer shell has the locked file as its input. So the lock lasts as long as the command, and no node that the command starts inherits it.
+    /// The outer shell has the locked file as its input. So the lock lasts as long as the command, and no node that the command starts
+    /// inherits it.
     private static let wrapper = #"(/bin/sh -c "$1" </dev/null >&2); exit $?"#
 
     private var id: pid_t = 0
@@ -29,7 +30,7 @@ struct RestartProcess {
         for name in try FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd") {
             if let descriptor = Int32(name), descriptor > STDERR_FILENO { posix_spawn_file_actions_addclose(&actions, descriptor) }
         }
-        // This thread blocks signals. A node that inherited that would not hear its next SIGTERM.
+        // This thread blocks signals. A node that inherited the mask would not receive its next SIGTERM.
         var signals = sigset_t()
         sigemptyset(&signals)
         posix_spawnattr_setsigmask(&attributes, &signals)

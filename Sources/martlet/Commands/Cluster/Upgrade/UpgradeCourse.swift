@@ -1,9 +1,9 @@
-/// What is kept of an upgrade, so that it can be ended and begun again.
+/// The saved state of a rolling upgrade, so that it can be interrupted and resumed.
 struct UpgradeProgress: Codable, Equatable {
     /// The node whose turn has begun and not ended.
     struct Turn: Codable, Equatable {
         var node: Int32
-        /// False if somebody else had drained it: then it stays so.
+        /// False if the node was already drained before the upgrade. It then stays drained.
         var activates: Bool
     }
 
@@ -11,14 +11,15 @@ struct UpgradeProgress: Codable, Equatable {
     var turn: Turn?
 }
 
-/// Decides what an upgrade does next, from one look at the cluster after the other. Its host stores ``progress`` before it carries out a step.
+/// Decides the next step of a rolling upgrade from each observation of the cluster. The caller stores ``progress`` before it performs a
+/// step.
 struct UpgradeCourse {
     struct Rules {
-        /// For each thing that is waited for.
+        /// The timeout for each wait.
         var patience: Duration
         /// How long a node must stay up, and lead again, before the next is touched.
         var settleTime: Duration
-        /// Whether a node may go although some clients have to wait for it.
+        /// Whether a node may be restarted even though that causes an outage for some clients.
         var allowsOutage = false
     }
 
@@ -32,7 +33,7 @@ struct UpgradeCourse {
         case stop(doubt: String)
     }
 
-    /// Of the last restart command.
+    /// The state of the last restart command.
     enum CommandState: Equatable {
         case running
         case succeeded
@@ -41,7 +42,7 @@ struct UpgradeCourse {
 
     private enum Phase {
         case choosing
-        /// An earlier run ended in this turn. How far its command came is not known, so the node is restarted once more.
+        /// An earlier run ended during this node's turn. Its command may not have finished, so the node is restarted again.
         case resuming(UpgradeProgress.Turn)
         case draining(UpgradeProgress.Turn, isResumed: Bool)
         case restarting(UpgradeProgress.Turn, wasAway: Bool)
@@ -72,8 +73,8 @@ struct UpgradeCourse {
     }
 
     /// - Parameters:
-    ///   - command: as it was before the look began, so that a command which has ended is judged by what came after it.
-    ///   - now: since this run began.
+    ///   - command: its state from before the observation began, so that a finished command is judged only by later observations.
+    ///   - now: the time since this run began.
     mutating func next(_ observation: UpgradeObservation, command: CommandState, at now: Duration) -> Step {
         self.now = now
         if let doubt = doubt(observation) { return .stop(doubt: doubt) }
@@ -97,7 +98,7 @@ struct UpgradeCourse {
         }
     }
 
-    /// What no waiting makes good.
+    /// A reason to stop the upgrade that waiting cannot resolve; nil if there is none.
     func doubt(_ observation: UpgradeObservation) -> String? {
         if let change = observation.change { return change }
         let excused: Int32? =
@@ -105,7 +106,7 @@ struct UpgradeCourse {
             case .resuming(let turn), .draining(let turn, isResumed: true), .restarting(let turn, _): turn.node
             case .choosing, .draining, .settling: nil
             }
-        // Of two nodes, the one that is left is without a majority and may hang up.
+        // In a cluster of two, the remaining node has no majority and may close its connections.
         let mayHangUp = excused != nil && observation.nodeCount < 3
         if !mayHangUp, let (node, why) = observation.silent.filter({ $0.key != excused }).min(by: { $0.key < $1.key }) {
             return "node \(node) does not respond, and is not being restarted: \(observation.refusal(of: node) ?? why)"
@@ -125,7 +126,7 @@ struct UpgradeCourse {
     }
 
     private mutating func restartIfSafe(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ observation: UpgradeObservation) -> Step {
-        // A node that an earlier run left broken may need this very restart, for instance into the release before.
+        // A node that an earlier run left broken may need this restart, for example to roll back to the previous release.
         let isAloneAtFault = isResumed && Set(observation.lacks.compactMap(\.node)) == [turn.node]
         if !isAloneAtFault {
             if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }

@@ -2,7 +2,8 @@ import Foundation
 import KafkaClient
 import NodeConfig
 
-/// The file in which an upgrade keeps its progress, locked while it runs. A line of JSON is appended for each change, and the last one counts.
+/// The file in which an upgrade keeps its progress, locked while it runs. A line of JSON is appended for each change, and the last one
+/// counts.
 struct UpgradeFile {
     struct Entry: Codable, Equatable {
         var clusterID: String?
@@ -10,17 +11,17 @@ struct UpgradeFile {
         var command: String
         var progress = UpgradeProgress()
 
-        /// Takes over what still holds of an earlier run.
+        /// Adopts the progress of an earlier run, as far as it still applies.
         ///
         /// - Parameters:
         ///   - chosen: the nodes to restart.
-        ///   - all: those of the cluster.
+        ///   - all: all nodes of the cluster.
         mutating func resume(_ earlier: Entry, chosen: [Int32], all: [Int32], fromStart: Bool) throws(KafkaClientError) {
             guard earlier.clusterID == clusterID else {
                 throw .invalid(
                     "the state file belongs to another cluster, \(earlier.clusterID ?? "-"): choose a different file with --state-file")
             }
-            // Another command may bring another release, which no node has yet.
+            // A different command may install a different release, so all nodes must then be restarted again.
             if earlier.command == command, !fromStart { progress.done = earlier.progress.done }
             guard let turn = earlier.progress.turn, all.contains(turn.node) else { return }
             guard chosen.contains(turn.node) else {

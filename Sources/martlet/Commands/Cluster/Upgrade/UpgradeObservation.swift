@@ -3,34 +3,34 @@ import ClusterMetadata
 import ClusterTools
 import KafkaClient
 
-/// One look at all nodes of a cluster, as far as an upgrade cares.
+/// The state of all nodes at one moment, as far as a rolling upgrade needs it.
 struct UpgradeObservation {
-    /// What one node has told.
+    /// One node's response.
     struct Answer {
         var view: ClusterView
         var account: NodeAccount
         var state: NodeState
     }
 
-    /// Something that keeps the cluster from being whole.
+    /// A reason why the cluster is not healthy.
     struct Lack: Equatable {
-        /// The node that is at fault; nil: it cannot be told.
+        /// The node that is at fault; nil if unknown.
         var node: Int32?
         var text: String
     }
 
     var nodeCount: Int
-    /// Nodes that did not answer, or whose connection has ended since the look before, and why.
+    /// The nodes that did not respond, or whose connection has closed since the last observation, with the reason.
     var silent: [Int32: String] = [:]
-    /// The first of each node, and the first that is nobody's.
+    /// The first problem of each node, and the first that belongs to no node.
     var lacks: [Lack] = []
-    /// Nodes that answered, and are not drained.
+    /// The nodes that responded and are not drained.
     var active: Set<Int32> = []
     /// By node: how many partitions it leads that another could lead.
     var leaderships: [Int32: Int] = [:]
-    /// By node: something that has no majority without it.
+    /// By node: something that would lose its majority if the node stopped.
     var outages: [Int32: String] = [:]
-    /// In what the cluster is no longer the one that the upgrade was planned for.
+    /// How the cluster differs from the one for which the upgrade was planned.
     var change: String?
     /// By node: what is wrong with its security settings. They are not ``lacks``, because a rolling restart is how settings change.
     var securityProblems: [Int32: [NodeAccount.Problem]] = [:]
@@ -43,7 +43,7 @@ struct UpgradeObservation {
 }
 
 extension UpgradeObservation {
-    /// Every node counts: one that has just started takes all replicas for complete until it hears otherwise.
+    /// Uses every node's response, because a node that has just started reports all replicas as in sync until it learns otherwise.
     init(clusterID: String?, _ answers: [(node: Int32, answer: Result<Answer, KafkaClientError>)]) {
         self.init(nodeCount: answers.count)
         let nodes = answers.map(\.node)

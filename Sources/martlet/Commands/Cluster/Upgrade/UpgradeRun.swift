@@ -2,12 +2,12 @@ import ClusterMetadata
 import ClusterTools
 import KafkaClient
 
-/// Does what ``UpgradeCourse`` decides, and tells of it.
+/// Performs the steps that ``UpgradeCourse`` decides, and prints them.
 struct UpgradeRun {
     private static let lookInterval: Duration = .milliseconds(200)
 
     let client: KafkaClient
-    /// What restarts each node.
+    /// The shell command that restarts each node.
     let lines: [Int32: String]
     var entry: UpgradeFile.Entry
     var course: UpgradeCourse
@@ -16,7 +16,7 @@ struct UpgradeRun {
 
     static func list(_ nodes: [Int32]) -> String { nodes.isEmpty ? "none" : nodes.map(String.init).joined(separator: ", ") }
 
-    /// - Returns: whether nothing stands in the way now.
+    /// - Returns: whether the upgrade could start now.
     mutating func preview() async -> Bool {
         for node in course.left { Console.line("node \(node): \(lines[node, default: ""])") }
         let observation = await watch.look()
@@ -25,7 +25,7 @@ struct UpgradeRun {
         return false
     }
 
-    /// - Returns: false if it has stopped at a doubt, or has left the cluster degraded.
+    /// - Returns: false if the upgrade stopped early, or left the cluster degraded.
     mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
         let before = try await client.report().featureLevel
         let observation: UpgradeObservation
@@ -40,11 +40,11 @@ struct UpgradeRun {
         try file.remove()
         let outcome = UpgradeOutcome(restarted: course.progress.done, observation)
         for line in outcome.lines { Console.line(line) }
-        // Its connections are to processes that have ended.
+        // The client's connections lead to processes that have exited.
         await client.close()
         let report = try await client.report()
         if let before, let reported = report.featureLevel {
-            // The controller may take another moment to raise it, and nobody is to count on a way back then.
+            // The controller may be about to raise the level. Report the coming level, so that nobody counts on a rollback.
             let level = max(reported, report.nodes.compactMap(\.knowsFeatureLevel).min() ?? reported)
             Console.line(
                 level == before
@@ -55,7 +55,7 @@ struct UpgradeRun {
         return outcome.isSuccess
     }
 
-    /// - Returns: the last look at the cluster.
+    /// - Returns: the last observation of the cluster.
     private mutating func takeSteps(_ file: UpgradeFile) async throws -> UpgradeObservation {
         let began = ContinuousClock.now
         var last: UpgradeCourse.Step?

@@ -1,7 +1,7 @@
 import ClusterMetadata
 import KafkaClient
 
-/// Looks at every node over a connection that stays open from look to look. So no restart goes unseen, however quick it is, and of whichever release.
+/// Observes every node over a connection that stays open between observations. That reveals every restart, however quick, in any release.
 struct UpgradeWatch {
     private let clusterID: String?
     private let options: ClientOptions
@@ -29,7 +29,7 @@ struct UpgradeWatch {
                 // A node may come back at another address.
                 nodes = nodes.map { view.broker($0.id) ?? $0 }
             } catch {
-                // This client would turn to another node now.
+                // Discard the client, because it would fail over to another node.
                 await clients.removeValue(forKey: node.id)?.close()
                 answers.append((node.id, .failure(error)))
             }
