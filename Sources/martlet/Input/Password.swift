@@ -1,31 +1,24 @@
 public import ArgumentParser
 public import Authentication
 import Glibc
+import NodeConfig
 
-/// Where passwords come from: never from the arguments, which everybody on the machine can see.
+/// Reads passwords. They never come from arguments, which every user of the machine can see.
 enum Password {
     /// The first line of a file.
     static func read(_ path: String) throws -> String {
-        let text: String
-        do throws(FileProblem) {
-            text = try TextFile.read(path)
-        } catch {
-            throw ValidationError("\(path) cannot be read: \(error)")
-        }
-        return try first(of: text, from: path)
+        do throws(FileProblem) { return try PasswordText.read(path) } catch { throw ValidationError("\(error)") }
     }
 
-    /// Asks whoever sits at the terminal, who does not see what he types; else takes the first line of standard input.
-    static func ask(_ question: String) throws -> String {
+    /// Prompts on the terminal, without echo. If standard input is not a terminal, reads its first line.
+    static func ask(_ prompt: String) throws -> String {
         guard isatty(STDIN_FILENO) == 1 else { return try first(of: readLine() ?? "", from: "standard input") }
-        guard let typed = getpass("\(question): ") else { throw ValidationError("there is no terminal to prompt for a password") }
+        guard let typed = getpass("\(prompt): ") else { throw ValidationError("there is no terminal to prompt for a password") }
         return try first(of: String(cString: typed), from: "the terminal")
     }
 
     private static func first(of text: String, from place: String) throws -> String {
-        let line = text.split(whereSeparator: \.isNewline).first.map(String.init) ?? ""
-        guard !line.isEmpty else { throw ValidationError("no password was read from \(place)") }
-        return line
+        do throws(FileProblem) { return try PasswordText.firstLine(of: text, from: place) } catch { throw ValidationError("\(error)") }
     }
 }
 

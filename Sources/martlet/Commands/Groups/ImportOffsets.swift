@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import KafkaClient
 
 struct ImportOffsets: AsyncParsableCommand {
@@ -31,7 +32,7 @@ struct ImportOffsets: AsyncParsableCommand {
     @Option(help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
-        let groups = try Self.groups(in: try TextFile.offsets(file), named: group)
+        let groups = try Self.groups(in: try OffsetLine.readFile(file), named: group)
         try await cluster.withClient { client in
             for description in try await client.describeGroups(groups.map(\.name)) {
                 try GroupMessages.requireNoMembers(description, to: "importing offsets")
@@ -82,7 +83,7 @@ struct ImportOffsets: AsyncParsableCommand {
         try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: name)
     }
 
-    /// What lies outside of a partition goes to its nearer end.
+    /// An offset outside a partition's range is clamped to that range.
     static func plan(
         _ lines: [OffsetLine], _ name: String, _ committed: [TopicPartition: GroupOffset], skipMissing: Bool, _ client: KafkaClient
     ) async throws -> [PlannedOffset] {

@@ -1,4 +1,5 @@
 import KafkaClient
+import NodeConfig
 
 /// A committed offset in a file: as a line of JSON, or of the CSV that Kafka's own tool (`kafka-consumer-groups --export`) writes:
 /// `topic,partition,offset`, or `group,topic,partition,offset` for several groups.
@@ -20,7 +21,7 @@ struct OffsetLine: Codable, Equatable {
     var topic: String
     var partition: Int32
     var offset: Int64
-    /// For information: another cluster has other epochs, so an import leaves them out.
+    /// Informational only. An import ignores it, because another cluster has other epochs.
     var leaderEpoch: Int32?
     var metadata: String?
 
@@ -31,7 +32,21 @@ struct OffsetLine: Codable, Equatable {
         ([group, topic].compactMap { $0 }.map(Self.quoted) + ["\(partition)", "\(offset)"]).joined(separator: ",")
     }
 
-    /// Reads a file's text: JSON or a table, which its first character tells.
+    /// About a million offsets. A larger file is rejected, and the user can split it.
+    private static let fileBytesMax = 64 << 20
+
+    /// Reads the offsets in a file that was named on the command line. `-` is standard input.
+    static func readFile(_ path: String) throws -> [OffsetLine] {
+        do {
+            return try read(path == "-" ? TextFile.readStandardInput(bytesMax: fileBytesMax) : TextFile.read(path, bytesMax: fileBytesMax))
+        } catch let problem as FileProblem {
+            throw KafkaClientError.invalid("cannot read \(path): \(problem)")
+        } catch let malformed as Malformed {
+            throw KafkaClientError.invalid("\(path): \(malformed)")
+        }
+    }
+
+    /// Parses a file's text. Its first character determines whether it is JSON or CSV.
     static func read(_ text: String) throws(Malformed) -> [OffsetLine] {
         let isJSON = text.first { !$0.isWhitespace }.map { "{[".contains($0) } ?? false
         let lines = isJSON ? try OffsetObjects.read(text) : try OffsetsCSV.read(text)

@@ -1,9 +1,9 @@
-/// What is kept of an upgrade, so that it can be ended and begun again.
+/// The saved state of a rolling upgrade, so that it can be interrupted and resumed.
 struct UpgradeProgress: Codable, Equatable {
     /// The node whose turn has begun and not ended.
     struct Turn: Codable, Equatable {
         var node: Int32
-        /// False if somebody else had drained it: then it stays so.
+        /// False if the node was already drained before the upgrade. It then stays drained.
         var activates: Bool
     }
 
@@ -11,14 +11,15 @@ struct UpgradeProgress: Codable, Equatable {
     var turn: Turn?
 }
 
-/// Decides what an upgrade does next, from one look at the cluster after the other. Its host stores ``progress`` before it carries out a step.
+/// Decides the next step of a rolling upgrade from each observation of the cluster. The caller stores ``progress`` before it performs a
+/// step.
 struct UpgradeCourse {
     struct Rules {
-        /// For each thing that is waited for.
+        /// The timeout for each wait.
         var patience: Duration
         /// How long a node must stay up, and lead again, before the next is touched.
         var settleTime: Duration
-        /// Whether a node may go although some clients have to wait for it.
+        /// Whether a node may be restarted even though that causes an outage for some clients.
         var allowsOutage = false
     }
 
@@ -32,7 +33,7 @@ struct UpgradeCourse {
         case stop(doubt: String)
     }
 
-    /// Of the last restart command.
+    /// The state of the last restart command.
     enum CommandState: Equatable {
         case running
         case succeeded
@@ -41,7 +42,7 @@ struct UpgradeCourse {
 
     private enum Phase {
         case choosing
-        /// An earlier run ended in this turn. How far its command came is not known, so the node is restarted once more.
+        /// An earlier run ended during this node's turn. Its command may not have finished, so the node is restarted again.
         case resuming(UpgradeProgress.Turn)
         case draining(UpgradeProgress.Turn, isResumed: Bool)
         case restarting(UpgradeProgress.Turn, wasAway: Bool)
@@ -72,70 +73,75 @@ struct UpgradeCourse {
     }
 
     /// - Parameters:
-    ///   - command: as it was before the look began, so that a command which has ended is judged by what came after it.
-    ///   - now: since this run began.
-    mutating func next(_ sight: UpgradeObservation, command: CommandState, at now: Duration) -> Step {
+    ///   - command: its state from before the observation began, so that a finished command is judged only by later observations.
+    ///   - now: the time since this run began.
+    mutating func next(_ observation: UpgradeObservation, command: CommandState, at now: Duration) -> Step {
         self.now = now
-        if let doubt = doubt(sight) { return .stop(doubt: doubt) }
+        if let doubt = doubt(observation) { return .stop(doubt: doubt) }
         switch phase {
         case .choosing:
             guard let node = left.first else { return .finish }
-            if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
-            return begin(.init(node: node, activates: sight.active.contains(node)), isResumed: false, sight)
+            if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
+            return begin(.init(node: node, activates: observation.active.contains(node)), isResumed: false, observation)
         case .resuming(let turn):
-            return begin(.init(node: turn.node, activates: turn.activates || sight.active.contains(turn.node)), isResumed: true, sight)
-        case .draining(let turn, let isResumed): return restartIfSafe(turn, isResumed: isResumed, sight)
+            return begin(
+                .init(node: turn.node, activates: turn.activates || observation.active.contains(turn.node)), isResumed: true, observation)
+        case .draining(let turn, let isResumed): return restartIfSafe(turn, isResumed: isResumed, observation)
         case .restarting(let turn, let wasAway):
-            return awaitReturn(turn, wasAway: wasAway || sight.silent[turn.node] != nil, command, sight)
+            return awaitReturn(turn, wasAway: wasAway || observation.silent[turn.node] != nil, command, observation)
         case .settling(let node):
             if now - phaseBegan < rules.settleTime { return .wait("watching node \(node) for \(Self.text(rules.settleTime))") }
-            if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)", after: rules.settleTime) }
+            if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)", after: rules.settleTime) }
             progress = UpgradeProgress(done: progress.done + [node])
             enter(.choosing)
             return .done(node)
         }
     }
 
-    /// What no waiting makes good.
-    func doubt(_ sight: UpgradeObservation) -> String? {
-        if let change = sight.change { return change }
+    /// A reason to stop the upgrade that waiting cannot resolve; nil if there is none.
+    func doubt(_ observation: UpgradeObservation) -> String? {
+        if let change = observation.change { return change }
         let excused: Int32? =
             switch phase {
             case .resuming(let turn), .draining(let turn, isResumed: true), .restarting(let turn, _): turn.node
             case .choosing, .draining, .settling: nil
             }
-        // Of two nodes, the one that is left is without a majority and may hang up.
-        let mayHangUp = excused != nil && sight.nodeCount < 3
-        if !mayHangUp, let (node, why) = sight.silent.filter({ $0.key != excused }).min(by: { $0.key < $1.key }) {
-            return "node \(node) does not respond, and is not being restarted: \(sight.refusal(of: node) ?? why)"
+        // In a cluster of two, the remaining node has no majority and may close its connections.
+        let mayHangUp = excused != nil && observation.nodeCount < 3
+        if !mayHangUp, let (node, why) = observation.silent.filter({ $0.key != excused }).min(by: { $0.key < $1.key }) {
+            return "node \(node) does not respond, and is not being restarted: \(observation.refusal(of: node) ?? why)"
         }
         switch phase {
         case .restarting, .settling: return nil
         case .choosing, .resuming, .draining:
-            guard !rules.allowsOutage, let outage = left.compactMap({ sight.outages[$0] }).first else { return nil }
+            guard !rules.allowsOutage, let outage = left.compactMap({ observation.outages[$0] }).first else { return nil }
             return "\(outage), so clients would have to wait while a node restarts; --allow-outage accepts that"
         }
     }
 
-    private mutating func begin(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeObservation) -> Step {
+    private mutating func begin(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ observation: UpgradeObservation) -> Step {
         progress.turn = turn
         enter(.draining(turn, isResumed: isResumed))
-        return sight.active.contains(turn.node) ? .drain(turn.node) : restartIfSafe(turn, isResumed: isResumed, sight)
+        return observation.active.contains(turn.node) ? .drain(turn.node) : restartIfSafe(turn, isResumed: isResumed, observation)
     }
 
-    private mutating func restartIfSafe(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ sight: UpgradeObservation) -> Step {
-        // A node that an earlier run left broken may need this very restart, for instance into the release before.
-        let isAloneAtFault = isResumed && Set(sight.lacks.compactMap(\.node)) == [turn.node]
+    private mutating func restartIfSafe(_ turn: UpgradeProgress.Turn, isResumed: Bool, _ observation: UpgradeObservation) -> Step {
+        // A node that an earlier run left broken may need this restart, for example to roll back to the previous release.
+        let isAloneAtFault = isResumed && Set(observation.lacks.compactMap(\.node)) == [turn.node]
         if !isAloneAtFault {
-            if let lack = sight.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
-            if let count = sight.leaderships[turn.node], count > 0 { return wait("node \(turn.node) still leads \(count) partitions") }
+            if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
+            if let count = observation.leaderships[turn.node], count > 0 {
+                return wait("node \(turn.node) still leads \(count) partitions")
+            }
         }
-        formerRefusal = sight.refusal(of: turn.node)
-        enter(.restarting(turn, wasAway: sight.silent[turn.node] != nil))
+        formerRefusal = observation.refusal(of: turn.node)
+        enter(.restarting(turn, wasAway: observation.silent[turn.node] != nil))
         return .restart(turn.node)
     }
 
-    private mutating func awaitReturn(_ turn: UpgradeProgress.Turn, wasAway: Bool, _ command: CommandState, _ sight: UpgradeObservation)
+    private mutating func awaitReturn(
+        _ turn: UpgradeProgress.Turn, wasAway: Bool, _ command: CommandState, _ observation: UpgradeObservation
+    )
         -> Step
     {
         let node = turn.node
@@ -146,12 +152,12 @@ struct UpgradeCourse {
         case .succeeded: break
         }
         guard wasAway else { return wait("node \(node) has not restarted, though its command has succeeded") }
-        if sight.silent[node] != nil, let refusal = sight.refusal(of: node) {
+        if observation.silent[node] != nil, let refusal = observation.refusal(of: node) {
             guard refusal == formerRefusal else { return .stop(doubt: "node \(node) has restarted, but \(refusal)") }
             return wait("node \(node) has not come back, and with the settings that it registered last \(refusal)")
         }
-        if let why = sight.silent[node] { return wait("node \(node) has not come back: \(why)") }
-        if let lack = sight.lacks.first { return wait("node \(node) is back, and the cluster is not healthy: \(lack.text)") }
+        if let why = observation.silent[node] { return wait("node \(node) has not come back: \(why)") }
+        if let lack = observation.lacks.first { return wait("node \(node) is back, and the cluster is not healthy: \(lack.text)") }
         enter(.settling(node))
         return turn.activates ? .activate(node) : .wait("node \(node) is back, and stays drained as it was before")
     }

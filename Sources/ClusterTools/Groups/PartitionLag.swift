@@ -1,0 +1,63 @@
+package import KafkaClient
+
+/// A consumer group's lag in one partition.
+package struct PartitionLag: Encodable, Equatable {
+    package var topic: String
+    package var partition: Int32
+    /// The committed offset, which is that of the next record to read. Nil if there is none.
+    package var committed: Int64?
+    /// Nil if the partition does not exist.
+    package var logStart: Int64?
+    package var logEnd: Int64?
+    /// The number of unconsumed records, not counting those that retention has deleted. Never negative; nil if unknown.
+    package var lag: Int64?
+    /// The age of the first unconsumed record, in milliseconds. Nil if it was not requested, or the record has no timestamp.
+    package var ageMs: Int64?
+    /// Records that retention deleted before the group had read them.
+    package var lost: Int64?
+    /// The metadata that the client committed with the offset.
+    package var metadata: String?
+    /// The member to which the partition is assigned.
+    package var member: String?
+    package var client: String?
+    package var host: String?
+
+    /// One for each partition that has a committed offset or an owner, in order.
+    package static func rows(
+        committed: [TopicPartition: GroupOffset], starts: [TopicPartition: Int64], ends: [TopicPartition: Int64],
+        owners: [TopicPartition: GroupDescription.Member]
+    ) -> [PartitionLag] {
+        Set(committed.keys).union(owners.keys).sorted().map { place in
+            let offset = committed[place]
+            let owner = owners[place]
+            var row = PartitionLag(
+                topic: place.topic, partition: place.partition, committed: offset?.offset, logStart: starts[place], logEnd: ends[place],
+                metadata: offset.flatMap { $0.metadata.isEmpty ? nil : $0.metadata }, member: owner?.id, client: owner?.clientID,
+                host: owner?.host)
+            if let committed = offset?.offset, let start = starts[place], let end = ends[place] {
+                // The committed offset may be past the log end offset that was read, or before the log start offset.
+                row.lag = max(0, end - max(committed, start))
+                row.lost = committed < start ? start - committed : nil
+            }
+            return row
+        }
+    }
+
+    /// The total lag of the partitions whose lag is known; nil if there are none.
+    package static func sum(_ rows: [PartitionLag]) -> Int64? {
+        let known = rows.compactMap(\.lag)
+        return known.isEmpty ? nil : known.reduce(0, +)
+    }
+}
+
+extension KafkaClient {
+    package func partitionLags(of group: GroupDescription) async throws(KafkaClientError) -> [PartitionLag] {
+        let owners = group.owners
+        // Read the committed offsets first, so that the end offsets are never older than them.
+        let committed = try await committedOffsets(of: group.id)
+        let places = Set(committed.keys).union(owners.keys).sorted()
+        let starts = try await offsets(of: .earliest, in: places)
+        let ends = try await offsets(of: .latest, in: places)
+        return PartitionLag.rows(committed: committed, starts: starts, ends: ends, owners: owners)
+    }
+}

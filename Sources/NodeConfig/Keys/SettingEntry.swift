@@ -1,0 +1,64 @@
+import ClusterMetadata
+import Environment
+
+/// One entry in the reference of the settings of `martlet serve`.
+package struct SettingEntry: Encodable {
+    package enum Change: String, Encodable {
+        case atStart = "at the start"
+        /// Can be changed with AlterConfigs, for one node or for all.
+        case live = "while nodes run"
+        /// Can be set only with AlterConfigs, for one node.
+        case ofNode = "while the node runs, and only so"
+        /// Can be set only with AlterConfigs, for all nodes.
+        case ofCluster = "while nodes run, for all of them"
+    }
+
+    package var name: String
+    /// Kafka's aliases for this setting.
+    package var alsoCalled: [String] = []
+    var type: String
+    /// The default, as a literal value or a description. Nil if there is none.
+    package var standard: String?
+    /// A description of the valid values, with their unit. Nil if any text is valid.
+    package var allowed: String?
+    package var changes: Change
+    /// The description, in full sentences.
+    package var meaning: String
+    /// The variable that sets it.
+    package var environment: String
+    /// The flag that sets it, without its value.
+    package var flag: String
+}
+
+extension SettingEntry {
+    init(_ key: OwnKey) {
+        let about = key.about
+        self.init(
+            name: key.rawValue, alsoCalled: key.kafkaNames, type: [.cores, .featureLevelMax].contains(key) ? "int" : "string",
+            standard: about.standard,
+            allowed: about.allowed, changes: .atStart, meaning: about.documentation, environment: key.environmentName, flag: key.flagName)
+    }
+
+    init(limit name: String, _ place: LimitKeys.Place, meaning: String) {
+        self.init(
+            name: name, type: "int", standard: LimitKeys.standardsInWords[name] ?? place.text(in: Limits()), allowed: place.allowed,
+            changes: .atStart,
+            meaning: meaning,
+            environment: EnvironmentSettings.variable(for: name), flag: "--set \(name)=")
+    }
+
+    init(_ config: ConfigDefinition) {
+        let change: Change =
+            switch config.update {
+            case .atStart: .atStart
+            case .dynamic: .live
+            case .ofNode: .ofNode
+            case .ofCluster: .ofCluster
+            }
+        self.init(
+            name: config.name, type: "\(config.kind)", standard: config.defaultValue.flatMap { $0.isEmpty ? nil : $0 },
+            allowed: config.allowed,
+            changes: change, meaning: config.documentation, environment: EnvironmentSettings.variable(for: config.name),
+            flag: config.name == BrokerConfigs.nodeID.name ? "--node-id" : "--set \(config.name)=")
+    }
+}

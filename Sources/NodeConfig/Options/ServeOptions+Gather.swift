@@ -1,0 +1,38 @@
+import ClusterMetadata
+import Platform
+
+extension ServeOptions {
+    /// Releases up to 0.2.0 created all files world-readable, beginning with the lock file.
+    private static func exposedData(_ directory: String) -> [String] {
+        guard FileProblem.isSearchableByAll(directory), FileProblem.isReadableByAll("\(directory)/\(PosixDisk.lockName)") else { return [] }
+        return ["\(directory) holds records and SCRAM keys, and every user on this machine can read them: chmod o-rwx \(directory)"]
+    }
+
+    /// Files with passwords or tokens in them that everybody on the machine can read.
+    private static func exposedFiles(_ settings: [Setting]) -> [String] {
+        let files = settings.compactMap { setting -> String? in
+            if setting.isSecret, case .file(let path) = setting.source { path } else { nil }
+        }
+        return Set(files).sorted().filter(FileProblem.isReadableByAll).map {
+            "\($0) holds a secret, and every user on this machine can read it: chmod o-r \($0)"
+        }
+    }
+
+    /// What flags, environment and file say together, in that order of precedence.
+    ///
+    /// - Parameter config: the file; that of `MARTLET_CONFIG` if nil.
+    package static func gather(
+        config: String?, flags: [Setting], environment: [String: String] = Variables.ofProcess
+    ) throws(ConfigurationError) -> ServeOptions {
+        let file = try (config ?? environment["MARTLET_CONFIG"]).map { path throws(ConfigurationError) in try ConfigFile.read(path) }
+        let (variables, unknown) = try EnvironmentSettings.read(environment)
+        var options = try ServeOptions(places: [flags, variables, file ?? []])
+        options.warnings += unknown.map(EnvironmentSettings.warning)
+        options.warnings += exposedFiles(options.given) + exposedData(options.dataDirectory)
+        options.node.firstUser = try FirstUser.read(options.given)
+        options.queue = try QueueOptions.read(options.given)
+        options.archive = try ArchiveOptions.read(options.given, environment: environment)
+        options.warnings += options.archive?.warnings ?? []
+        return options
+    }
+}

@@ -1,0 +1,75 @@
+import Foundation
+
+/// Settings from environment variables: `MARTLET_DATA_DIR` for `data-dir` and so on, and `MARTLET_SET_num_partitions` for any other key,
+/// with `_` for its dots and dashes, in upper or lower case.
+enum EnvironmentSettings {
+    /// Variables that other commands or the scripts read.
+    private static let others: Set<String> = [
+        "MARTLET_CONFIG", "MARTLET_BOOTSTRAP", "MARTLET_BIN", "MARTLET_PASSWORD", "MARTLET_PORT", "MARTLET_RECORD", "MARTLET_SEEDS",
+        "MARTLET_SHARED",
+        "MARTLET_STRICT", "MARTLET_USER",
+    ]
+    private static let prefix = "MARTLET_SET_"
+
+    /// - Returns: the settings, sorted by name, and the names of unknown `MARTLET_` variables.
+    static func read(_ environment: [String: String]) throws(ConfigurationError) -> (settings: [Setting], unknown: [String]) {
+        var settings: [Setting] = []
+        var unknown: [String] = []
+        for (name, value) in environment.sorted(by: { $0.key < $1.key }) where name.hasPrefix("MARTLET_") {
+            if let own = OwnKey.allCases.first(where: { $0.environmentName == name }) {
+                // An empty value means unset. No such setting can be empty, and a Compose file has no other way to unset a variable.
+                guard !value.isEmpty else { continue }
+                settings.append(Setting(key: own.rawValue, value: value, source: .environment(name)))
+            } else if name.hasPrefix(prefix) {
+                let plain = name.dropFirst(prefix.count).lowercased()
+                guard let key = keys[plain] ?? keyOfListener(plain) else {
+                    let near = Spelling.suggestion(for: String(name.dropFirst(prefix.count)), among: SettingTable.names)
+                    throw ConfigurationError("environment variable \(name): no setting has that name\(near)")
+                }
+                settings.append(Setting(key: key, value: value, source: .environment(name)))
+            } else if !others.contains(name) {
+                unknown.append(name)
+            }
+        }
+        return (settings, unknown)
+    }
+
+    private static let keys = Dictionary(SettingTable.names.map { (underscored($0), $0) }) { first, _ in first }
+
+    /// `listener.name.NAME.KEY`. The name may have underscores of its own.
+    private static func keyOfListener(_ name: String) -> String? {
+        let start = underscored(ListenerSettings.ownPrefix)
+        guard name.hasPrefix(start) else { return nil }
+        let rest = name.dropFirst(start.count)
+        guard let key = ListenerSettings.ofTLS.union(ListenerSettings.ofLogin).first(where: { rest.hasSuffix("_" + underscored($0)) })
+        else { return nil }
+        return "\(ListenerSettings.ownPrefix)\(rest.dropLast(key.count + 1)).\(key)"
+    }
+
+    private static func underscored(_ key: String) -> String { key.lowercased().replacing(".", with: "_").replacing("-", with: "_") }
+
+    /// The variable that sets a key that is not an ``OwnKey``.
+    static func variable(for key: String) -> String { prefix + underscored(key) }
+
+    /// The warning for an unknown variable.
+    static func warning(ofUnknown name: String) -> String {
+        let near = Spelling.suggestion(for: name, among: OwnKey.allCases.map(\.environmentName) + ["MARTLET_CONFIG"])
+        return "environment variable \(name) is not used by martlet serve\(near)"
+    }
+}
+
+/// The environment variables, with surrounding quotes and white space removed. Shells and systemd remove quotes when they read a file of
+/// variables. `docker run --env-file` does not, and it also keeps the carriage returns of a file from Windows.
+package enum Variables {
+    package static let ofProcess = meant(ProcessInfo.processInfo.environment)
+
+    static func meant(_ variables: [String: String]) -> [String: String] {
+        var meant = variables
+        for (name, value) in variables where name.hasPrefix("MARTLET_") || name.hasPrefix("AWS_") {
+            var text = value.trimmingCharacters(in: .whitespacesAndNewlines)
+            if text.count > 1, let mark = text.first, "\"'".contains(mark), text.last == mark { text = String(text.dropFirst().dropLast()) }
+            meant[name] = text
+        }
+        return meant
+    }
+}

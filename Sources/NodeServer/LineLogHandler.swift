@@ -1,0 +1,91 @@
+import ClusterTools
+import Environment
+import Glibc
+import Logging
+import Metrics
+import NodeConfig
+import Platform
+
+/// Writes each message as one line to standard error, in one call, so that lines of several threads do not mix.
+struct LineLogHandler: LogHandler {
+    var metadata: Logger.Metadata = [:]
+    /// Shared by all copies, so that the level can be changed at run time.
+    let threshold: LogThreshold
+    let format: LogFormat
+    /// A minimum level for this logger only.
+    private var least = Logger.Level.trace
+
+    var logLevel: Logger.Level {
+        get { max(threshold.level.loggerLevel, least) }
+        set { least = newValue }
+    }
+
+    /// One counter per ``LogLevel``. Handlers are created only after swift-metrics is bootstrapped.
+    private static let lines = LogLevel.allCases.map { Counter(label: "martlet_log_lines_total", dimensions: [("level", $0.name)]) }
+
+    init(threshold: LogThreshold, format: LogFormat) {
+        self.threshold = threshold
+        self.format = format
+    }
+
+    subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+        get { metadata[key] }
+        set { metadata[key] = newValue }
+    }
+
+    func log(event: LogEvent) {
+        Self.lines[LogLevel(event.level).rawValue].increment()
+        var time = timespec()
+        clock_gettime(CLOCK_REALTIME, &time)
+        let all = metadata.merging(event.metadata ?? [:]) { $1 }
+        let line = Self.line(
+            format, time: LogTime.text(seconds: Int(time.tv_sec), milliseconds: Int(time.tv_nsec) / 1_000_000), level: "\(event.level)",
+            message: "\(event.message)", metadata: all.map { ($0.key, "\($0.value)") }.sorted { $0.0 < $1.0 })
+        var text = line + "\n"
+        text.withUTF8 { bytes in
+            // A failure to write the log cannot be reported anywhere.
+            _ = write(STDERR_FILENO, bytes.baseAddress, bytes.count)
+        }
+    }
+
+    /// A longer message is shortened. Messages contain names that clients choose.
+    private static let messageBytesMax = 8 << 10
+
+    /// Formats a log line, without the trailing newline.
+    static func line(_ format: LogFormat, time: String, level: String, message: String, metadata: [(String, String)]) -> String {
+        let kept = message.prefix(bytesMax: messageBytesMax)
+        let message = kept.utf8.count == message.utf8.count ? message : "\(kept)... (\(message.utf8.count) bytes)"
+        switch format {
+        case .text:
+            let extra = metadata.map { " \($0.0)=\($0.1)" }.joined()
+            // Escape line breaks, so that text from a client cannot forge log lines.
+            return "\(time) \(level) \(message)\(extra)".plain()
+        case .json:
+            let fields = [("time", time), ("level", level), ("message", message)] + metadata
+            return "{" + fields.map { "\(quoted($0.0)):\(quoted($0.1))" }.joined(separator: ",") + "}"
+        }
+    }
+
+    private static func quoted(_ text: String) -> String { "\"" + text.plain(marking: "\"\\") + "\"" }
+}
+
+extension LogLevel {
+    init(_ level: Logger.Level) {
+        self =
+            switch level {
+            case .trace, .debug: .debug
+            case .info, .notice: .info
+            case .warning: .warning
+            case .error, .critical: .error
+            }
+    }
+
+    var loggerLevel: Logger.Level {
+        switch self {
+        case .debug: .debug
+        case .info: .info
+        case .warning: .warning
+        case .error: .error
+        }
+    }
+}

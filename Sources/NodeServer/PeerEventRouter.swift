@@ -1,0 +1,83 @@
+import Environment
+import Node
+import PeerProtocol
+import Replication
+import Synchronization
+
+/// Routes events from other nodes: to the cluster's bootstrap until this node belongs to a cluster, and then to the node.
+final class PeerEventRouter: PeerEvents {
+    private struct State {
+        var founding: Founding
+        var node: Node?
+        /// The peers that have introduced themselves and are still connected.
+        var present: [NodeID: VoterID] = [:]
+        /// The peers for which a connection attempt has ended, successfully or not.
+        var tried: Set<NodeID> = []
+        /// The peers that belong to another cluster.
+        var strangers: Set<NodeID> = []
+    }
+
+    private let state: Mutex<State>
+
+    init(_ founding: Founding) { state = Mutex(State(founding: founding)) }
+
+    /// The cluster that this node belongs to, once that is known.
+    func outcome(number: UInt64) -> ClusterIdentity? { state.withLock { $0.founding.outcome(number: number) } }
+
+    /// The nodes that the bootstrap is still waiting for.
+    var missing: [NodeID] { state.withLock { $0.founding.missing } }
+
+    /// Whether a connection attempt has ended for each of these nodes.
+    func hasTried(_ nodes: [NodeID]) -> Bool { state.withLock { $0.tried.isSuperset(of: nodes) } }
+
+    /// Nodes that belong to another cluster.
+    var strangers: [NodeID] { state.withLock { $0.strangers.sorted() } }
+
+    /// Routes all events to the node from now on.
+    func open(_ node: Node) {
+        let present = state.withLock { state in
+            state.node = node
+            return state.present.values.sorted()
+        }
+        for voter in present { node.introduced(voter) }
+    }
+
+    func introduced(_ peer: PeerIntroduction) {
+        let node = state.withLock { state in
+            state.founding.heard(peer)
+            state.present[peer.voter.node] = peer.voter
+            state.tried.insert(peer.voter.node)
+            state.strangers.remove(peer.voter.node)
+            return state.node
+        }
+        node?.introduced(peer.voter)
+    }
+
+    func connected(to peer: VoterID) {}
+
+    func disconnected(from peer: NodeID) {
+        let node = state.withLock { state in
+            state.founding.lost(peer)
+            state.present[peer] = nil
+            return state.node
+        }
+        node?.disconnected(from: peer)
+    }
+
+    func unreachable(_ peer: NodeID, isRefused: Bool) {
+        let node = state.withLock { state in
+            state.tried.insert(peer)
+            return state.node
+        }
+        node?.unreachable(peer, isRefused: isRefused)
+    }
+
+    func estranged(from peer: NodeID) {
+        state.withLock { state in
+            state.tried.insert(peer)
+            state.strangers.insert(peer)
+        }
+    }
+
+    func received(_ frame: PeerFrame, from peer: NodeID) { state.withLock { $0.node }?.receive(frame, from: peer) }
+}
