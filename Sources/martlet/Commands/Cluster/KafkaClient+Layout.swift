@@ -91,8 +91,7 @@ extension KafkaClient {
         }
     }
 
-    /// Starts reassignments, which may change the replication factor. A nil target cancels one. Without targets, this only checks the
-    /// user's ACLs.
+    /// Starts reassignments, which may change the replication factor. A nil target cancels one. With no targets, it only checks ACLs.
     func reassign(_ targets: [TopicPartition: [Int32]?]) async throws(KafkaClientError) {
         let request = AlterPartitionReassignmentsRequest.with { request in
             request.topics = Dictionary(grouping: targets, by: \.key.topic).sorted { $0.key < $1.key }.map { topic, targets in
