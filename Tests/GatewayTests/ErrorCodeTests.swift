@@ -1,7 +1,7 @@
-import Node
 import ClusterMetadata
 import Coordination
 import KafkaProtocol
+import Node
 import Storage
 import Testing
 

@@ -1,6 +1,6 @@
-import Node
 import Foundation
 import KafkaProtocol
+import Node
 import Testing
 
 @testable import Gateway

@@ -1,8 +1,8 @@
-import Node
 import Authorization
 import ClusterMetadata
 import KafkaMessages
 import KafkaProtocol
+import Node
 import NodeFixtures
 import Testing
 

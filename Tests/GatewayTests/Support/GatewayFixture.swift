@@ -1,4 +1,3 @@
-import Node
 import Authorization
 import ClusterMetadata
 import Environment
@@ -7,6 +6,7 @@ import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
+import Node
 import NodeFixtures
 import Replication
 import Storage
