@@ -81,7 +81,7 @@ final class ArchiveUploader: CoreService {
     private func removeNextDeleted(from store: any ObjectStore, at now: Instant) {
         guard case .allowed(let start) = removal, now >= start, let place = deleted.first else { return }
         removal = .running
-        context.gateway.offCore(on: context.environment.archivingLane) { _ in
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ in
             PartitionArchiver.removeObjects(of: place, from: store) { _ in true }
         } done: { [weak self] failure in
             guard let self else { return }

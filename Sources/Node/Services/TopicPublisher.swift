@@ -101,7 +101,7 @@ final class TopicPublisher: CoreService {
         case .failure(let error): return failStream(group, "its records cannot be read: \(error)")
         }
         let limit = context.node.configuration.limits.recordLog.searchBytesMax
-        context.gateway.offCore { _ in
+        context.gateway.runtime.runOnLane { _ in
             Result { try CommittedRecords(outcome, from: offset, limit: limit) }.mapError { PublishingFailure(cause: "\($0)") }
         } done: { [weak self] records in
             guard let self, streams[group]?.number == number else { return }

@@ -1,0 +1,76 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+
+/// AlterPartitionReassignments, v0-v1 (KIP-455): other replicas for partitions. Answers when the move is begun; ListPartitionReassignments tells when it is done.
+///
+/// - v1: whether the number of replicas may change (KIP-860).
+struct AlterPartitionReassignmentsHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...1
+
+    let controllerClient: ControllerClient
+
+    static func admit(_ message: inout AlterPartitionReassignmentsRequest, for access: Access) -> Admission<
+        AlterPartitionReassignmentsResponse
+    > {
+        let (topics, changesFactor) = (message.topics, message.allowReplicationFactorChange)
+        return access.toCluster(.alter) { code in
+            .with {
+                $0.allowReplicationFactorChange = changesFactor
+                ($0.errorCode, $0.errorMessage) = (code, code.message)
+                $0.responses = topics.map { topic in
+                    .with {
+                        $0.name = topic.name
+                        $0.partitions = topic.partitions.map { partition in
+                            .with { ($0.partitionIndex, $0.errorCode, $0.errorMessage) = (partition.partitionIndex, code, code.message) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    func handle(_ message: AlterPartitionReassignmentsRequest, _ request: Request) {
+        let moves = message.topics.flatMap { topic in
+            topic.partitions.map { partition in
+                PartitionMove(
+                    topic: topic.name, partition: partition.partitionIndex, replicas: partition.replicas.map { $0.map { NodeID($0) } })
+            }
+        }
+        let changesFactor = message.allowReplicationFactorChange
+        guard request.context.take(work: moves.count) else {
+            return request.respond(
+                AlterPartitionReassignmentsResponse.with {
+                    $0.allowReplicationFactorChange = changesFactor
+                    $0.errorCode = .policyViolation
+                    $0.errorMessage = ErrorCode.policyViolation.message
+                })
+        }
+        controllerClient.perform({ image in image.movePartitions(moves, changesFactor: changesFactor) }) { result in
+            var response = AlterPartitionReassignmentsResponse()
+            response.allowReplicationFactorChange = changesFactor
+            response.errorMessage = nil
+            switch result {
+            case .failure(let error): (response.errorCode, response.errorMessage) = (ErrorCode(error), ErrorCode(error).message)
+            case .success(let outcomes):
+                var next = outcomes.makeIterator()
+                response.responses = message.topics.map { topic in
+                    .with {
+                        $0.name = topic.name
+                        $0.partitions = topic.partitions.map { partition in
+                            let error = next.next() ?? nil
+                            return .with {
+                                $0.partitionIndex = partition.partitionIndex
+                                $0.errorCode = error.map { ErrorCode($0.kind) } ?? .none
+                                $0.errorMessage = error?.message
+                            }
+                        }
+                    }
+                }
+            }
+            request.respond(response)
+        }
+    }
+}

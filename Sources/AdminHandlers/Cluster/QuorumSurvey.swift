@@ -1,0 +1,42 @@
+import Environment
+import Gateway
+import Replication
+
+/// Asks every node that lives what it has of some Raft groups. Confined to its core.
+final class QuorumSurvey {
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let done: ([MemberReport]) -> Void
+    private var reports: [MemberReport] = []
+    private var open: Set<NodeID>
+    /// Cancel the requests and the timer.
+    private var cancellations: [() -> Void] = []
+
+    /// How long nodes have to answer. Then those count that did.
+    private static let patience: Duration = .seconds(2)
+
+    /// - Parameter done: gets the reports in order of nodes.
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, done: @escaping ([MemberReport]) -> Void) {
+        (self.runtime, self.shared, self.done) = (runtime, shared, done)
+        open = cluster.presence.living.union([shared.node])
+    }
+
+    func survey(_ groups: [RaftGroupID]) {
+        let timer = runtime.setTimer(at: runtime.now + Self.patience) { [self] in end() }
+        cancellations.append { [unowned runtime] in runtime.cancelTimer(timer) }
+        for node in open.sorted() {
+            cancellations.append(
+                runtime.ask({ shared.members.askMembers(of: groups, on: node, $0) }) { [self] reports in
+                    self.reports += reports
+                    open.remove(node)
+                    if open.isEmpty { end() }
+                })
+        }
+    }
+
+    private func end() {
+        for cancel in cancellations { cancel() }
+        cancellations = []
+        done(reports.sorted { $0.member.node < $1.member.node })
+    }
+}

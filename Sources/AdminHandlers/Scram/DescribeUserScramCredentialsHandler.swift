@@ -1,0 +1,66 @@
+import Authentication
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+
+/// DescribeUserScramCredentials, v0 (KIP-554): who can log in, and by which mechanisms. Nothing of their passwords.
+struct DescribeUserScramCredentialsHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...0
+
+    let cluster: ClusterState
+
+    private typealias Result = DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult
+
+    static func admit(_ message: inout DescribeUserScramCredentialsRequest, for access: Access) -> Admission<
+        DescribeUserScramCredentialsResponse
+    > {
+        // As many as were asked for, and not who: so Kafka has it.
+        let count = message.users?.count ?? 0
+        return access.toCluster(.describe) { code in
+            .with {
+                ($0.errorCode, $0.errorMessage) = (code, code.message)
+                $0.results = Array(repeating: .with { $0.errorCode = code }, count: count)
+            }
+        }
+    }
+
+    func handle(_ message: DescribeUserScramCredentialsRequest, _ request: Request) {
+        let users = cluster.metadata.users
+        var counts = NameTable<Int>()
+        for user in message.users ?? [] { counts[user.name, default: 0] += 1 }
+        let names = counts.isEmpty ? users.names : counts.names
+        guard request.context.take(work: names.count) else {
+            return request.respond(
+                DescribeUserScramCredentialsResponse.with {
+                    $0.errorCode = .policyViolation
+                    $0.errorMessage = ErrorCode.policyViolation.message
+                })
+        }
+        request.respond(
+            DescribeUserScramCredentialsResponse.with {
+                $0.results = names.map { name in
+                    counts[name, default: 1] > 1
+                        ? Self.failure(
+                            name, .duplicateResource,
+                            "Cannot describe SCRAM credentials for the same user twice in a single request: \(name)")
+                        : Self.describe(name, users[name] ?? [:])
+                }
+            })
+    }
+
+    private static func describe(_ name: String, _ credentials: [ScramMechanism: ScramCredential]) -> Result {
+        guard !credentials.isEmpty else {
+            return failure(name, .resourceNotFound, "Attempt to describe a user credential that does not exist: \(name)")
+        }
+        return .with {
+            $0.user = name
+            $0.credentialInfos = credentials.sorted { $0.key.rawValue < $1.key.rawValue }.map { mechanism, credential in
+                .with { ($0.mechanism, $0.iterations) = (Int8(mechanism.rawValue), credential.iterations) }
+            }
+        }
+    }
+
+    private static func failure(_ name: String, _ code: ErrorCode, _ message: String) -> Result {
+        .with { ($0.user, $0.errorCode, $0.errorMessage) = (name, code, message) }
+    }
+}
