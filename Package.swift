@@ -100,17 +100,23 @@ let package = Package(
                 "Environment", "KafkaProtocol", "Authentication", "Authorization", "Quotas", "Raft", "Replication", "Coordination",
                 "CChecksums", bytes, hashTrees, deque,
             ]),
-        module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Coordination", bytes, deque]),
-        module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Coordination", bytes]),
+        module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque]),
+        module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
         module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque]),
 
-        // The node, its clients and the program
+        // The node and its clients
         module(
             "Gateway",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
                 "CPCRE2", logging, bytes, deque,
+            ]),
+        module(
+            "AdminHandlers",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
+                "Replication", "ClusterMetadata", "Storage", "Gateway", bytes,
             ]),
         module("NetworkErrors", [bytes, nioPosix]),
         module(
@@ -131,7 +137,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "PeerProtocol", bytes,
+                "Gateway", "AdminHandlers", "PeerProtocol", bytes,
             ]),
         module(
             "AdminAPI",
@@ -155,13 +161,41 @@ let package = Package(
             ]),
         module("Bench", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
         module("Browsing", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes]),
+
+        // The program
+        module(
+            "NodeConfig",
+            [
+                "Environment", "KafkaProtocol", "Authentication", "Authorization", "ClusterHealth", "Replication", "ClusterMetadata",
+                "Gateway", "Platform", "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", yaml,
+            ], flags: settingsUnoptimised),
+        module(
+            "ClusterTools",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
+                "TransportSecurity", "KafkaClient", "NodeConfig", bytes, nioPosix,
+            ], flags: settingsUnoptimised),
+        module(
+            "WebConsole",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
+                "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
+                "ClusterTools", bytes, logging,
+            ], flags: settingsUnoptimised),
+        module(
+            "NodeServer",
+            [
+                "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
+                "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
+                "WebConsole", bytes, logging, metrics, nioPosix,
+            ], flags: settingsUnoptimised),
         executable(
             "martlet",
             [
-                "ClusterHealth", "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway",
-                "Node", "Platform", "ClientListeners", "Simulator", "KafkaClient", "KafkaProtocol", "ObjectStorage", "SeaweedMQ",
-                "Browsing", "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
-                "TransportSecurity", logging, bytes, yaml, metrics, argumentParser,
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
+                "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
+                "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
+                argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
         // Tools
@@ -197,15 +231,18 @@ let package = Package(
         tests("CoordinationTests", ["Coordination", "Environment", "Journal", "Raft", "Replication", "Simulator", bytes]),
         tests(
             "ClusterMetadataTests",
-            ["ClusterMetadata", "Authentication", "Authorization", "Quotas", "Environment", "KafkaProtocol", bytes]),
-        tests("GroupCoordinatorTests", ["GroupCoordinator", "Coordination", "Environment", "KafkaMessages", "KafkaProtocol", bytes]),
-        tests("TransactionCoordinatorTests", ["TransactionCoordinator", "Coordination", "Environment", "KafkaProtocol", bytes]),
+            ["ClusterMetadata", "Authentication", "Authorization", "Quotas", "Environment", "KafkaProtocol", "Replication", bytes]),
+        tests(
+            "GroupCoordinatorTests",
+            ["GroupCoordinator", "Coordination", "Environment", "KafkaMessages", "KafkaProtocol", "Replication", bytes]),
+        tests(
+            "TransactionCoordinatorTests", ["TransactionCoordinator", "Coordination", "Environment", "KafkaProtocol", "Replication", bytes]),
         tests(
             "GatewayTests",
             [
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", bytes,
+                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
@@ -216,8 +253,9 @@ let package = Package(
         tests(
             "MartletTests",
             [
-                "ClusterHealth", "martlet", "AdminAPI", "ClusterMetadata", "Environment", "Gateway", "Journal", "KafkaClient",
-                "KafkaMessages", "KafkaRecords", "Node", "Platform", "TransportSecurity", logging, bytes, argumentParser,
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
+                "Journal", "ClusterMetadata", "Gateway", "Platform", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
+                "ClusterTools", "NodeServer", "martlet", argumentParser, bytes, logging,
             ]),
         tests(
             "SimulatorTests",
@@ -241,7 +279,7 @@ let package = Package(
 // Notes on a module's design are in a README.md beside its code.
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
-    "Replication", "Storage", "TransactionCoordinator", "martlet", "ClusterHealth",
+    "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "NodeConfig", "NodeServer", "martlet", "AdminHandlers",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

@@ -81,7 +81,7 @@ final class CoordinatorHost: CoreService {
             group: group, logic: logic, image: checkpoint?.image ?? GroupsImage(), environment: node.environment,
             mutant: node.configuration.mutant)
         logic.findDeleted = { [weak self, weak shard] topics, askedAt in
-            self?.gateway.onController { image in
+            self?.gateway.controllerClient.perform { image in
                 MetadataDecision([], image.ends(ofDeleted: topics, at: askedAt))
             } done: { result in
                 // Whoever cannot be asked now is asked again when offsets are looked at next.
@@ -120,7 +120,7 @@ final class CoordinatorHost: CoreService {
         let others = topics.subtracting(known)
         guard gateway.coordinators.all.contains(where: { $0.logic.hasOffsets(ofAny: others) }) else { return }
         // Perhaps it is only this node that has not heard of new ones.
-        gateway.onController { image in
+        gateway.controllerClient.perform { image in
             MetadataDecision([], image.ends(ofDeleted: others, at: now))
         } done: { [weak self] result in
             let ends = if case .success(let ends) = result { ends } else { [String: WallTime]() }
@@ -136,24 +136,6 @@ final class CoordinatorHost: CoreService {
     }
 
     private func groupSettings(_ image: MetadataImage) -> GroupSettings {
-        let configuration = node.configuration
-        return GroupSettings { name in
-            image.brokerValue(name, node: configuration.id, staticConfigs: configuration.settings)
-        }
-    }
-}
-
-extension GroupSettings {
-    /// - Parameter value: the node's setting of that name.
-    init(_ value: (String) -> String?) {
-        self.init()
-        func number<T: FixedWidthInteger>(_ name: String, _ otherwise: T) -> T { value(name).flatMap { T($0) } ?? otherwise }
-        let least = number("group.min.session.timeout.ms", sessionTimeoutMilliseconds.lowerBound)
-        sessionTimeoutMilliseconds = least...max(least, number("group.max.session.timeout.ms", sessionTimeoutMilliseconds.upperBound))
-        membersMax = number("group.max.size", membersMax)
-        offsetMetadataMax = number("offset.metadata.max.bytes", offsetMetadataMax)
-        // At most Int32.max minutes: no overflow.
-        offsetsRetentionMilliseconds = Int64(number("offsets.retention.minutes", Int32(10080))) * 60_000
-        expiryInterval = .milliseconds(number("offsets.retention.check.interval.ms", Int64(600_000)))
+        GroupSettings(node.configuration.brokerSettings(in: image))
     }
 }

@@ -135,7 +135,7 @@ extension CoreContext {
             index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
             mutant: node.configuration.mutant)
-        let gateway = GatewayCore(index: index, shared: node.gateway, engine: engine, budget: node.budget)
+        let gateway = GatewayCore(index: index, shared: node.gateway, engine: engine, budget: node.budget, router: .allAPIs)
         self.init(node: node, index: index, replication: replication, gateway: gateway, engine: engine)
     }
 }

@@ -24,7 +24,7 @@ final class HealthWatch: CoreService {
         let findings = NodeHealth.CoreFindings(
             stalledMoves: moves.stalled(among: Self.moves(replication, gateway), on: gateway.shared.node, at: now),
             fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax })
-        gateway.shared.health.note(findings, ofCore: gateway.index)
+        gateway.shared.health.note(findings, ofCore: gateway.runtime.index)
         return nil
     }
 
@@ -33,7 +33,8 @@ final class HealthWatch: CoreService {
         guard !image.moves.isEmpty else { return [] }
         var moves: [MoveWatch.Move] = []
         for topic in image.topics.values {
-            for (index, partition) in topic.partitions.enumerated() where gateway.shared.owner(of: partition.group) == gateway.index {
+            for (index, partition) in topic.partitions.enumerated() where gateway.shared.owner(of: partition.group) == gateway.runtime.index
+            {
                 guard let before = image.moves[partition.group] else { continue }
                 moves.append(
                     MoveWatch.Move(

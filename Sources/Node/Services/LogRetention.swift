@@ -39,8 +39,8 @@ final class LogRetention: CoreService {
         var withFiles: [RaftGroupID] = []
         features.usesPublishing = false
         for partition in context.engine.all {
-            if isRetention || isPressed { partition.retain(at: wall, isPressed: isPressed) }
-            if isRound { partition.expireProducers(silentFor: expiration) }
+            if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed) }
+            if isRound { partition.producers.expire(silentFor: expiration) }
             features.include(partition)
             if partition.hasFilesToRemove { withFiles.append(partition.group) }
         }
@@ -48,9 +48,6 @@ final class LogRetention: CoreService {
     }
 
     private var producerExpiration: Duration {
-        let milliseconds = context.gateway.metadata.brokerValue(
-            "producer.id.expiration.ms", node: context.nodeID, staticConfigs: context.node.configuration.settings
-        ).flatMap { Int64($0) }
-        return .milliseconds(milliseconds ?? 86_400_000)
+        context.node.configuration.brokerSettings(in: context.gateway.metadata)[BrokerConfigs.producerIDExpiration]
     }
 }

@@ -36,7 +36,7 @@ final class OffsetExporter: CoreService {
             return next
         }
         state = .writing
-        context.gateway.offCore(on: context.environment.archivingLane) { _ in
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ in
             Self.write(files, to: store)
         } done: { [weak self] (left: (files: ArraySlice<OffsetFile>, failure: ObjectStoreError?)) in
             guard let self else { return }

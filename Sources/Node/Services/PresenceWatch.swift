@@ -38,6 +38,6 @@ final class PresenceWatch: CoreService {
         let newlyAbsent = absent.subtracting(node.nodes.absent)
         node.nodes.note(absent: absent)
         guard !newlyAbsent.isDisjoint(with: silent) else { return }
-        for inbox in node.gateway.inboxes { inbox.post { $0.haveClientsAskAnew() } }
+        for inbox in node.gateway.inboxes { inbox.post { $0.fetchWaits.forceMetadataRefresh(on: $0.connections) } }
     }
 }

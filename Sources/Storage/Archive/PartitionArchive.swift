@@ -2,6 +2,7 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 public import RecordLog
+import Replication
 
 /// What of a partition stands in the archive: part of its replicated state, so that every replica finds it.
 public struct PartitionArchive: Hashable, Sendable {
@@ -88,8 +89,9 @@ public struct PartitionArchive: Hashable, Sendable {
 extension PartitionArchive {
     private static let segmentBytes = 36
 
-    /// - Parameter compacted: in the form that came with ``PartitionImage/compactedArchiveLevel``.
-    func encode(into buffer: inout ByteBuffer, compacted: Bool) {
+    func encode(into buffer: inout ByteBuffer, at level: Int16) {
+        guard level >= FeatureLevel.archive else { return }
+        let compacted = level >= FeatureLevel.compactedArchive
         if compacted { buffer.writeInteger(cleanedUpTo) }
         buffer.writeInteger(UInt8(isRestored ? 1 : 0))
         buffer.writeInteger(startOffset)
@@ -97,7 +99,9 @@ extension PartitionArchive {
         for segment in segments { segment.encode(into: &buffer, compacted: compacted) }
     }
 
-    init?(reading buffer: inout ByteBuffer, compacted: Bool) {
+    init?(reading buffer: inout ByteBuffer, at level: Int16) {
+        guard level >= FeatureLevel.archive else { return }
+        let compacted = level >= FeatureLevel.compactedArchive
         guard let cleaned = compacted ? buffer.readInteger(as: Int64.self) : 0, let flag = buffer.readInteger(as: UInt8.self),
             let start = buffer.readInteger(as: Int64.self),
             let count = buffer.readInteger(as: UInt32.self),
@@ -114,7 +118,7 @@ extension PartitionArchive {
 
 extension ArchivedSegment {
     /// The one that a cluster must have to log it.
-    var featureLevel: Int16 { generation > 0 ? PartitionImage.compactedArchiveLevel : PartitionImage.archiveLevel }
+    var featureLevel: Int16 { generation > 0 ? FeatureLevel.compactedArchive : FeatureLevel.archive }
 
     /// Compaction has left one batch of it, without records.
     var isEmpty: Bool { size == RecordBatchHeader.byteCount }
@@ -122,13 +126,6 @@ extension ArchivedSegment {
     func encode(into buffer: inout ByteBuffer, compacted: Bool) {
         buffer.writeMultipleIntegers(baseOffset, endOffset, size, maxTimestamp, epoch)
         if compacted { buffer.writeInteger(generation) }
-    }
-
-    /// For an entry of the log, which has the generation by itself.
-    var encoded: ByteBuffer {
-        var buffer = ByteBuffer()
-        encode(into: &buffer, compacted: false)
-        return buffer
     }
 
     init?(reading buffer: inout ByteBuffer, compacted: Bool) {

@@ -8,7 +8,7 @@ import Replication
 /// A *probe* looks for a healthy copy of one damaged place. It is repeated as long as there is damage: it moves the leadership to that copy, and keeps
 /// it there. After a successful probe, a *rewrite* makes the segment's next generation.
 final class PartitionRepair {
-    let partition: Partition
+    let partition: PartitionState
     private let copies: HealthyCopies
     /// Called when something has ended, so that the owner can start what is due.
     private let changed: () -> Void
@@ -33,7 +33,7 @@ final class PartitionRepair {
     /// Requests share a connection with Raft's votes and heartbeats, so a response stays small.
     private static let pieceBytesMax = 256 << 10
 
-    init(_ partition: Partition, peers: any RepairPeers, changed: @escaping () -> Void) {
+    init(_ partition: PartitionState, peers: any RepairPeers, changed: @escaping () -> Void) {
         (self.partition, self.changed) = (partition, changed)
         copies = HealthyCopies(partition: partition, peers: peers)
     }
@@ -107,7 +107,7 @@ final class PartitionRepair {
     /// - Parameter repaired: called if it succeeds.
     func rewrite(repaired: @escaping () -> Void) {
         // Releases that do not know compaction cannot open a segment's next generation.
-        guard let damage = repairable, now >= nextRewrite, partition.replica.featureLevel >= PartitionImage.compactionLevel else { return }
+        guard let damage = repairable, now >= nextRewrite, partition.replica.featureLevel >= FeatureLevel.compaction else { return }
         // A snapshot that replaces the segments would give its files the same generation.
         guard !partition.replica.isFetchingSnapshot else { return }
         guard !partition.log.isCleaning else {

@@ -1,5 +1,10 @@
 import ArgumentParser
+package import ClusterTools
 import KafkaRecords
+
+extension StartPoint: ExpressibleByArgument {}
+
+extension TopicSelection: ExpressibleByArgument {}
 
 /// How many replicas must have a record before it is acknowledged.
 enum Acks: String, ExpressibleByArgument, CaseIterable {
@@ -11,7 +16,7 @@ enum Acks: String, ExpressibleByArgument, CaseIterable {
         if argument == "-1" { self = .all } else { self.init(rawValue: argument) }
     }
 
-    /// As the protocol has it.
+    /// The value on the wire.
     var number: Int16 {
         switch self {
         case .all: -1

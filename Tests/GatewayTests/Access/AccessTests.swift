@@ -2,6 +2,7 @@ import Authorization
 import ClusterMetadata
 import KafkaMessages
 import KafkaProtocol
+import Node
 import NodeFixtures
 import Testing
 
@@ -29,12 +30,12 @@ import Testing
 
     @Test func whoHasNoRightsIsServedNothing() throws {
         let samples = Self.samples()
-        #expect(Set(samples.map(\.api)).union(Self.open) == Set(ApiKey.allCases.filter { Router.versions(of: $0) != nil }))
+        #expect(Set(samples.map(\.api)).union(Self.open) == Set(ApiKey.allCases.filter { Router.allAPIs.versions(of: $0) != nil }))
         for (api, version, message) in samples where !Self.open.contains(api) {
             let fixture = GatewayFixture(partitions: 2, authorization: Authorizer.Settings())
             let (connection, _) = fixture.connect()
             try fixture.send(message, version: version, on: connection)
-            let told = Set(fixture.cores[0].door.meter.failures.keys.map(\.error))
+            let told = Set(fixture.cores[0].connections.meter.failures.keys.map(\.error))
             #expect(!told.isEmpty && told.isSubset(of: Self.refusals), "\(api): \(told)")
         }
     }

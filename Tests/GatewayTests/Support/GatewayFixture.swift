@@ -6,6 +6,7 @@ import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
+import Node
 import NodeFixtures
 import Replication
 import Storage
@@ -40,7 +41,7 @@ final class GatewayFixture {
         self.shared = shared
         let budget = NodeBudget(bytesMax: limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let engines = engines
-        cores = engines.indices.map { GatewayCore(index: $0, shared: shared, engine: engines[$0], budget: budget) }
+        cores = engines.indices.map { GatewayCore(index: $0, shared: shared, engine: engines[$0], budget: budget, router: .allAPIs) }
         for group in groups { engines[shared.owner(of: group)].create(group) }
     }
 
@@ -48,7 +49,7 @@ final class GatewayFixture {
 
     func connect(through listener: ListenerName = ListenerName("PLAINTEXT")) -> (connection: Connection, output: ScriptedOutput) {
         let output = ScriptedOutput(highWatermark: shared.limits.connections.answerBytesMax)
-        let connection = cores[0].door.open(
+        let connection = cores[0].connections.open(
             remote: "198.51.100.7:4242", listener: listener, output: output, at: environment.clock.now)
         output.connection = connection
         return (connection, output)

@@ -1,3 +1,4 @@
+import Environment
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
@@ -5,14 +6,16 @@ import NIOCore
 /// SaslAuthenticate, v0-v2 (KIP-152): a token of the mechanism that SaslHandshake chose.
 ///
 /// - v1: says how long the login holds (KIP-368). v2: flexible.
-enum SaslAuthenticateHandler: RequestHandler {
+struct SaslAuthenticateHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+
+    let authenticator: Authenticator
 
     static func admit(_ message: inout SaslAuthenticateRequest, for access: Access) -> Admission<SaslAuthenticateResponse> {
         .served
     }
 
-    static func handle(_ message: SaslAuthenticateRequest, _ request: Request, on core: GatewayCore) {
+    func handle(_ message: SaslAuthenticateRequest, _ request: Request) {
         let connection = request.connection
         func refuse(_ code: ErrorCode, _ why: String) {
             request.respond(
@@ -21,14 +24,15 @@ enum SaslAuthenticateHandler: RequestHandler {
                     $0.errorMessage = why
                 })
         }
-        switch connection.login?.phase {
+        switch connection.authentication.login?.phase {
         case nil, .loggedIn: return refuse(.illegalSaslState, "SaslAuthenticate request received after successful authentication")
         case .begun, .asked:
             return connection.close(
-                core.noteFailedLogin(of: connection, "the client sent SaslAuthenticate without choosing a SASL mechanism"))
+                authenticator.noteFailedLogin(of: connection, "the client sent SaslAuthenticate without choosing a SASL mechanism"))
+        case .verifying: violated("no request may start while a token is verified")
         case .proving: break
         }
-        core.logIn(connection, message.authBytes) { result in
+        authenticator.authenticate(connection, message.authBytes) { result in
             switch result {
             case nil: refuse(.illegalSaslState, "no SASL mechanism was chosen")
             case .failure(let refusal): refuse(.saslAuthenticationFailed, "\(refusal)")
@@ -36,8 +40,8 @@ enum SaslAuthenticateHandler: RequestHandler {
                 request.respond(
                     SaslAuthenticateResponse.with {
                         $0.authBytes = ByteBuffer(bytes: answer)
-                        if case .loggedIn = connection.login?.phase {
-                            $0.sessionLifetimeMs = connection.login?.sessionMax?.milliseconds ?? 0
+                        if case .loggedIn = connection.authentication.login?.phase {
+                            $0.sessionLifetimeMs = connection.authentication.login?.sessionMax?.milliseconds ?? 0
                         }
                     })
             }

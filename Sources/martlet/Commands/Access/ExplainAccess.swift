@@ -1,7 +1,9 @@
 import ArgumentParser
 import Authorization
+import ClusterMetadata
 import KafkaClient
 import KafkaProtocol
+import NodeConfig
 
 struct ExplainAccess: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -67,15 +69,15 @@ struct ExplainAccess: AsyncParsableCommand {
 }
 
 extension KafkaClient {
-    /// What the cluster allows without an ACL. If it has adopted nothing, the settings of one node.
+    /// The cluster's settings for access without an ACL. If the cluster has adopted none, one node's settings are used.
     fileprivate func authorizerSettings() async throws(KafkaClientError) -> Authorizer.Settings {
         let node = try await wholeCluster().brokers.first?.id
         var values: [String: String] = [:]
         for config in try await nodeConfigs(node) { values[config.name] = config.value }
         var settings = Authorizer.Settings()
         func inForce(_ name: String) -> String { values["cluster.\(name)"] ?? values[name] ?? "" }
-        settings.superUsers = Set(Authorizer.Settings.principals(in: inForce("super.users")).map(Name.init))
-        settings.sharesUnruled = inForce("allow.everyone.if.no.acl.found") == "true"
+        settings.superUsers = Set(Authorizer.Settings.principals(in: inForce(BrokerConfigs.superUsers.name)).map(Name.init))
+        settings.sharesUnruled = inForce(BrokerConfigs.allowEveryoneIfNoACLFound.name) == "true"
         return settings
     }
 }

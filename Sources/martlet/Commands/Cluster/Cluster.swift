@@ -21,3 +21,17 @@ struct Cluster: ParsableCommand {
             RecoverGroups.self, ConfigureCluster.self, UpgradeCluster.self,
         ])
 }
+
+/// The JSON output of a command that changes a node's state.
+struct NodeChange: Encodable, Equatable {
+    var node: Int32
+    var state: String
+
+    /// Prints the change in the requested format.
+    func report(_ output: OutputFormat, _ text: String) throws {
+        switch output {
+        case .json: try Console.json(self)
+        case .table: Console.line(text)
+        }
+    }
+}

@@ -1,4 +1,6 @@
 import ArgumentParser
+import ClusterMetadata
+import ClusterTools
 import KafkaClient
 
 struct DrainNode: AsyncParsableCommand {
@@ -43,7 +45,7 @@ struct DrainNode: AsyncParsableCommand {
             } catch KafkaClientError.refused(.clusterAuthorizationFailed, _, _) {
                 Console.note("not checking whether other nodes can take over: that needs Describe on the cluster")
             }
-            try await client.alterNodeConfigs(node, [ConfigChange(key: "node.state", value: "drained")])
+            try await client.alterNodeConfigs(node, [ConfigChange(key: BrokerConfigs.nodeState.name, value: "drained")])
             try await ProgressWait.wait("leaderships on node \(node)", client, timeout: cluster.timeout) { view in
                 view.topics.reduce(0) { $0 + $1.partitions.count { $0.leader == node && $0.replicas != [node] } }
             }
@@ -55,7 +57,7 @@ struct DrainNode: AsyncParsableCommand {
             let reasons = try await client.report().reasonsNotToStop(node)
             for reason in reasons { Console.note(reason) }
             let advice = reasons.isEmpty ? "you can stop it now" : "do not stop it until the other nodes' disk problems are fixed"
-            try NodeChange(node: node, state: "drained").tell(output, "node \(node) is drained; \(advice)")
+            try NodeChange(node: node, state: "drained").report(output, "node \(node) is drained; \(advice)")
         }
     }
 }

@@ -1,4 +1,5 @@
 import enum ClusterMetadata.NodeState
+import ClusterTools
 import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -90,7 +91,7 @@ extension KafkaClient {
         }
     }
 
-    /// Starts reassignments, which may change the replication factor. A nil target cancels one. Without targets, this only checks the user's ACLs.
+    /// Starts reassignments, which may change the replication factor. A nil target cancels one. With no targets, it only checks ACLs.
     func reassign(_ targets: [TopicPartition: [Int32]?]) async throws(KafkaClientError) {
         let request = AlterPartitionReassignmentsRequest.with { request in
             request.topics = Dictionary(grouping: targets, by: \.key.topic).sorted { $0.key < $1.key }.map { topic, targets in
@@ -122,12 +123,6 @@ extension KafkaClient {
             try quorum.errorCode.require("the metadata quorum", quorum.errorMessage)
             return Set(quorum.currentVoters.map(\.replicaId)).sorted()
         }
-    }
-}
-
-extension DescribeQuorumRequest {
-    static var ofMetadata: Self {
-        .with { $0.topics = [.with { ($0.topicName, $0.partitions) = ("__cluster_metadata", [.with { $0.partitionIndex = 0 }]) }] }
     }
 }
 

@@ -1,10 +1,13 @@
 import ClusterMetadata
+import ClusterTools
+import NodeConfig
 
 /// The command that starts a new node with the settings of an existing one: listeners, TLS, authentication, authorization and the rest.
 struct NewNodeCommand {
     /// Settings that belong to one node, or that the command derives. The `cluster.` entries are facts, not settings.
     private static let notCopied: Set<String> = [
-        "node.id", "broker.id", "broker.rack", "log.dir", "log.dirs", "listeners", "advertised.listeners", "controller.quorum.voters",
+        BrokerConfigs.nodeID.name, BrokerConfigs.brokerID.name, BrokerConfigs.brokerRack.name, BrokerConfigs.logDir.name,
+        BrokerConfigs.logDirs.name, BrokerConfigs.listeners.name, BrokerConfigs.advertisedListeners.name, "controller.quorum.voters",
         "cluster.feature.level", "cluster.feature.levels", "cluster.super.users", "cluster.allow.everyone.if.no.acl.found",
     ]
 
@@ -69,20 +72,20 @@ struct NewNodeCommand {
             return try ListenAddress.list(Setting(key: key, value: value, source: .flag("the cluster")), portNeeded: portNeeded)
         }
         let ofControllers = ConfigKind.list(settings["controller.listener.names"] ?? "").map { $0.uppercased() }
-        let bound = try addresses("listeners", portNeeded: true).filter { !ofControllers.contains($0.name ?? "") }
+        let bound = try addresses(BrokerConfigs.listeners.name, portNeeded: true).filter { !ofControllers.contains($0.name ?? "") }
         guard !bound.isEmpty else { return ["--listen \(host):9092"] }
-        let given = try addresses("advertised.listeners", portNeeded: false)
+        let given = try addresses(BrokerConfigs.advertisedListeners.name, portNeeded: false)
         var (listen, advertised): ([String], [String]) = ([], [])
         for listener in bound {
             let (name, address) = (listener.name ?? "PLAINTEXT", listener.address)
-            let told = given.first { $0.name ?? name == name }?.address
-            let port = told.flatMap { $0.port == 0 ? nil : $0.port } ?? address.port
+            let advertisedAddress = given.first { $0.name ?? name == name }?.address
+            let port = advertisedAddress.flatMap { $0.port == 0 ? nil : $0.port } ?? address.port
             let prefix = listener.name.map { "\($0)://" } ?? ""
             // A listener that only the model's own machine reaches must not be opened to the network.
             let staysLocal = spansMachines && address.host.isLoopbackHost
             let keepsHost = staysLocal || address.isOnAllAddresses
             listen.append(prefix + (keepsHost ? "\(address)" : "\(host):\(address.port)"))
-            if staysLocal, told?.host.isLoopbackHost ?? true { continue }
+            if staysLocal, advertisedAddress?.host.isLoopbackHost ?? true { continue }
             if keepsHost || port != address.port { advertised.append("\(name)://\(host):\(port)") }
         }
         let words = ["--listen", quoted(listen.joined(separator: ","))]

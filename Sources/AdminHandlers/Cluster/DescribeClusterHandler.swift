@@ -1,0 +1,129 @@
+import ClusterHealth
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import Quotas
+
+/// DescribeCluster, v0-v2 (KIP-700).
+///
+/// - v1: brokers or controllers (KIP-919); every node of ours is both, and is reached as a broker.
+/// - v2: also fenced brokers, if asked for (KIP-1073): nodes that have not been heard from for long.
+/// - For those who ask for it: what this node knows of itself (`IncludeNode`, ours).
+struct DescribeClusterHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...2
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let accessControl: AccessControl
+
+    static func admit(_ message: inout DescribeClusterRequest, for access: Access) -> Admission<DescribeClusterResponse> {
+        // Everybody may know where the nodes are, and few how they are.
+        if message.includeNode, !access.allowsOnCluster(.describe) { message.includeNode = false }
+        return .served
+    }
+
+    func handle(_ message: DescribeClusterRequest, _ request: Request) {
+        var response = DescribeClusterResponse()
+        switch message.endpointType {
+        case 1: break
+        case 2:
+            return Self.refuse(.mismatchedEndpointType, "This is an endpoint of type BROKER; Martlet has no other endpoint type", request)
+        default: return Self.refuse(.unsupportedEndpointType, "Unsupported endpoint type \(message.endpointType)", request)
+        }
+        response.clusterId = "\(cluster.metadata.clusterID)"
+        response.controllerId = cluster.listedController
+        response.brokers = cluster.nodes(listedFor: request, withAbsent: message.includeFencedBrokers).map { node in
+            .with {
+                $0.brokerId = node.record.id.rawValue
+                $0.host = node.endpoint.host
+                $0.port = Int32(node.endpoint.port)
+                $0.rack = node.record.rack
+                $0.isFenced = node.isAbsent
+            }
+        }
+        if message.includeClusterAuthorizedOperations {
+            response.clusterAuthorizedOperations = accessControl.access(of: request).operationsOnCluster
+        }
+        if message.includeNode { Self.describe(shared, cluster.metadata, in: &response) }
+        request.respond(response)
+    }
+
+    /// Reassignments that are listed. The partitions of further ones may be reported as lacking a majority until their new replicas catch up.
+    private static let movesMax = 10_000
+    /// Clients beyond a quota that are told of.
+    private static let restsMax = 1000
+
+    /// What `martlet doctor` and `martlet cluster status` want of each node, and Kafka's protocol has no place for.
+    private static func describe(_ node: GatewayShared, _ image: MetadataImage, in response: inout DescribeClusterResponse) {
+        response.nodeId = node.node.rawValue
+        response.timeMs = node.environment.clock.wallTime.milliseconds
+        response.heardNodes = node.nodes.living.map(\.rawValue)
+        response.shardsLacking = Int32(clamping: node.underReplicatedShards)
+        response.certificates = node.certificates.ends.sorted { $0.key < $1.key }.map { file, end in
+            .with {
+                $0.file = file
+                $0.endsAtMs = end.milliseconds
+            }
+        }
+        response.compactionTroubles = node.compactionFailures(image)
+        response.archives = node.archive.topics
+        describeHealth(node, image, in: &response)
+        response.refusals = node.refusals.all.map { refusal, count in
+            .with {
+                ($0.principal, $0.address) = (refusal.principal.text, refusal.address)
+                ($0.operation, $0.resourceType, $0.resourceName) = (refusal.operation.rawValue, refusal.type.rawValue, refusal.name.text)
+                ($0.times, $0.lastMs, $0.isTrial) = (Int32(clamping: count.times), count.last.milliseconds, node.refusals.isTrial)
+            }
+        }
+        response.refusalsDropped = Int64(node.refusals.dropped)
+        response.metadataAgeMs = node.metadataAge.milliseconds
+        response.quotaRests = node.quotas.rests.prefix(restsMax).map { rest in
+            .with { ($0.quota, $0.who, $0.timeMs) = (rest.quota.rawValue, "\(rest.entity)", rest.time.milliseconds) }
+        }
+        response.memory = node.memory.shares.map { share in
+            .with {
+                $0.kind = share.kind.rawValue
+                $0.bytes = Int64(share.bytes)
+                $0.bytesMax = Int64(share.bytesMax)
+            }
+        }
+    }
+
+    /// The facts of the health verdict that a Metadata response does not contain.
+    private static func describeHealth(_ node: GatewayShared, _ image: MetadataImage, in response: inout DescribeClusterResponse) {
+        let diskRoom = node.diskRoomBytes
+        response.diskRoomBytes = diskRoom ?? -1
+        response.release = node.health.release
+        response.problems = node.localProblems(image, diskRoomBytes: diskRoom).map { problem in
+            .with { ($0.kind, $0.text, $0.remedy) = (problem.kind.name, problem.text, problem.remedy) }
+        }
+        response.nodeStates = image.nodesInOrder.map { record in
+            .with { ($0.nodeId, $0.state) = (record.id.rawValue, image.state(of: record.id).rawValue) }
+        }
+        let findings = SecurityFindings(image)
+        response.securityProblems = image.nodesInOrder.flatMap { record in
+            findings.problems(of: record.id).map { problem in
+                .with { ($0.nodeId, $0.kind, $0.text, $0.remedy) = (record.id.rawValue, problem.kind.name, problem.text, problem.remedy) }
+            }
+        }
+        response.metadataVoters = (image.shards?.replicas ?? []).map(\.rawValue)
+        response.shardsWithoutLeader = Int32(clamping: node.leaderlessShards(image))
+        var left = image.moves.isEmpty ? 0 : movesMax
+        for name in left > 0 ? image.topicNamesInOrder : [] {
+            let partitions = image.topics[name]?.partitions ?? []
+            let moving = partitions.indices.filter { image.moves[partitions[$0].group] != nil }.prefix(left).map { Int32($0) }
+            left -= moving.count
+            if !moving.isEmpty { response.moves.append(.with { ($0.topic, $0.partitions) = (name, moving) }) }
+        }
+    }
+
+    private static func refuse(_ code: ErrorCode, _ message: String, _ request: Request) {
+        request.respond(
+            DescribeClusterResponse.with {
+                $0.errorCode = code
+                $0.errorMessage = message
+            })
+    }
+}

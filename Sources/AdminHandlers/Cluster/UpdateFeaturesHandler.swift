@@ -1,0 +1,57 @@
+import ClusterMetadata
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+
+/// UpdateFeatures, v0-v2 (KIP-584): the cluster's feature level, as `martlet.version`.
+///
+/// - v1: kinds of updates, and asking only (KIP-778). v2: no results for each.
+///
+/// The level rises by itself once every node knows the next, and never goes back.
+struct UpdateFeaturesHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...2
+
+    let controllerClient: ControllerClient
+
+    static func admit(_ message: inout UpdateFeaturesRequest, for access: Access) -> Admission<UpdateFeaturesResponse> {
+        access.toCluster(.alter) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
+    }
+
+    func handle(_ message: UpdateFeaturesRequest, _ request: Request) {
+        let updates = message.featureUpdates
+        guard request.context.take(work: updates.count) else {
+            return Self.fail(.policyViolation, ErrorCode.policyViolation.message, request)
+        }
+        guard Set(updates.map(\.feature)).count == updates.count else {
+            return Self.fail(.invalidRequest, "the request names a feature more than once", request)
+        }
+        controllerClient.perform { image in
+            let decisions = updates.map { image.updateFeature($0.feature, to: $0.maxVersionLevel) }
+            let isRefused = decisions.contains { $0.value != nil }
+            return MetadataDecision(message.validateOnly || isRefused ? [] : decisions.flatMap(\.commands), decisions.map(\.value))
+        } done: { result in
+            switch result {
+            case .failure(let error): Self.fail(ErrorCode(error), ErrorCode(error).message, request)
+            case .success(let outcomes): Self.answer(updates.map(\.feature), outcomes, request)
+            }
+        }
+    }
+
+    /// One failed update fails them all, and then none has a result of its own.
+    private static func answer(_ features: [String], _ outcomes: [OperationError?], _ request: Request) {
+        if let error = outcomes.lazy.compactMap({ $0 }).first { return fail(ErrorCode(error.kind), error.message, request) }
+        request.respond(
+            UpdateFeaturesResponse.with {
+                $0.errorMessage = nil
+                $0.results = features.map { feature in .with { ($0.feature, $0.errorMessage) = (feature, nil) } }
+            })
+    }
+
+    private static func fail(_ code: ErrorCode, _ message: String?, _ request: Request) {
+        request.respond(
+            UpdateFeaturesResponse.with {
+                $0.errorCode = code
+                $0.errorMessage = message
+            })
+    }
+}

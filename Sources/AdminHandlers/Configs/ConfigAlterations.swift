@@ -1,0 +1,82 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaProtocol
+
+/// One resource of a request that alters settings, and what became of it: what AlterConfigs and IncrementalAlterConfigs have in common.
+struct AlteredResource {
+    var type: Int8
+    var name: String
+    /// The change, or why it cannot even be asked for.
+    var alteration: Result<ConfigAlteration, OperationError>
+
+    init(type: Int8, name: String, replacesAll: Bool, operations: () throws(OperationError) -> [ConfigOperation]) {
+        self.type = type
+        self.name = name
+        do throws(OperationError) {
+            let resource = try ConfigTarget(type: type, name: name)
+            alteration = .success(ConfigAlteration(resource: resource, operations: try operations(), replacesAll: replacesAll))
+        } catch {
+            alteration = .failure(error)
+        }
+    }
+
+    fileprivate var key: [Name] { [Name("\(type)"), Name(name)] }
+}
+
+/// Validates and authorizes changes of settings, and passes them to the controller.
+struct ConfigAlterer {
+    let shared: GatewayShared
+    let accessControl: AccessControl
+    let controllerClient: ControllerClient
+
+    /// Lets the controller decide; `done` gets code and message for each resource, in order.
+    func alterConfigs(
+        _ resources: [AlteredResource], for request: Request, validateOnly: Bool, done: @escaping ([(ErrorCode, String?)]) -> Void
+    ) {
+        guard request.context.take(work: resources.count) else {
+            return done(resources.map { _ in (.policyViolation, ErrorCode.policyViolation.message) })
+        }
+        let times = Dictionary(resources.map { ($0.key, 1) }, uniquingKeysWith: +)
+        var outcomes: [(ErrorCode, String?)] = []
+        var wanted: [(place: Int, alteration: ConfigAlteration)] = []
+        let targets = PublishingTargets(access: accessControl.access(of: request))
+        for (place, resource) in resources.enumerated() {
+            outcomes.append((.none, nil))
+            if times[resource.key] != 1 {
+                outcomes[place] = (
+                    .invalidRequest, "Each resource must appear at most once: the request names '\(resource.name)' more than once"
+                )
+                continue
+            }
+            switch resource.alteration {
+            case .success(let alteration):
+                let configs = alteration.operations.lazy.filter { $0.verb != .delete }.map { (name: $0.name, value: $0.value) }
+                if case .topic(let topic) = alteration.resource, let denial = targets.denial(of: configs, altering: topic) {
+                    outcomes[place] = (.topicAuthorizationFailed, denial)
+                } else {
+                    wanted.append((place, alteration))
+                }
+            case .failure(let error): outcomes[place] = (ErrorCode(error.kind), error.message)
+            }
+        }
+        guard !wanted.isEmpty else { return done(outcomes) }
+        let alterations = wanted.map(\.alteration)
+        let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
+        let hasArchive = shared.environment.archive != nil
+        controllerClient.perform({ image in
+            image.alterConfigs(
+                alterations, node: node, staticConfigs: statics, hasArchive: hasArchive, limits: limits, validateOnly: validateOnly)
+        }) { result in
+            for (position, wanted) in wanted.enumerated() {
+                switch result {
+                case .failure(let error): outcomes[wanted.place] = (ErrorCode(error), ErrorCode(error).message)
+                case .success(let errors):
+                    guard let error = errors[position] else { continue }
+                    outcomes[wanted.place] = (ErrorCode(error.kind), error.message)
+                }
+            }
+            done(outcomes)
+        }
+    }
+}

@@ -1,0 +1,43 @@
+import Environment
+import KafkaClient
+
+/// The raw results of an ``Examination``. ``Diagnosis`` interprets them.
+package struct DoctorFacts: Sendable {
+    struct BootstrapServer: Sendable {
+        var address: BrokerAddress
+        var visit: Visit
+    }
+
+    var now: WallTime
+    /// The addresses that were given, in order.
+    var bootstrapServers: [BootstrapServer]
+    /// The cluster's metadata, from the first bootstrap server that responded.
+    var view: ClusterView?
+    /// Why the metadata request failed, if it did.
+    var viewFailure: String?
+    /// The visit to each node's advertised address, by node id.
+    var nodes: [Int32: Visit] = [:]
+    /// Why no group coordinator was found; nil if one was.
+    var coordinatorFailure: String?
+    /// Set if the cluster waits for `martlet cluster recover`.
+    package var lostMajority: RecoveryProbe?
+    /// Transactions that are neither committed nor aborted.
+    var openTransactions: [TransactionDescription] = []
+    /// See ``ClusterSurvey/legacyStates``.
+    var legacyStates: [Int32: String] = [:]
+
+    /// The part from which the health verdict is formed.
+    func survey(of view: ClusterView) -> ClusterSurvey {
+        var survey = ClusterSurvey(view: view, now: now, bootstrapAccounts: bootstrapServers.compactMap(\.visit.answer?.account))
+        survey.legacyStates = legacyStates
+        for broker in view.brokers {
+            guard let visit = nodes[broker.id] else { continue }
+            if let answer = visit.answer {
+                survey.responses[broker.id] = answer.isOther ? .otherNode : .account(answer.account)
+            } else if let trouble = Diagnosis.trouble(visit, at: broker.address, now) {
+                survey.responses[broker.id] = .failed(trouble.what)
+            }
+        }
+        return survey
+    }
+}

@@ -1,0 +1,231 @@
+package import ClusterHealth
+import Environment
+import KafkaClient
+import NodeConfig
+
+/// What `martlet cluster status` shows: the nodes, the unhealthy partitions and the health verdict.
+package struct ClusterReport: Encodable, Equatable {
+    package struct Node: Encodable, Equatable {
+        package var id: Int32
+        var address: String
+        var rack: String?
+        var isController: Bool
+        /// The node's release; nil if it does not respond, or does not report one.
+        var release: String?
+        /// The setting `node.state`, or "unknown".
+        var state = "unknown"
+        /// Partitions that it leads now.
+        var leads: Int
+        /// The number of partitions of which it is the preferred leader.
+        var preferred: Int
+        var replicas: Int
+        /// The number of its replicas that are in sync.
+        var inSync: Int
+        /// The newest feature level that its release supports; nil if unknown.
+        package var knowsFeatureLevel: Int?
+        /// Its response time in milliseconds; nil if it did not respond, or was not contacted.
+        var answersInMs: Double?
+        /// Why it did not respond.
+        package var problem: String?
+        /// How stale its ACLs and settings may be; nil if it does not report that.
+        var metadataAgeMs: Double?
+        /// Its certificates, the first to expire first. Empty without TLS.
+        var certificates: [CertificateEnd] = []
+        /// Its memory use for records, and the limits. Empty if it does not report them.
+        var memory: [NodeAccount.MemoryShare] = []
+        /// Nil if it leads no partition with tiered storage.
+        var archive: NodeArchive?
+    }
+
+    /// A partition that lacks a leader or an in-sync replica.
+    package struct Partition: Encodable, Equatable {
+        var topic: String
+        var partition: Int32
+        var leader: Int32?
+        var replicas: [Int32]
+        /// Replicas that are not in sync.
+        var missing: [Int32]
+    }
+
+    var clusterID: String?
+    package var controller: Int32?
+    package var nodes: [Node]
+    var topics: Int
+    var partitions: Int
+    /// These accept neither writes nor reads until a leader is elected.
+    package var withoutLeader: [Partition]
+    /// These have lost their majority: one replica serves reads, and none accepts writes.
+    package var withoutMajority: [Partition]
+    /// These have a leader, but some replicas are lagging or down.
+    package var underReplicated: [Partition]
+    /// Replicas on nodes that the cluster does not list: they are down, or never registered.
+    var unknownNodes: [Int32]
+
+    /// The number of under-replicated coordinator shards.
+    var shardsLacking = 0
+    /// The cluster's feature level; nil if unknown.
+    package var featureLevel: Int?
+
+    /// The problems that the health verdict found.
+    package var problems: [HealthProblem]
+    /// True if there are no problems.
+    package var isWell: Bool
+    /// Whether the problems are only warnings. The exit status follows this.
+    package var hasOnlyWarnings: Bool
+    /// False if the nodes did not report their own problems, so that there may be more than are listed.
+    package var isComplete: Bool
+    /// What was not checked; nil if the report is complete.
+    var note: String?
+
+    init(_ survey: ClusterSurvey) {
+        let (view, facts) = (survey.view, survey.facts)
+        let verdict = HealthVerdict(facts)
+        (problems, isWell, hasOnlyWarnings) = (verdict.problems, verdict.isWell, verdict.hasOnlyWarnings)
+        isComplete = survey.note == nil
+        note = survey.note
+        (clusterID, controller) = (view.clusterID, view.controller)
+        (topics, partitions) = (view.topics.count, facts.partitions.count)
+        (withoutLeader, withoutMajority, underReplicated) = ([], [], [])
+        shardsLacking = facts.shardsUnderReplicated
+        var nodes = Dictionary(uniqueKeysWithValues: view.brokers.map { ($0.id, Node($0, survey, facts)) })
+        var unknown: Set<Int32> = []
+        for partition in facts.partitions {
+            let place = Partition(
+                topic: partition.topic, partition: partition.index, leader: partition.leader?.rawValue,
+                replicas: partition.replicas.map(\.rawValue), missing: partition.missing.map(\.rawValue))
+            if let leader = place.leader { nodes[leader]?.leads += 1 }
+            if let first = place.replicas.first { nodes[first]?.preferred += 1 }
+            for replica in place.replicas {
+                if nodes[replica] == nil { unknown.insert(replica) }
+                nodes[replica]?.replicas += 1
+                if !place.missing.contains(replica) { nodes[replica]?.inSync += 1 }
+            }
+            switch partition.condition {
+            case .fullyReplicated: break
+            case .underReplicated: underReplicated.append(place)
+            case .withoutMajority: withoutMajority.append(place)
+            case .withoutLeader: withoutLeader.append(place)
+            }
+        }
+        self.nodes = nodes.values.sorted { $0.id < $1.id }
+        unknownNodes = unknown.sorted()
+    }
+}
+
+extension ClusterReport.Node {
+    /// Without the counts of partitions.
+    fileprivate init(_ broker: ClusterView.Broker, _ survey: ClusterSurvey, _ facts: HealthFacts) {
+        self.init(
+            id: broker.id, address: "\(broker.address)", rack: broker.rack, isController: broker.id == survey.view.controller, leads: 0,
+            preferred: 0, replicas: 0, inSync: 0)
+        guard let known = facts.nodes.first(where: { $0.id.rawValue == broker.id }) else { return }
+        if let reported = survey.states[broker.id] { state = reported }
+        let account = survey.account(of: broker.id)
+        switch known.contact {
+        case .notTried: break
+        case .responds: answersInMs = account?.tookMs
+        case .failed(let reason): problem = reason
+        case .leadsElsewhere(_, let other): problem = "its address leads to \(other)"
+        }
+        guard let account else { return }
+        release = account.knownRelease
+        memory = account.memory
+        archive = NodeArchive(account)
+        metadataAgeMs = account.metadataAge.map { $0 / .milliseconds(1) }
+        certificates = account.certificates.sorted { $0.end < $1.end }.map { CertificateEnd($0, at: survey.now) }
+    }
+}
+
+extension ClusterReport {
+    /// The text report lists at most this many partitions of each kind.
+    private static let namedMax = 10
+
+    /// The text report.
+    package var lines: [String] {
+        var lines = [
+            "cluster \(clusterID ?? "-")  controller \(controller.map { "node \($0)" } ?? "none: topics cannot be created or changed now")"
+        ]
+        lines += nodeLines
+        lines += memoryLines
+        if let featureLevel { lines.append("feature level \(featureLevel)\(waitingForUpgrade)") }
+        lines.append("\(topics) topic\(topics == 1 ? "" : "s"), \(partitions) partition\(partitions == 1 ? "" : "s")")
+        if case let archives = nodes.compactMap(\.archive), !archives.isEmpty {
+            let (bytes, waiting) = (archives.map(\.bytes).reduce(0, +), archives.map(\.waitingBytes).reduce(0, +))
+            lines.append("\(ByteSize.rounded(bytes)) in the archive, \(ByteSize.rounded(waiting)) waiting for upload")
+        }
+        lines += Self.named(withoutLeader, "without a leader")
+        lines += Self.named(withoutMajority, "without a majority of their replicas")
+        lines += Self.named(underReplicated, "under-replicated")
+        return lines + TextLayout.problems(problems.map { ($0.text, $0.remedy) }, note: note)
+    }
+
+    /// Names the nodes whose old release keeps the cluster from raising its feature level.
+    private var waitingForUpgrade: String {
+        let known = nodes.compactMap(\.knowsFeatureLevel)
+        guard let newest = known.max(), let featureLevel, newest > featureLevel else { return "" }
+        let old = nodes.filter { $0.knowsFeatureLevel.map { $0 < newest } ?? true }.map { "\($0.id)" }
+        return old.isEmpty ? "" : "; \(newest) when these nodes are upgraded: \(old.joined(separator: ", "))"
+    }
+
+    package var nodeLines: [String] {
+        TextLayout.table(
+            ["NODE", "ADDRESS", "RACK", "LEADS", "PREFERRED", "REPLICAS", "IN SYNC", "RELEASE", "STATE", "CERTIFICATE UNTIL", "RESPONDS"],
+            nodes.map { node in
+                [
+                    "\(node.id)", node.address, node.rack ?? "-", "\(node.leads)", "\(node.preferred)", "\(node.replicas)",
+                    "\(node.inSync)", node.release ?? "-", node.state, node.certificates.first?.endsOn ?? "-",
+                    node.answersInMs.map { "in \($0) ms" } ?? "no: \(node.problem ?? "not contacted")",
+                ]
+            })
+    }
+
+    /// A table with one column per kind of memory; empty if no node reports its memory.
+    private var memoryLines: [String] {
+        let reporting = nodes.filter { !$0.memory.isEmpty }
+        guard let kinds = reporting.first?.memory.map(\.kind) else { return [] }
+        func text(_ bytes: Int64, of bytesMax: Int64) -> String { "\(ByteSize.rounded(bytes)) of \(ByteSize.rounded(bytesMax))" }
+        return TextLayout.table(
+            ["NODE", "RECORDS IN MEMORY"] + kinds.map { $0 == "answers" ? "RESPONSES" : $0.uppercased() },
+            reporting.map { node in
+                let all = text(node.memory.reduce(0) { $0 + $1.bytes }, of: node.memory.reduce(0) { $0 + $1.bytesMax })
+                return ["\(node.id)", all]
+                    + kinds.map { kind in
+                        node.memory.first { $0.kind == kind }.map { text($0.bytes, of: $0.bytesMax) } ?? "-"
+                    }
+            })
+    }
+
+    private static func named(_ partitions: [Partition], _ what: String) -> [String] {
+        guard !partitions.isEmpty else { return [] }
+        var lines = ["\(partitions.count) \(what):"]
+        lines += partitions.prefix(namedMax).map { partition in
+            let missing = partition.missing.isEmpty ? "" : ", missing on \(partition.missing.map(String.init).joined(separator: ", "))"
+            return
+                "  \(partition.topic)-\(partition.partition): replicas \(partition.replicas.map(String.init).joined(separator: ", "))\(missing)"
+        }
+        if partitions.count > namedMax { lines.append("  and \(partitions.count - namedMax) more (--output json lists all)") }
+        return lines
+    }
+}
+
+extension ClusterReport {
+    /// The disk problems of the other nodes, which make it unsafe to stop this one.
+    package func reasonsNotToStop(_ node: Int32) -> [String] {
+        problems.filter { $0.kind.isDiskProblem && $0.node?.rawValue != node }.map { $0.text.plain() }
+    }
+}
+
+/// The expiry of a node's certificate.
+struct CertificateEnd: Encodable, Equatable {
+    /// The file on the node; nil if the node does not report it.
+    var file: String?
+    var endsOn: String
+    /// Whole days; negative if the certificate has expired.
+    var daysLeft: Int64
+
+    init(_ certificate: NodeAccount.Certificate, at now: WallTime) {
+        file = certificate.file
+        endsOn = certificate.end.day
+        daysLeft = NodeReport.Certificate(file: certificate.file, end: certificate.end).daysLeft(at: now)
+    }
+}

@@ -1,0 +1,160 @@
+import Authorization
+import ClusterMetadata
+import Environment
+import KafkaProtocol
+package import Quotas
+
+/// Charges requests to their clients' quotas, and throttles clients that exceed one. Confined to its core.
+///
+/// Such a client gets its response at once, with a throttle time. Its connection is not read during that time (KIP-219).
+package final class QuotaEnforcer {
+    let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let cluster: ClusterState
+
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState) {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+    }
+
+    /// The usage of all clients on this node.
+    var meter: QuotaMeter { shared.quotas }
+
+    /// Charges the costs that are known when a request arrives.
+    func chargeArrival(of request: Request) {
+        guard let quotas = quotas(of: request) else { return }
+        request.context.quotas = quotas
+        if request.apiKey == .produce, let limit = quotas[.producedBytes] {
+            throttle(request, for: meter.charge(Double(request.body.readableBytes), to: limit, at: runtime.now))
+        }
+        // This request's time is not known yet, so the client is throttled for its earlier requests.
+        if let limit = quotas[.requestTime] {
+            throttle(request, for: min(meter.owed(to: limit, at: runtime.now), Self.requestTimeThrottleMax))
+        }
+    }
+
+    /// Charges the time that a request has taken.
+    func chargeTime(of request: Request, since start: Instant) {
+        guard let limit = request.context.quotas?[.requestTime] else { return }
+        let now = runtime.now
+        _ = meter.charge(Double((now - start).nanosecondsSaturating) / 1e9, to: limit, at: now)
+    }
+
+    /// The most record bytes for one fetch: one second of the client's quota. More would cause a long throttle time after each fetch.
+    func fetchBytesMax(for request: Request) -> Int {
+        let limit = request.context.quotas?[.fetchedBytes]
+        return min(shared.limits.fetchBytesMax, limit.map { Int(min($0.amount(in: 1), Double(Int32.max))) } ?? .max)
+    }
+
+    /// Charges the records of a fetch response.
+    /// - Returns: whether they may be sent. If not, the client fetches them again after its throttle time.
+    func takeFetched(_ answers: [FetchedPartitions.PartitionData], for request: Request) -> Bool {
+        guard let limit = request.context.quotas?[.fetchedBytes] else { return true }
+        let bytes = answers.reduce(0) { $0 + ($1.records?.count ?? 0) }
+        guard bytes > 0 else { return true }
+        let connection = request.connection
+        // Without turns, consumers with small batches would use up the quota before enough is saved for a large batch.
+        if connection.quotas.cached?.isNextToFetch == true, !connection.quotas.isThrottled {
+            connection.quotas.cached?.isNextToFetch = false
+            _ = meter.charge(Double(bytes), to: limit, at: runtime.now)
+            return true
+        }
+        // A batch larger than all that can be saved goes out, too, and is paid for afterwards.
+        let needed = min(limit.time(for: Double(bytes)), meter.saved)
+        guard let wait = meter.take(Double(bytes), of: limit, ifSaved: needed, at: runtime.now) else { return true }
+        connection.quotas.cached?.isNextToFetch = true
+        throttle(request, for: wait)
+        return false
+    }
+
+    /// Pauses a new connection if its address exceeds its connection rate.
+    /// - Returns: false if so many connections wait already that this one must be closed.
+    func admit(_ connection: Connection) -> Bool {
+        guard let limit = connectionRate(of: connection) else { return true }
+        guard meter.take(1, of: limit, ifSaved: .zero - meter.saved, at: runtime.now) == nil else { return false }
+        pause(connection, for: meter.owed(to: limit, at: runtime.now))
+        return true
+    }
+
+    /// For the time that requests take, one second at most, as in Kafka.
+    private static let requestTimeThrottleMax = Duration.seconds(1)
+
+    /// The longest throttle time in a response. The Java client sends nothing for the reported time, even after it reconnects, so it would not
+    /// notice a raised quota. The connection itself stays throttled for the whole time.
+    private static let reportedThrottleMax = Duration.seconds(30)
+
+    /// How often a throttled connection is checked for changed quotas and refunds.
+    private static let throttleCheckInterval = Duration.seconds(1)
+
+    private func connectionRate(of connection: Connection) -> QuotaLimit? {
+        let quotas = cluster.metadata.quotas
+        guard !quotas.isEmpty, let address = QuotaEntity.Part.named(Name(connection.address)).asAddress?.name else { return nil }
+        return quotas.limit(.connections, address: address)
+    }
+
+    private func quotas(of request: Request) -> ClientQuotas? {
+        let (metadata, connection) = (cluster.metadata, request.connection)
+        guard !metadata.quotas.isEmpty else { return nil }
+        let clientID = request.clientID ?? ""
+        if let known = connection.quotas.cached, known.version == metadata.quotasVersion || shared.mutant == .quotasKept,
+            known.clientID.hasSameBytes(as: clientID)
+        {
+            return known.isEmpty ? nil : known
+        }
+        let quotas = ClientQuotas(
+            metadata.quotas, version: metadata.quotasVersion, user: request.context.principal.name, clientID: clientID)
+        connection.quotas.cached = quotas
+        return quotas.isEmpty ? nil : quotas
+    }
+
+    /// Reports a throttle time in the response, and stops reading from the connection.
+    func throttle(_ request: Request, for time: Duration) {
+        guard time > .zero else { return }
+        request.context.throttle = max(request.context.throttle, min(time, Self.reportedThrottleMax))
+        pause(request.connection, for: time, version: request.context.quotas?.version)
+    }
+
+    /// Reports no more than the client still owes after a refund. Its connections notice the refund at their next check.
+    func shortenThrottle(of request: Request) { request.context.throttle = min(request.context.throttle, debt(of: request.connection)) }
+
+    /// Stops reading from a connection for a while.
+    /// - Parameter version: of the quotas that the time was computed by; nil: the current ones.
+    func pause(_ connection: Connection, for time: Duration, version: UInt64? = nil) {
+        guard time > .zero else { return }
+        let wasThrottled = connection.quotas.isThrottled
+        connection.quotas.throttle(until: runtime.now + time)
+        if !wasThrottled { watchThrottle(of: connection, version: version ?? cluster.metadata.quotasVersion) }
+    }
+
+    private func watchThrottle(of connection: Connection, version: UInt64) {
+        guard let end = connection.quotas.throttledUntil else { return }
+        _ = runtime.setTimer(at: min(end, runtime.now + Self.throttleCheckInterval)) { [weak connection, unowned self] in
+            guard let connection, connection.isOpen else { return }
+            let current = cluster.metadata.quotasVersion
+            // A consumer that waits for its turn owes nothing, and must still wait.
+            let mayBeRefunded = connection.quotas.cached.map { $0[.partitionChanges] != nil && !$0.isNextToFetch } ?? false
+            if current != version || mayBeRefunded { connection.quotas.shortenThrottle(to: runtime.now + debt(of: connection)) }
+            if connection.quotas.expireThrottle(at: runtime.now) { connection.resumeIfRelieved() }
+            watchThrottle(of: connection, version: current)
+        }
+    }
+
+    /// The longest time that the connection's client owes by the current quotas.
+    private func debt(of connection: Connection) -> Duration {
+        let (table, user, clientID) = (cluster.metadata.quotas, Name(connection.principal.name), Name(connection.latestClientID ?? ""))
+        return Quota.allCases.reduce(.zero) { longest, quota in
+            let limit = quota == .connections ? connectionRate(of: connection) : table.limit(quota, user: user, clientID: clientID)
+            let owed = limit.map { meter.owed(to: $0, at: runtime.now) } ?? .zero
+            return max(longest, quota == .requestTime ? min(owed, Self.requestTimeThrottleMax) : owed)
+        }
+    }
+}
+
+extension QuotaEntity.Part {
+    /// The part with its IP address in the form that sockets report; nil if its name is no IP address.
+    package var asAddress: QuotaEntity.Part? {
+        guard let name else { return self }
+        return IPAddress(name.text).map { .named(Name("\($0)")) }
+    }
+}

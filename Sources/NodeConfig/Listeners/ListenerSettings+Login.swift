@@ -1,0 +1,74 @@
+import Authentication
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaProtocol
+
+extension ListenerSettings {
+    private static let plainUsers = "plain.sasl.jaas.config"
+    /// The SASL settings that can be set per listener.
+    static let ofLogin: Set<String> = ofTokens.union([
+        plainUsers, BrokerConfigs.saslEnabledMechanisms.name, BrokerConfigs.connectionsMaxReauth.name, "scram-sha-256.sasl.jaas.config",
+        "scram-sha-512.sasl.jaas.config", BrokerConfigs.saslServerMaxReceiveSize.name,
+        BrokerConfigs.connectionFailedAuthenticationDelay.name,
+    ])
+
+    /// Reads the authentication settings of a SASL listener.
+    mutating func login(
+        of listener: String, _ listen: Setting
+    ) throws(ConfigurationError) -> (rules: LoginRules, tokenKeys: TokenKeyOptions?) {
+        let (mechanisms, setting) = try mechanisms(of: listener)
+        var rules = LoginRules(mechanisms)
+        let users = settings["\(Self.ownPrefix)\(listener.lowercased()).\(Self.plainUsers)"]
+        switch (users, mechanisms.contains(.plain)) {
+        case (let users?, true): rules.passwords = try passwords(users)
+        case (let users?, false): warnings.append("\(users.key) has no effect: PLAIN is not among sasl.enabled.mechanisms")
+        case (nil, true):
+            throw ConfigurationError(
+                setting ?? listen,
+                "PLAIN needs users with passwords for listener \(listener): \(Self.ownPrefix)\(listener.lowercased()).\(Self.plainUsers)="
+                    + "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"...\";")
+        case (nil, false): break
+        }
+        let tokenKeys = mechanisms.contains(.oauthBearer) ? try tokenKeys(of: listener, setting ?? listen) : nil
+        rules.tokens = tokenKeys?.tokens
+        let sessionMax = try read(BrokerConfigs.connectionsMaxReauth, of: listener)
+        if sessionMax > .zero { rules.sessionMax = sessionMax }
+        rules.refusalDelay = try read(BrokerConfigs.connectionFailedAuthenticationDelay, of: listener)
+        rules.frameBytesMax = try read(BrokerConfigs.saslServerMaxReceiveSize, of: listener)
+        return (rules, tokenKeys)
+    }
+
+    /// The listener's own value of a setting, or else the value for all listeners, or else the default.
+    func read<Value>(_ key: BrokerKey<Value>, of listener: String) throws(ConfigurationError) -> Value {
+        key.value(of: try value(key.name, of: listener)?.value)
+    }
+
+    private mutating func mechanisms(of listener: String) throws(ConfigurationError) -> ([LoginMechanism], Setting?) {
+        guard let (list, setting) = try value(BrokerConfigs.saslEnabledMechanisms.name, of: listener) else {
+            return (BrokerConfigs.saslEnabledMechanisms.defaultValue.compactMap { LoginMechanism(name: $0) }, nil)
+        }
+        let names = ConfigKind.list(list)
+        let mechanisms = names.compactMap { LoginMechanism(name: $0) }
+        let known = LoginMechanism.all.map(\.name).joined(separator: ", ")
+        guard !mechanisms.isEmpty else { throw ConfigurationError(setting, allowed: "at least one of \(known)") }
+        if mechanisms.count < names.count { warnings.append("\(setting.key)=\(list): listener \(listener) supports only \(known)") }
+        return (mechanisms, setting)
+    }
+
+    static func jaasOptions(_ setting: Setting) throws(ConfigurationError) -> NameTable<String> {
+        do throws(JaasText.Problem) {
+            return try JaasText.options(setting.value)
+        } catch {
+            throw ConfigurationError(setting, "\(setting.key) \(error)")
+        }
+    }
+
+    private func passwords(_ setting: Setting) throws(ConfigurationError) -> PlainPasswords {
+        let options = try Self.jaasOptions(setting)
+        // Kafka uses `username` and `password` between brokers, so only the `user_` options define users.
+        let users = options.inOrder.filter { $0.name.utf8.starts(with: "user_".utf8) && $0.name.utf8.count > 5 }
+        guard !users.isEmpty else { throw ConfigurationError(setting, "\(setting.key) has no users: add user_alice=\"...\"") }
+        return PlainPasswords(users: users.map { (String(decoding: $0.name.utf8.dropFirst(5), as: UTF8.self), $0.value) })
+    }
+}

@@ -1,0 +1,179 @@
+import Authorization
+import ClusterHealth
+import ClusterMetadata
+package import Environment
+import Gateway
+package import Node
+import Platform
+import Replication
+
+/// The validated, complete configuration of `martlet serve`.
+package struct ServeOptions {
+    package var dataDirectory = "./martlet-data"
+    /// Where clients connect; at least one.
+    package var listeners = [ListenerOptions(name: "PLAINTEXT", address: HostPort(host: "127.0.0.1", port: 9092))]
+    package var admin = AdminOptions()
+    /// Nil if the console is disabled.
+    package var console: ConsoleOptions?
+    /// The nodes that bootstrap the cluster, which need not include this one. Empty for a single-node cluster.
+    package var peers = PeerList()
+    /// The bind address for other nodes. For the default, see ``peerAddresses()``.
+    var peerListen: HostPort?
+    /// The address advertised to other nodes. For the default, see ``peerAddresses()``.
+    var peerAdvertised: HostPort?
+    /// TLS between nodes; nil for plaintext.
+    package var peerTLS: TLSOptions?
+    /// Nil without tiered storage.
+    package var archive: ArchiveOptions?
+    package var queue: QueueOptions?
+    /// The number of event loops; nil to derive it from the machine.
+    package var cores: Int?
+    package var logLevel = LogLevel.info
+    package var logFormat = LogFormat.text
+    package var node = NodeConfiguration()
+    /// The settings that name files, which must be readable.
+    var files: [Setting] = []
+    /// All configured settings, sorted by name.
+    package var given: [Setting] = []
+    /// Warnings to log at startup.
+    package var warnings: [String] = []
+    /// Settings that only Kafka has.
+    private var kafkaOnly: [String] = []
+
+    init() {}
+
+    /// - Parameter places: the settings of each source, in order of precedence: flags, environment, file.
+    init(places: [[Setting]]) throws(ConfigurationError) {
+        let effective = try SettingReader(places).settings
+        given = effective.sorted { $0.key < $1.key }.map(\.value)
+        // Sorted by name, so that the same error is reported every time when there are several.
+        for (key, setting) in effective.sorted(by: { $0.key < $1.key }) where !ListenerSettings.isOwn(key) {
+            if let own = OwnKey(rawValue: key) {
+                try set(own, setting)
+            } else {
+                try set(setting, hasPeers: effective[OwnKey.peers.rawValue] != nil)
+            }
+        }
+        if let problem = BrokerConfigs.problem(together: node.settings) {
+            // The message begins with the key of the offending setting.
+            let setting = effective.values.first { problem.message.hasPrefix("\($0.key)=") }
+            throw setting.map { ConfigurationError($0, problem.message) } ?? ConfigurationError(problem.message)
+        }
+        var settings = ListenerSettings(effective)
+        listeners = try settings.listeners()
+        for listener in listeners { node.logins[ListenerName(listener.name)] = listener.login }
+        node.authorization = try Authorizer.Settings.read(effective, warnings: &warnings)
+        if let (listen, _) = try peerAddresses() {
+            let isLocal = ([listen] + peers.peers.map(\.address)).allSatisfy(\.host.isLoopbackHost)
+            peerTLS = try settings.peers(areLocal: isLocal)
+        }
+        node.security = try NodeSecurity(self, settings)
+        if let unsafe = node.security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: nil) }) {
+            warnings.append("UNSAFE: \(unsafe.text); \(unsafe.remedy)")
+        }
+        admin = try settings.admin()
+        console = try ConsoleOptions(effective, listeners, admin: admin.listen, peerHosts: peers.peers.map(\.address.host))
+        warnings += settings.warnings
+        files = settings.files
+        let idle = (node.settings.keys.filter { BrokerConfigs.definition($0)?.effect == .stored } + kafkaOnly).sorted()
+        if !idle.isEmpty { warnings.append("without effect in Martlet: \(idle.joined(separator: ", "))") }
+    }
+
+    /// Accepts sizes with units, such as `2GiB`. The cluster's settings store them as plain numbers, as in Kafka.
+    private static func normalized(_ setting: Setting, _ definition: ConfigDefinition) throws(ConfigurationError) -> String {
+        let size = definition.unit == .bytes ? ByteSize(setting.value) : nil
+        do throws(ConfigProblem) {
+            return try definition.normalized(size.map { "\($0.bytes)" } ?? setting.value)
+        } catch {
+            throw ConfigurationError(
+                setting,
+                definition.unit == .bytes ? "\(error.message); sizes such as 64KiB, 64MiB or 1GiB are also accepted" : error.message)
+        }
+    }
+
+    private mutating func set(_ key: OwnKey, _ setting: Setting) throws(ConfigurationError) {
+        let value = setting.value
+        switch key {
+        case .dataDir:
+            guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard setting.key != BrokerConfigs.logDirs.name || !value.contains(",") else {
+                throw ConfigurationError(setting, allowed: "one directory: multiple log directories are not supported")
+            }
+            dataDirectory = value
+        case .listen: node.settings["listeners"] = value
+        case .advertised: node.settings[BrokerConfigs.advertisedListeners.name] = value
+        case .tlsCertificate: node.settings[BrokerConfigs.sslKeystoreLocation.name] = value
+        case .tlsCA: node.settings[BrokerConfigs.sslTruststoreLocation.name] = value
+        case .tlsKey, .tlsPrincipal, .peerSecurity: break  // ListenerSettings reads all of these together.
+        case .adminListen, .adminToken, .adminTokenFile, .adminSecurity: break  // So does AdminOptions.
+        case .consoleListener, .consoleCA: break  // And ConsoleOptions.
+        case .peers: peers = try PeerList(setting)
+        case .peerListen: peerListen = try ListenAddress.read(setting, portNeeded: true)
+        case .peerAdvertised: peerAdvertised = try ListenAddress.read(setting, portNeeded: true)
+        case .archive, .archiveEndpoint, .archiveRegion: break  // ArchiveOptions.
+        case .firstUserName, .firstUserPasswordFile: break  // FirstUser.
+        case .queueBroker, .queueFiler: break  // QueueOptions.
+        case .cores:
+            guard let count = Int(value), (1...256).contains(count) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            cores = count
+        case .featureLevelMax:
+            let known = FeatureLevel.known
+            guard let level = Int16(value), level >= known.lowerBound else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard level < known.upperBound else { break }
+            node.features = known.lowerBound...level
+            warnings.append(
+                "\(key.rawValue): this node supports no feature level above \(level), although its release supports \(known.upperBound)")
+        case .logLevel:
+            guard let level = LogLevel(name: value) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            logLevel = level
+        case .logFormat:
+            guard let format = LogFormat(rawValue: value) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            logFormat = format
+        }
+    }
+
+    private mutating func set(_ setting: Setting, hasPeers: Bool) throws(ConfigurationError) {
+        if try LimitKeys.set(setting, in: &node.limits) { return }
+        guard let definition = BrokerConfigs.definition(setting.key) else {
+            switch KafkaOnly(setting, hasPeers: hasPeers) {
+            case .idle?: return kafkaOnly.append(setting.key)
+            case .ignored(let why)?: return warnings.append("\(setting.key) has no effect in Martlet: \(why)")
+            case .refused(let instead)?: throw ConfigurationError(setting, "\(setting.key) is not supported: \(instead)")
+            case nil: break
+            }
+            let near = Spelling.suggestion(for: setting.key, among: SettingTable.names)
+            throw ConfigurationError(setting, "\(setting.key) is not a known setting\(near)")
+        }
+        guard definition.update != .ofNode, definition.update != .ofCluster else {
+            throw ConfigurationError(
+                setting, "\(setting.key) is stored in the cluster's metadata and cannot be set here: see martlet cluster --help")
+        }
+        let value = try Self.normalized(setting, definition)
+        node.settings[setting.key] = value
+        switch setting.key {
+        case BrokerConfigs.nodeID.name, BrokerConfigs.brokerID.name:
+            // `broker.id=-1` asks Kafka to generate an id. Martlet keeps the default id instead.
+            if let number = Int32(value), number >= 0 { node.id = NodeID(number) }
+            node.settings[BrokerConfigs.nodeID.name] = "\(node.id)"
+        case BrokerConfigs.brokerRack.name: node.rack = value.isEmpty ? nil : value
+        default: break
+        }
+    }
+}
+
+extension ServeOptions {
+    /// This node's bind address and advertised address for other nodes. Both come from the list of peers, unless they are set explicitly.
+    /// Nil if this node has no peers.
+    package func peerAddresses() throws(ConfigurationError) -> (listen: HostPort, advertised: HostPort)? {
+        let listed = peers.address(of: node.id)
+        guard let listen = peerListen ?? listed else {
+            guard peers.peers.isEmpty else {
+                throw ConfigurationError(
+                    "peers lists nodes \(peers.peers.map { "\($0.node)" }.joined(separator: ", ")), but this is node \(node.id): set node.id to one of "
+                        + "them, or, to join them, set peer-listen to the address where they can reach this node")
+            }
+            return nil
+        }
+        return (listen, peerAdvertised ?? listed ?? listen)
+    }
+}

@@ -1,0 +1,259 @@
+import AdminAPI
+import ClusterMetadata
+import Environment
+import Foundation
+import Gateway
+import Logging
+import Metrics
+import Node
+package import NodeConfig
+import ObjectStorage
+import Platform
+import Replication
+import SeaweedMQ
+import WebConsole
+
+/// Runs a node on this machine, from startup to graceful shutdown.
+package struct Server {
+    let options: ServeOptions
+    private let logger: Logger
+    /// For libraries: logs only warnings and errors.
+    private let quietLogger: Logger
+    private let logLevel: LogThreshold
+    private let reported = MetricRegistry()
+
+    /// Create only one per process, because it bootstraps swift-metrics.
+    package init(_ options: ServeOptions) {
+        var options = options
+        if !options.given.contains(where: { $0.key == LimitKeys.memory }) {
+            options.node.limits.memory.bytesMax = max(Self.recordMemoryMin, ContainerLimits.current().memoryBytes / 4)
+        }
+        options.node.limits.fitMemory()
+        self.options = options
+        MetricsSystem.bootstrap(reported)
+        // SIGHUP must not terminate a node that has no certificates to reload.
+        Signals.onHangUp {}
+        let logLevel = LogThreshold(options.logLevel)
+        self.logLevel = logLevel
+        var logger = Logger(label: "martlet") { _ in LineLogHandler(threshold: logLevel, format: options.logFormat) }
+        logger[metadataKey: "node"] = "\(options.node.id)"
+        self.logger = logger
+        logger.logLevel = .warning
+        quietLogger = logger
+    }
+
+    package func run() async throws {
+        MemoryTuning.apply()
+        signal(SIGPIPE, SIG_IGN)
+        let filesMax = OpenFiles.raiseLimit()
+        let disk = try PosixDisk(directory: options.dataDirectory)
+        let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
+        let store = options.archive.map {
+            S3Store($0.address, $0.credentials, authorities: $0.authorities, clock: MachineClock())
+        }
+        let environment = MachineEnvironment(disk: disk, cores: cores, logger: logger, archive: store)
+        if let store { Self.visit(store, environment) }
+        let adminTLS = try options.admin.tls.map {
+            try AdminTLS($0, patience: options.node.limits.connections.handshakeMax, environment: environment)
+        }
+        var adminConfiguration = options.admin(logLevel: logLevel, reported, adminTLS, environment)
+        let console = options.console.map { WebConsole($0, of: options, access: adminConfiguration.access, logger: logger) }
+        adminConfiguration.console = console
+        let admin = try await AdminServer.start(adminConfiguration, logger: quietLogger)
+        for setting in options.given { logger.debug("\(setting.key)=\(setting.shownValue), from \(setting.source)") }
+        if filesMax < Self.filesWanted {
+            logger.warning(
+                "this process may open only \(filesMax) files and sockets, and needs one for each connection and each partition: raise the limit (ulimit -n, LimitNOFILE)"
+            )
+        }
+        #if MARTLET_UNOPTIMISED
+            logger.warning("this program was built without optimisation: to measure or deploy, use `scripts/build martlet`")
+        #endif
+        for warning in options.warnings { logger.warning("\(warning)") }
+        var configuration = options.node
+        configuration.release = Release.version
+        configuration.settings.merge(options.describedSettings) { own, _ in own }
+        configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / 2)
+        configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
+        let listeners = try NodeListeners(options, cores: cores, environment: environment)
+        configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
+        if configuration.settings[BrokerConfigs.logDirs.name] == nil {
+            configuration.settings[BrokerConfigs.logDirs.name] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
+        }
+        let entry = try await ClusterEntry.make(options, disk: disk, environment: environment, logger: logger)
+        configuration.firstVoters = entry.cluster.founders
+        let node = try Node(configuration, environment: environment, peers: entry.mesh ?? NoPeers())
+        try await cores.start { try node.makeCore($0) }
+        admin.runs(node, on: cores)
+        node.gateway.certificates.areTold { [watchers = [listeners.watcher, entry.watcher, adminTLS?.watcher]] in
+            watchers.reduce(into: [:]) { all, watcher in all.merge(watcher?.expiries ?? [:], uniquingKeysWith: min) }
+        }
+        entry.open(node)
+        let tokenKeys = options.listeners.compactMap(\.tokenKeys).map { TokenKeyUpdates(options: $0, environment: environment) }
+        var updates: [Task<Void, Never>] = []
+        // Fetch concurrently, because each unresponsive provider costs a timeout.
+        for (keys, begun) in tokenKeys.map({ keys in (keys, Task { try await keys.begin() }) }) {
+            let areRead = try await begun.value
+            updates.append(Task { await keys.run(areRead: areRead) })
+        }
+        if entry.mesh != nil { updates.append(Task { await surveyForRecovery(node) }) }
+        let connections: @Sendable (Int) -> CoreConnections = { core in
+            guard let body = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
+            return body.gateway.connections
+        }
+        try await waitUntilReady(node) { lost in
+            node.gateway.recovery.restrict(true)
+            try await listeners.open(node.gateway.connections, withLogins: lost.survivor == node.configuration.id, connections: connections)
+        }
+        node.gateway.recovery.restrict(false)
+        try await listeners.open(node.gateway.connections, connections: connections)
+        await console?.open(node)
+        admin.letsClientsIn()
+        MemoryTuning.giveBack()
+        logger.info("node \(configuration.id) serves clients on \(listeners), data in \(options.dataDirectory)")
+        if console != nil { logger.info("the console is at \(adminTLS == nil ? "http" : "https")://\(options.admin.listen)/console/") }
+        let probes = entry.mesh.map { _ in AddressCheck.serveProbes(on: node, certificate: options.peerTLS?.files) }
+        if entry.mesh != nil {
+            let check = AddressCheck(node: node, addresses: listeners.openAddresses)
+            updates.append(Task { await check.run() })
+        }
+        let returning = Task { await returnMemory(of: node) }
+        await Signals.termination()
+        for task in [returning] + updates { task.cancel() }
+        admin.stops()
+        await console?.close()
+        logger.info("stopping: transferring leadership, draining connections, then writing checkpoints")
+        if await handOver(node, cores: cores) { await letClientsMove(cores) }
+        try await listeners.close()
+        await stop(node, cores: cores)
+        probes?.cancel()
+        try await entry.mesh?.stop()
+        try await admin.close()
+        try await cores.shutdown()
+        try await store?.close()
+        logger.info("stopped")
+    }
+
+    /// Probes the object store at startup, so that a problem is logged before the first upload.
+    private static func visit(_ store: S3Store, _ environment: MachineEnvironment) {
+        environment.archivingLane.run {
+            do throws(ObjectStoreError) {
+                let remark =
+                    try store.probe()
+                    ? "" : "; it does not support If-None-Match, so only their unique names protect objects from being overwritten"
+                environment.log(.info, "records are archived in \(store.address)\(remark)")
+            } catch {
+                environment.log(.error, "the archive \(store.address) cannot be used: \(error); records stay on this node until it can")
+            }
+        }
+    }
+
+    /// The lowest default for the memory limit of records, on a small machine.
+    private static let recordMemoryMin = 64 << 20
+
+    /// Gives memory back to the system after each burst of records, until cancelled.
+    private func returnMemory(of node: Node) async {
+        var memory = MemoryReturn()
+        while !Task.isCancelled {
+            if memory.isDue(using: node.gateway.memory.shares.reduce(0) { $0 + $1.bytes }) { MemoryTuning.giveBack() }
+            await pause(.seconds(5))
+        }
+    }
+
+    /// With a lower limit on open files, a node soon has to reject clients.
+    private static let filesWanted = 4096
+
+    /// How long to wait for all local Raft groups to have a leader. A group without one may have lost its majority, and must not keep the
+    /// node from serving the others.
+    private static let leaderTime: Duration = .seconds(5)
+
+    /// Steps the recovery survey once a second, until cancelled.
+    private func surveyForRecovery(_ node: Node) async {
+        var survey = RecoverySurvey(node)
+        while !Task.isCancelled {
+            await pause(.seconds(1))
+            survey.step()
+        }
+    }
+
+    /// - Parameter admitOperator: called repeatedly while only `martlet cluster recover` can make the node ready.
+    private func waitUntilReady(_ node: Node, admitOperator: (LostMajority) async throws -> Void) async throws {
+        let deadline = ContinuousClock.now + Self.leaderTime
+        var waited = 0
+        while let obstacle = node.obstacle() {
+            if ContinuousClock.now > deadline, node.obstacle(needsLeaders: false) == nil {
+                return logger.warning("accepting clients although \(obstacle)")
+            }
+            if let lost = node.gateway.recovery.lostMajority { try await admitOperator(lost) }
+            try await Task.sleep(for: .milliseconds(5))
+            waited += 1
+            if waited % 1000 == 0 { logger.warning("not accepting clients yet, after \(waited / 200) s: \(obstacle)") }
+        }
+    }
+
+    /// How long to wait for other nodes to take over this node's leaderships.
+    private static let handOverTime: Duration = .seconds(3)
+
+    /// - Returns: whether there was anything to hand over.
+    private func handOver(_ node: Node, cores: EventLoopCores) async -> Bool {
+        let deadline = ContinuousClock.now + Self.handOverTime
+        var hadSome = false
+        while ContinuousClock.now < deadline {
+            var left = 0
+            for core in 0..<cores.coreCount { left += await onCore(core, of: cores) { $0.resign() } }
+            if left == 0 { return hadSome }
+            hadSome = true
+            await pause(.milliseconds(20))
+        }
+        logger.warning("timed out before all leadership was transferred to other nodes")
+        return hadSome
+    }
+
+    /// How long to keep serving clients after the handover, so that responses point them to the new leaders. Some clients treat a closed
+    /// connection as a failure and back off: librdkafka and aiokafka then stall for up to 0.8 s instead of 0.2 s.
+    private static let farewellTime: Duration = .milliseconds(1500)
+
+    private func letClientsMove(_ cores: EventLoopCores) async {
+        let deadline = ContinuousClock.now + Self.farewellTime
+        while ContinuousClock.now < deadline, await connectionCount(cores) > 0 { await pause(.milliseconds(20)) }
+    }
+
+    private func connectionCount(_ cores: EventLoopCores) async -> Int {
+        var count = 0
+        for core in 0..<cores.coreCount { count += await onCore(core, of: cores) { $0.gateway.connections.connectionCount } }
+        return count
+    }
+
+    /// How long clients have to read their last responses.
+    private static let drainTime: Duration = .seconds(5)
+
+    private func stop(_ node: Node, cores: EventLoopCores) async {
+        let deadline = ContinuousClock.now + Self.drainTime
+        for core in 0..<cores.coreCount { await onCore(core, of: cores) { $0.gateway.drain() } }
+        var open = await connectionCount(cores)
+        while open > 0, ContinuousClock.now < deadline {
+            await pause(.milliseconds(10))
+            open = await connectionCount(cores)
+        }
+        if open > 0 { logger.warning("closing \(open) connections that did not read their last responses in time") }
+        await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
+            node.checkpointAll { done.resume() }
+        }
+    }
+
+    private func onCore<Value: Sendable>(_ core: Int, of cores: EventLoopCores, _ body: @escaping @Sendable (NodeCore) -> Value) async
+        -> Value
+    {
+        await withCheckedContinuation { (done: CheckedContinuation<Value, Never>) in
+            cores.loop(of: core).execute {
+                guard let nodeCore = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
+                done.resume(returning: body(nodeCore))
+            }
+        }
+    }
+
+    /// Returns early if cancelled, because the process is then shutting down.
+    private func pause(_ duration: Duration) async {
+        do { try await Task.sleep(for: duration) } catch { return }
+    }
+}

@@ -1,0 +1,174 @@
+public import Environment
+public import RecordLog
+import Replication
+
+/// What a compacted topic asks for.
+public struct CompactionSettings: Hashable, Sendable {
+    /// How much of the log must be new before it is cleaned, of one (`min.cleanable.dirty.ratio`).
+    public var dirtyRatioMin: Double
+    /// Milliseconds for which records stay in any case (`min.compaction.lag.ms`).
+    public var lagMin: Int64
+    /// Milliseconds after which the log is cleaned however little is new (`max.compaction.lag.ms`).
+    public var lagMax: Int64
+    /// Milliseconds for which tombstones stay (`delete.retention.ms`).
+    public var tombstones: Int64
+
+    public init(dirtyRatioMin: Double, lagMin: Int64, lagMax: Int64, tombstones: Int64) {
+        self.dirtyRatioMin = dirtyRatioMin
+        self.lagMin = lagMin
+        self.lagMax = lagMax
+        self.tombstones = tombstones
+    }
+
+    /// Records of this time or later stay.
+    func youngest(at now: WallTime) -> Int64 {
+        let (time, overflow) = lagMin > 0 ? now.milliseconds.subtractingReportingOverflow(lagMin) : (.max, false)
+        return overflow ? .min : time
+    }
+
+    /// How urgent a cleaning is; nil if it is not due.
+    func urgency(_ dirt: PartitionLog.Dirt, at now: WallTime) -> Double? {
+        if dirt.since >= 0, now.milliseconds - dirt.since > lagMax { return 1 + dirt.ratio }
+        return dirt.ratio > dirtyRatioMin ? dirt.ratio : nil
+    }
+}
+
+/// What compaction did to a partition here since the node began.
+public struct CleaningTally: Hashable, Sendable {
+    /// When it last ended well; nil: not yet.
+    public var last: WallTime?
+    /// Bytes that it took away, all in all.
+    public var savedBytes: Int64 = 0
+    /// Why it did not end well the last time.
+    public var trouble: String?
+    /// An intact batch has records that cannot be decoded: there is no use in another attempt.
+    var isHopeless = false
+    /// A damaged replica can use this one as its source only once it is compacted this far.
+    var wantedUpTo: Int64 = 0
+}
+
+/// How a replica's compaction stands.
+public struct CompactionReport: Hashable, Sendable {
+    /// Bytes that were never compacted, also of what cannot be yet.
+    public var dirtyBytes: Int64
+    /// Bytes that compaction took away since the node began.
+    public var savedBytes: Int64
+    /// When it last ended well since the node began; nil: not yet.
+    public var last: WallTime?
+    public var isInTrouble: Bool
+}
+
+/// What a cleaning may use of the node.
+public struct CompactionBudget: Sendable {
+    /// For the table of keys (`log.cleaner.dedupe.buffer.size`).
+    public var keyBytesMax: Int
+    /// Bytes that stay free on the disk.
+    public var freeBytesMin: Int64
+
+    public init(keyBytesMax: Int, freeBytesMin: Int64) {
+        self.keyBytesMax = keyBytesMax
+        self.freeBytesMin = freeBytesMin
+    }
+}
+
+/// Compacts one replica's local log, so that only the newest record of each key stays. Each replica does this on its own schedule.
+public final class PartitionCompactor {
+    private let partition: PartitionState
+    private let aborts: AbortIndexLookup
+    /// What compaction has done on this replica since the node started.
+    public private(set) var tally = CleaningTally()
+
+    init(_ partition: PartitionState, aborts: AbortIndexLookup) { (self.partition, self.aborts) = (partition, aborts) }
+
+    private var log: PartitionLog { partition.log }
+
+    var report: CompactionReport {
+        CompactionReport(dirtyBytes: log.dirtyByteCount, savedBytes: tally.savedBytes, last: tally.last, isInTrouble: tally.trouble != nil)
+    }
+
+    /// What there is to compact; nil if the topic is not compacted.
+    public func dirt(at now: WallTime) -> PartitionLog.Dirt? {
+        guard let compaction = partition.settings.compaction, partition.replica.featureLevel >= FeatureLevel.compaction else {
+            return nil
+        }
+        // Records are archived first. Otherwise the archive could end between a removed record and its successor, and a restore would lose that key.
+        let archived = partition.settings.archive?.takesRecords ?? false ? partition.archiveEnd : .max
+        return log.dirt(
+            youngest: compaction.youngest(at: now), stable: min(partition.lastStableOffset, archived),
+            arrival: partition.image.arrivals.time(below:))
+    }
+
+    /// How urgent a compaction is; nil if none is due.
+    public func urgency(at now: WallTime) -> Double? {
+        guard let compaction = partition.settings.compaction, let dirt = dirt(at: now), dirt.dirtyBytes > 0, !log.isCleaning,
+            !tally.isHopeless, !partition.isRemoved, !partition.replica.isFetchingSnapshot, !log.isDamaged
+        else { return nil }
+        return tally.wantedUpTo > log.cleanedUpTo ? 2 : compaction.urgency(dirt, at: now)
+    }
+
+    /// Makes a compaction up to an offset urgent, because a damaged replica needs this one as its source.
+    func requestCompaction(upTo offset: Int64) {
+        tally.wantedUpTo = max(tally.wantedUpTo, offset)
+        log.closeLastSegment(ifStartingBelow: offset)
+    }
+
+    /// Compacts the log on the compaction thread.
+    /// - Parameter done: called on this core when that has succeeded or failed. The log may then have files to remove.
+    public func compact(at now: WallTime, _ budget: CompactionBudget, done: @escaping () -> Void) {
+        guard let dirt = dirt(at: now) else { return done() }
+        // The aborted transactions get as much memory as the keys. With more of them, the next compaction continues where this one ends.
+        let countMax = max(1, budget.keyBytesMax / 128)
+        aborts.collect(in: min(log.cleanedUpTo, dirt.end)..<dirt.end, countMax: countMax) { [self] found in
+            guard !partition.isRemoved, !partition.replica.isFetchingSnapshot, let compaction = partition.settings.compaction else {
+                return done()
+            }
+            switch found {
+            case .success((let aborted, let end)):
+                let rules = CleaningRules(for: partition, compaction, aborted: aborted, at: now, budget)
+                guard let job = log.beginCleaning(upTo: end, rules) else { return done() }
+                run(job, at: now, done: done)
+            case .failure(let error):
+                // Retention may have deleted the segment meanwhile, which is no failure.
+                if case .disk(let disk) = error, disk.kind == .notFound { return done() }
+                noteFailure(error)
+                done()
+            }
+        }
+    }
+
+    private func run(_ job: CleaningJob, at now: WallTime, done: @escaping () -> Void) {
+        partition.replica.offCore(on: partition.environment.cleaningLane) {
+            job.run()
+        } done: { [self] result in
+            guard !partition.isRemoved else { return done() }
+            let saved = log.finishCleaning(result)
+            tally.savedBytes += saved
+            if let failure = result.failure { noteFailure(failure) } else { (tally.last, tally.trouble) = (now, nil) }
+            partition.environment.log(
+                .debug,
+                "Raft group \(partition.group): compacted \(result.bytesRead) bytes up to offset \(log.cleanedUpTo), which saved \(saved) bytes"
+            )
+            done()
+        }
+    }
+
+    private func noteFailure(_ failure: RecordLogError) {
+        if tally.trouble == nil { partition.environment.log(.warning, "Raft group \(partition.group) cannot be compacted: \(failure)") }
+        tally.trouble = "\(failure)"
+        if !log.noteDamage(failure), case .corrupt(_, position: ..<0, _, _) = failure { tally.isHopeless = true }
+    }
+}
+
+extension CleaningRules {
+    /// The rules for compacting a partition's local log or its archive.
+    init(
+        for partition: PartitionState, _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime,
+        _ budget: CompactionBudget
+    ) {
+        self.init(
+            now: now.milliseconds, tombstoneMilliseconds: compaction.tombstones,
+            tombstonesGoBelow: partition.mutant == .tombstonesGoAlone ? .max : partition.image.compaction.cleanedUpTo,
+            segmentBytes: partition.settings.segmentBytes, keyBytesMax: budget.keyBytesMax, freeBytesMin: budget.freeBytesMin)
+        self.aborted = AbortedRanges(aborted.lazy.map(\.span))
+    }
+}

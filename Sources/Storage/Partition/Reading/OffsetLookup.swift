@@ -1,0 +1,111 @@
+import Environment
+import Raft
+import RecordLog
+import Replication
+
+/// Serves ListOffsets and OffsetForLeaderEpoch for one partition.
+struct OffsetLookup {
+    typealias Completion = (Result<OffsetOutcome, StorageError>) -> Void
+
+    let partition: PartitionState
+
+    private var log: PartitionLog { partition.log }
+
+    /// See ``StorageEngine/offset(_:in:done:)``.
+    ///
+    /// The leader first confirms its leadership with a quorum. The result includes every batch that was proposed before, so a producer with acks=0
+    /// finds its own records.
+    func find(_ query: OffsetQuery, done: @escaping Completion) {
+        if case .readOnly(let lastTerm) = partition.role { return findAsReadOnly(query, lastTerm: lastTerm, done) }
+        let leadership: PartitionLeadership
+        do throws(StorageError) {
+            leadership = try partition.requireLeadership(currentLeaderEpoch: query.currentLeaderEpoch)
+        } catch {
+            return done(.failure(error))
+        }
+        guard partition.mutant != .readUnconfirmed else { return resolve(query, done) }
+        // A quorum that commits the batches in flight also confirms the leadership.
+        let isWaiting = leadership.awaitBatchesInFlight { appended in
+            if case .failure(let error) = appended { return done(.failure(error)) }
+            resolve(query, done)
+        }
+        guard !isWaiting else { return }
+        partition.replica.confirmLeadership { confirmed in
+            guard confirmed, partition.isLeading else { return done(.failure(.notLeader(leader: nil))) }
+            resolve(query, done)
+        }
+    }
+
+    /// The partition may have more committed records than this replica knows of, so it rejects every query that depends on the log end.
+    private func findAsReadOnly(_ query: OffsetQuery, lastTerm: Term, _ done: @escaping Completion) {
+        do throws(StorageError) {
+            try ReadAdmission.validateReadOnlyEpoch(query.currentLeaderEpoch, lastTerm: lastTerm)
+        } catch {
+            return done(.failure(error))
+        }
+        switch query.kind {
+        case .earliest, .earliestLocal: resolve(query, done)
+        case .latest where partition.mutant == .caretakerTellsEnd: resolve(query, done)
+        case .latest, .maxTimestamp, .latestArchived, .earliestUnarchived: done(.failure(.endUnknown))
+        case .atOrAfter:
+            // A match is the first of the whole partition. Without a match, there may be one past the known end.
+            resolve(query) { outcome in done(outcome.flatMap { $0.offset < 0 ? .failure(.endUnknown) : .success($0) }) }
+        case .endOfEpoch(let epoch):
+            let isOver = log.epochs.entries.last.map { $0.epoch > epoch } ?? false
+            if isOver { resolve(query, done) } else { done(.failure(.endUnknown)) }
+        }
+    }
+
+    private func resolve(_ query: OffsetQuery, _ done: @escaping Completion) {
+        let (localStart, archiveEnd) = (log.startOffset, partition.image.archive.endOffset)
+        switch query.kind {
+        case .earliest: done(.success(outcome(at: partition.logStart)))
+        case .latest:
+            let end = partition.readableEnd(committedOnly: query.committedOnly)
+            done(.success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: partition.leadership?.epoch ?? -1)))
+        case .earliestLocal: done(.success(outcome(at: localStart)))
+        case .latestArchived: done(.success(archiveEnd.map { outcome(at: $0 - 1) } ?? .nothing))
+        case .earliestUnarchived:
+            let isArchived = partition.settings.archive != nil || archiveEnd != nil
+            done(.success(isArchived ? outcome(at: max(archiveEnd ?? 0, partition.logStart)) : .nothing))
+        case .maxTimestamp:
+            TimestampSearch(partition: partition).findNewestRecord { respond(to: query, with: $0, localStart: localStart, done) }
+        case .atOrAfter(let timestamp):
+            TimestampSearch(partition: partition).findRecord(atOrAfter: timestamp) {
+                respond(to: query, with: $0, localStart: localStart, done)
+            }
+        case .endOfEpoch(let epoch):
+            let end = log.epochs.end(of: epoch, logEnd: partition.highWatermark)
+            done(.success(end.map { OffsetOutcome(offset: $0.endOffset, timestamp: -1, leaderEpoch: $0.epoch) } ?? .nothing))
+        }
+    }
+
+    /// Validates the result of a search, because the partition may have changed since it began.
+    /// - Parameter localStart: the local log start when the search began. If it has moved, the search may have missed the records in between.
+    private func respond(
+        to query: OffsetQuery, with found: Result<FoundRecord?, StorageError>, localStart: Int64, _ done: @escaping Completion
+    ) {
+        guard !partition.isRemoved else { return done(.failure(.notLeader(leader: nil))) }
+        guard partition.role.servesConsumers else { return done(.failure(.notLeader(leader: partition.leader))) }
+        switch found {
+        case .success where log.startOffset != localStart: resolve(query, done)
+        case .success(nil): done(.success(.nothing))
+        case .success(let record?) where record.offset >= partition.readableEnd(committedOnly: query.committedOnly):
+            done(.success(.nothing))
+        // The record was deleted meanwhile, so another one is now the first.
+        case .success(let record?) where record.offset < partition.logStart: resolve(query, done)
+        case .success(let record?):
+            done(.success(OffsetOutcome(offset: record.offset, timestamp: record.timestamp, leaderEpoch: record.leaderEpoch)))
+        case .failure(let error): done(.failure(error))
+        }
+    }
+
+    private func outcome(at offset: Int64) -> OffsetOutcome {
+        OffsetOutcome(offset: offset, timestamp: -1, leaderEpoch: log.epochs.epoch(at: offset) ?? partition.leadership?.epoch ?? -1)
+    }
+}
+
+extension OffsetOutcome {
+    /// There is no such record.
+    fileprivate static let nothing = OffsetOutcome(offset: -1, timestamp: -1, leaderEpoch: -1)
+}

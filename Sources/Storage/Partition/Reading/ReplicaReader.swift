@@ -1,0 +1,226 @@
+import Environment
+import KafkaProtocol
+import KafkaRecords
+import NIOCore
+import RecordLog
+
+/// Serves the reads of one partition from memory, from a segment file, or from a downloaded object of the archive.
+///
+/// A read from a file runs on a worker thread. The partition may lose its leadership or its records meanwhile, so the request is validated again
+/// when the result arrives.
+struct ReplicaReader {
+    typealias Completion = (Result<ReadOutcome, StorageError>) -> Void
+
+    /// A read from a file, as it passes through its steps.
+    private struct FileRead {
+        let request: ReadRequest
+        let search: LogSearch
+        /// The readable end when the read began.
+        let end: Int64
+        /// The transactions when the read began. A compaction may drop aborted ones while their records are being read.
+        let transactions: PartitionTransactions
+        /// Whether a second attempt may succeed: segments may be deleted meanwhile, or the first may find damage after the requested batch.
+        let mayRepeat: Bool
+        let done: Completion
+
+        init(_ request: ReadRequest, by search: LogSearch, of partition: PartitionState, mayRepeat: Bool, done: @escaping Completion) {
+            (self.request, self.search, self.mayRepeat, self.done) = (request, search, mayRepeat, done)
+            end = partition.readableEnd(committedOnly: request.committedOnly)
+            transactions = partition.image.transactions
+        }
+    }
+
+    let partition: PartitionState
+    let aborts: AbortIndexLookup
+
+    private var log: PartitionLog { partition.log }
+    private var admission: ReadAdmission { ReadAdmission(partition: partition) }
+
+    /// See ``StorageEngine/read(_:from:done:)``.
+    func read(_ request: ReadRequest, done: @escaping Completion) {
+        do throws(StorageError) {
+            var outcome = try admission.admit(request)
+            guard wantsRecords(request, outcome) else { return done(.success(outcome)) }
+            if let found = try readFromMemory(request) {
+                outcome.take(found, request, partition.image.transactions, [], partition.mutant)
+                return done(.success(outcome))
+            }
+            readFromFile(request, mayRepeat: true, done)
+        } catch {
+            done(.failure(error))
+        }
+    }
+
+    /// See ``StorageEngine/wait(forDataAt:in:mayFollow:committedOnly:notify:)``.
+    func wait(forDataAt offset: Int64, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void) -> UInt64? {
+        guard partition.role.servesConsumers || mayFollow,
+            partition.readableEnd(committedOnly: committedOnly) <= offset || isDownloading(offset)
+        else { return nil }
+        return partition.waiters.add(offset: offset, committedOnly: committedOnly, notify: notify)
+    }
+
+    private func wantsRecords(_ request: ReadRequest, _ outcome: ReadOutcome) -> Bool {
+        outcome.divergingEpoch == nil && outcome.preferredReplica == nil && outcome.records.count == 0
+            && request.offset < partition.readableEnd(committedOnly: request.committedOnly)
+            && (request.bytesMax > 0 || request.atLeastOneBatch)
+    }
+
+    private func needsAbortIndex(_ request: ReadRequest) -> Bool {
+        request.committedOnly && request.offset < partition.image.transactions.indexedBelow && partition.mutant != .abortIndexIgnored
+    }
+
+    // MARK: - Choosing the source
+
+    /// - Returns: nil if the records must come from a file.
+    private func readFromMemory(_ request: ReadRequest) throws(StorageError) -> FoundRecords? {
+        if request.sparesMemory || request.offset < log.startOffset || needsAbortIndex(request) { return nil }
+        do throws(RecordLogError) {
+            let read = try log.readInMemory(
+                from: request.offset, upTo: partition.readableEnd(committedOnly: request.committedOnly), maxBytes: request.bytesMax,
+                minOneBatch: request.atLeastOneBatch)
+            return try read.map { read throws(RecordLogError) in try FoundRecords(read) }
+        } catch {
+            throw StorageError(error)
+        }
+    }
+
+    private func readFromFile(_ request: ReadRequest, mayRepeat: Bool, _ done: @escaping Completion) {
+        if let segment = archivedSegment(holding: request.offset) { return readFromArchive(request, segment, done) }
+        let search = log.search(from: request.offset, recentFrom: partition.recentAppends.first(at: partition.environment.clock.now))
+        findAborted(for: FileRead(request, by: search, of: partition, mayRepeat: mayRepeat, done: done), in: nil)
+    }
+
+    private func readFromArchive(_ request: ReadRequest, _ segment: ArchivedSegment, _ done: @escaping Completion) {
+        if !request.waitsForArchive, partition.cold.startDownload(segment, of: partition) {
+            var outcome = admission.emptyOutcome
+            outcome.availability = .downloading
+            return done(.success(outcome))
+        }
+        partition.cold.findOrDownload(segment, of: partition) { copy in
+            // A compaction has replaced the object meanwhile. It may be deleted, and its aborted transactions may be forgotten.
+            guard partition.image.archive.has(segment) else { return read(request, done: done) }
+            switch copy {
+            case .failure(let error): done(.failure(error))
+            case .success(let copy):
+                findAborted(for: FileRead(request, by: partition.search(in: copy), of: partition, mayRepeat: false, done: done), in: copy)
+                prefetchObject(after: segment, readAt: request.offset)
+            }
+        }
+    }
+
+    /// A consumer that has read a quarter of an object will probably need the next one.
+    private func prefetchObject(after segment: ArchivedSegment, readAt offset: Int64) {
+        guard offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4, segment.endOffset < log.startOffset,
+            let next = partition.image.archive.segment(after: segment)
+        else { return }
+        partition.cold.prefetch(next, of: partition)
+    }
+
+    /// - Returns: nil if the record is on this node's own disk.
+    private func archivedSegment(holding offset: Int64) -> ArchivedSegment? {
+        offset < log.startOffset ? partition.image.archive.segment(holding: offset) : nil
+    }
+
+    /// Whether the object with the record at an offset is being downloaded.
+    private func isDownloading(_ offset: Int64) -> Bool {
+        archivedSegment(holding: offset).map { partition.cold.isDownloading($0, of: partition) } ?? false
+    }
+
+    // MARK: - The steps of a read from a file
+
+    /// Step 1 gets the aborted transactions that the image no longer lists.
+    /// - Parameter copy: the downloaded object that is read; nil for a local segment.
+    private func findAborted(for read: FileRead, in copy: ColdSegment?) {
+        guard needsAbortIndex(read.request) else { return readRecords(read, indexed: []) }
+        if let copy { return aborts.find(in: copy) { continueRead(read, with: $0) } }
+        guard let file = log.abortIndexFile(at: read.request.offset) else { return readRecords(read, indexed: []) }
+        aborts.find(file) { continueRead(read, with: $0) }
+    }
+
+    private func continueRead(_ read: FileRead, with index: AbortIndexLookup.Lookup) {
+        switch index {
+        case .success(let index): readRecords(read, indexed: index.spans)
+        case .failure(let error):
+            // Without its index, the intact records of the segment cannot be served either.
+            if let lost = log.lostRecords(causing: error) { return read.done(.failure(.recordsLost(lost))) }
+            respond(to: read, with: .failure(error), indexed: [])
+        }
+    }
+
+    /// Step 2 reads the records on a worker thread.
+    private func readRecords(_ read: FileRead, indexed: [AbortedSpan]) {
+        let (request, end) = (read.request, read.end)
+        partition.runSearch(read.search) { search throws(RecordLogError) in
+            try FoundRecords(search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch))
+        } done: {
+            respond(to: read, with: $0, indexed: indexed)
+        }
+    }
+
+    /// Step 3 validates the request again, and responds.
+    private func respond(to read: FileRead, with found: Result<FoundRecords, RecordLogError>, indexed: [AbortedSpan]) {
+        let request = read.request
+        do throws(StorageError) {
+            var outcome = try admission.admit(request)
+            switch found {
+            case .success(let found):
+                if wantsRecords(request, outcome) { outcome.take(found, request, read.transactions, indexed, partition.mutant) }
+            case .failure where read.mayRepeat: return readFromFile(request, mayRepeat: false, read.done)
+            case .failure(let error):
+                let lost = log.damage.first { $0.hasNoHealthyCopy && $0.offsets.contains(request.offset) }
+                throw lost.map { .recordsLost($0.offsets) } ?? StorageError(error)
+            }
+            read.done(.success(outcome))
+        } catch {
+            read.done(.failure(error))
+        }
+    }
+}
+
+/// The records that a read found, and the offset after them.
+private struct FoundRecords: Sendable {
+    var records: RecordData
+    var nextOffset: Int64
+
+    /// May read from the disk.
+    init(_ read: LogRead) throws(RecordLogError) {
+        records = try read.records()
+        nextOffset = read.nextOffset
+    }
+}
+
+extension ReadOutcome {
+    fileprivate mutating func take(
+        _ found: FoundRecords, _ request: ReadRequest, _ transactions: PartitionTransactions, _ indexed: [AbortedSpan], _ mutant: Mutant?
+    ) {
+        records = found.records
+        guard request.committedOnly, found.nextOffset > request.offset, mutant != .abortedNotTold else { return }
+        aborted = transactions.aborted(in: request.offset..<found.nextOffset, with: indexed)
+    }
+}
+
+extension LogRead {
+    /// A small read costs less as a copy than as a file region of its own.
+    private static var copiedBytesMax: Int { 16 << 10 }
+
+    /// As a part of an answer. May read from the disk if the records lie there.
+    func records() throws(RecordLogError) -> RecordData {
+        switch body {
+        case .empty: return .empty
+        case .memory(let pieces): return pieces.count == 1 ? .bytes(pieces[0]) : .pieces(pieces.map { .bytes($0) })
+        case .file(let region):
+            if region.count <= Self.copiedBytesMax { return .bytes(try region.readBytes()) }
+            return .pieces([.file(DiskRegion(file: region.file, offset: region.position, count: region.count))])
+        }
+    }
+}
+
+extension StorageError {
+    init(_ error: RecordLogError) {
+        switch error {
+        case .offsetOutOfRange(_, let start, let end): self = .offsetOutOfRange(logStart: start, logEnd: end)
+        case .disk(let disk): self = disk.kind == .noSpace ? .diskFull : .corrupt(disk.description)
+        default: self = .corrupt(error.description)
+        }
+    }
+}

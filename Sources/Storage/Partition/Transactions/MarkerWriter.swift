@@ -1,0 +1,137 @@
+import Environment
+import KafkaRecords
+import NIOCore
+import Raft
+import Replication
+
+/// How a transaction ended, for a partition with records of it.
+public struct TransactionEnd: Hashable, Sendable {
+    public var producerID: Int64
+    /// From now on nothing of an earlier one is taken.
+    public var producerEpoch: Int16
+    public var commits: Bool
+    /// Which of the outcomes under its transactional id it is, from 1 on; 0: somebody ended it without its coordinator.
+    public var serial: UInt64
+    public var coordinatorEpoch: Int32
+    /// The transaction's own records have an earlier epoch, and those with ``producerEpoch`` are of the next one, which may have begun already.
+    public var raisesEpoch: Bool
+
+    public init(
+        producerID: Int64, producerEpoch: Int16, commits: Bool, serial: UInt64, coordinatorEpoch: Int32, raisesEpoch: Bool = false
+    ) {
+        self.raisesEpoch = raisesEpoch
+        self.producerID = producerID
+        self.producerEpoch = producerEpoch
+        self.commits = commits
+        self.serial = serial
+        self.coordinatorEpoch = coordinatorEpoch
+    }
+}
+
+/// The log entry that commits or aborts a transaction. Since `FeatureLevel.transactions`.
+struct MarkerCommand {
+    /// See ``TransactionEnd/serial``.
+    var serial: UInt64
+    /// The transaction marker, which is appended to the log like any other batch.
+    var batch: ByteBuffer
+
+    /// Records the marker in the image, after it is appended.
+    func replay(_ header: RecordBatchHeader, on image: inout PartitionImage) {
+        do throws(RecordsError) {
+            let commits = if case .commit = try RecordBatch(parsing: batch).controlMarker() { true } else { false }
+            image.endTransaction(of: header, serial: serial, commits: commits)
+        } catch {
+            violated("a transaction marker that a leader wrote must be valid: \(error)")
+        }
+    }
+}
+
+extension MarkerCommand: PartitionCommand {
+    private static let kind: UInt8 = 4
+
+    init?(_ frame: CommandFrame) {
+        guard frame.kind == Self.kind else { return nil }
+        self.init(serial: UInt64(bitPattern: frame.value), batch: frame.payload)
+    }
+
+    var frame: CommandFrame { CommandFrame(kind: Self.kind, value: Int64(bitPattern: serial), payload: batch) }
+}
+
+/// Writes the markers that end transactions in a partition, exactly once for each transaction.
+struct MarkerWriter {
+    typealias Completion = (Result<Void, StorageError>) -> Void
+
+    let partition: PartitionState
+    let producers: PartitionProducers
+
+    /// See ``StorageEngine/endTransaction(_:in:done:)``.
+    func endTransaction(_ end: TransactionEnd, done: @escaping Completion) {
+        do throws(StorageError) {
+            let leadership = try partition.requireLeadership()
+            let known = producers.pendingState(of: end.producerID)
+            if let known {
+                if end.serial > 0, known.outcomes >= end.serial, partition.mutant != .markerWrittenTwice {
+                    return respondToRetry(of: end, leadership, done)
+                }
+                if end.raisesEpoch, known.transactionStart != nil, known.epoch >= end.producerEpoch,
+                    partition.mutant != .markerEndsNextTransaction
+                {
+                    return respondWithoutMarker(done)
+                }
+                if known.epoch > end.producerEpoch { throw .staleProducerEpoch(current: known.epoch, got: end.producerEpoch) }
+            }
+            try proposeMarker(for: end, known, leadership, done)
+        } catch {
+            done(.failure(error))
+        }
+    }
+
+    /// Whether a producer has an open transaction with records in this partition; nil if this replica does not lead.
+    func hasOpenTransaction(of producer: Int64, done: @escaping (Bool?) -> Void) {
+        guard partition.isLeading else { return done(nil) }
+        partition.replica.confirmLeadership { confirmed in
+            done(confirmed && partition.isLeading ? producers.pendingState(of: producer)?.transactionStart != nil : nil)
+        }
+    }
+
+    private func proposeMarker(
+        for end: TransactionEnd, _ known: ProducerState?, _ leadership: PartitionLeadership, _ done: @escaping Completion
+    ) throws(StorageError) {
+        let (now, offset) = (partition.environment.clock.wallTime.milliseconds, leadership.nextOffset)
+        let command = MarkerCommand(serial: end.serial, batch: Self.marker(for: end, at: offset, epoch: leadership.epoch, timestamp: now))
+        let index: LogIndex
+        do throws(ProposalRefused) {
+            index = try partition.replica.propose(command.frame.encoded)
+        } catch {
+            throw StorageError(error)
+        }
+        var state = known ?? ProducerState(epoch: end.producerEpoch)
+        state.endTransaction(serial: end.serial, epoch: end.producerEpoch, markerAt: offset, timestamp: now)
+        leadership.producers[end.producerID] = state
+        leadership.nextOffset = offset + 1
+        leadership.inFlight.append(PartitionLeadership.InFlight(index: index, baseOffset: offset, done: [{ done($0.map { _ in }) }]))
+    }
+
+    /// The marker is committed or in flight.
+    private func respondToRetry(of end: TransactionEnd, _ leadership: PartitionLeadership, _ done: @escaping Completion) {
+        let isCommitted = (partition.image.producers[end.producerID]?.outcomes ?? 0) >= end.serial
+        if isCommitted || !leadership.awaitBatchesInFlight({ done($0.map { _ in }) }) { done(.success(())) }
+    }
+
+    /// This replica has no records of the transaction, but already some of the next one. A newer leader might have both, so confirm the leadership.
+    private func respondWithoutMarker(_ done: @escaping Completion) {
+        partition.replica.confirmLeadership { confirmed in
+            done(confirmed && partition.isLeading ? .success(()) : .failure(.notLeader(leader: nil)))
+        }
+    }
+
+    private static func marker(for end: TransactionEnd, at offset: Int64, epoch: Int32, timestamp: Int64) -> ByteBuffer {
+        do throws(RecordsError) {
+            return try RecordBatch.endOfTransaction(
+                end.commits ? .commit(coordinatorEpoch: end.coordinatorEpoch) : .abort(coordinatorEpoch: end.coordinatorEpoch),
+                producerID: end.producerID, producerEpoch: end.producerEpoch, timestamp: timestamp, baseOffset: offset, leaderEpoch: epoch)
+        } catch {
+            violated("encoding a transaction marker must not fail: \(error)")
+        }
+    }
+}
