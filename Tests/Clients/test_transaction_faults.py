@@ -1,22 +1,25 @@
 """Transactions at their edges: back-to-back commit and abort, exhausted epochs, overlapping offsets, and coordinator changes."""
 
 import struct
+import time
 from collections.abc import Callable, Iterator
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 from adapters import Java
 from adapters.base import ClientError
 from harness.cluster import Cluster
-from harness.node import Node
+from harness.contents import read_to_end
+from harness.node import Node, free_ports
+from harness.proxy import Proxy
 from harness.records import fresh
 from harness.waiting import until
 from harness.wire import Wire, string
 
 pytestmark = pytest.mark.computes
 
-INIT_PRODUCER_ID, ADD_PARTITIONS_TO_TXN, END_TXN = 22, 24, 26
+PRODUCE, INIT_PRODUCER_ID, ADD_PARTITIONS_TO_TXN, END_TXN = 0, 22, 24, 26
 COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR = 14, 16
 
 
@@ -88,6 +91,43 @@ def test_commits_follow_a_timeout_at_the_last_epoch(new_node: Callable[..., Node
         producer.do("write later")
     producer.do("abort", "begin", "send first", "commit", "begin", "send second", "commit")
     assert producer.committed() == [b"first", b"second"]
+
+
+@pytest.mark.parametrize("aborted_records", [1, 2])
+def test_librdkafka_loses_nothing_after_it_aborts_a_batch_whose_response_was_lost(new_node: Callable[..., Node], aborted_records: int) -> None:
+    """It uses that batch's sequence numbers again. With the same number of records, the next batch looks like a retry."""
+    front, topic = free_ports(1)[0], fresh("topic")
+    node = new_node({"advertised": f"127.0.0.1:{front}"})
+    with Wire(node.host, node.port) as wire:
+        assert wire.create_topic(topic) == 0
+    with Proxy(front, node.port) as proxy:
+        backoff = {"retry.backoff.ms": 3000, "retry.backoff.max.ms": 3000}
+        producer = Producer({"bootstrap.servers": f"127.0.0.1:{front}", "transactional.id": fresh("id"), "linger.ms": 200, "log_level": 0, **backoff})
+        producer.init_transactions(60)
+
+        def begin(*values: bytes) -> None:
+            producer.begin_transaction()
+            for value in values:
+                producer.produce(topic, value, partition=0)
+
+        proxy.responses_to_lose.add(PRODUCE)
+        begin(*[b"aborted"] * aborted_records)
+        until("the response is lost", lambda: not proxy.responses_to_lose)
+        time.sleep(0.5)  # The batch returns to the producer's queue, and waits there for its retry.
+        producer.abort_transaction(60)
+
+        begin(b"committed")
+        with pytest.raises(KafkaException) as raised:
+            producer.commit_transaction(60)
+        assert raised.value.args[0].code() == KafkaError.UNKNOWN_PRODUCER_ID and raised.value.args[0].txn_requires_abort()
+        producer.abort_transaction(60)
+        begin(b"committed")
+        producer.commit_transaction(60)
+
+        def committed() -> list[bytes]:
+            return [message.value() for message in read_to_end(f"127.0.0.1:{front}", [(topic, 0)], "read_committed")[topic, 0]]
+
+        assert until("the marker is written", committed) == [b"committed"]
 
 
 def test_the_offset_written_last_wins(martlet: Node) -> None:

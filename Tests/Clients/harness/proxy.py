@@ -1,4 +1,4 @@
-"""A TCP proxy that writes down when each request passed and when its answer did. It changes no byte and holds none back."""
+"""A TCP proxy that writes down when each request passed and when its answer did. It can also drop connections."""
 
 import asyncio
 import contextlib
@@ -50,6 +50,8 @@ class Proxy:
         self.software: set[tuple[str, str, str]] = set()
         """(client id, software name, software version) of every ApiVersions that tells them."""
         self.connections = 0
+        self.responses_to_lose: set[int] = set()
+        """API keys. The next response of each closes its connection instead of reaching the client."""
         self.open: dict[int, asyncio.StreamWriter] = {}
         """The clients' side of the connections that stand, by number."""
         self.loop = asyncio.new_event_loop()
@@ -118,6 +120,9 @@ class Proxy:
             made = waiting.pop(struct.unpack(">i", frame[:4])[0], None)
             if made:
                 made.answered = time.time()
+            if made and made.key in self.responses_to_lose:
+                self.responses_to_lose.remove(made.key)
+                raise ConnectionResetError
 
         async def pump(source, sink, seen):
             frames = Frames()
