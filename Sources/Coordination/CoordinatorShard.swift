@@ -14,6 +14,7 @@ public import Replication
 /// for a logic wraps it in a machine that is not generic.
 public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     public typealias Record = Logic.Image.Record
+    public typealias ShardDecision = Decision<Record, Logic.Effect>
 
     public let group: RaftGroupID
     public let logic: Logic
@@ -23,6 +24,8 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @inlinable public var image: Logic.Image { committed }
     @usableFromInline var committed: Logic.Image
     @usableFromInline let environment: any NodeEnvironment
+    @usableFromInline let cluster: any ClusterView
+    @usableFromInline let performer: any EffectPerformer<Logic>
     @usableFromInline let mutant: Mutant?
     @usableFromInline var leadership: Leadership?
     /// The last entry in ``image`` that was replayed here.
@@ -56,11 +59,14 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// - Parameter image: of the newest checkpoint; what was committed since is replayed.
     @inlinable
     public init(
-        group: RaftGroupID, logic: Logic, image: Logic.Image = Logic.Image(), environment: any NodeEnvironment, mutant: Mutant? = nil
+        group: RaftGroupID, logic: Logic, image: Logic.Image = Logic.Image(), cluster: any ClusterView,
+        performer: any EffectPerformer<Logic>, environment: any NodeEnvironment, mutant: Mutant? = nil
     ) {
         self.group = group
         self.logic = logic
         committed = image
+        self.cluster = cluster
+        self.performer = performer
         self.environment = environment
         self.mutant = mutant
     }
@@ -87,15 +93,15 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     ///   - reply: for failures before the decision. The operation has its own way to it for all that comes after.
     @inlinable
     public func perform<Value>(
-        bytes: Int = 0, onFullDisk: Bool, reply: Reply<Value>, _ operation: (Logic, inout Decision<Record>) -> Void
+        bytes: Int = 0, onFullDisk: Bool, reply: Reply<Value>, _ operation: (Logic, inout ShardDecision) -> Void
     ) {
         if let refusal = refusal(of: bytes, onFullDisk: onFullDisk) { return reply(.failure(refusal)) }
         decide(operation)
     }
 
-    /// The same for news that nobody waits for; dropped if this node does not lead.
+    /// Lets the logic decide on an operation that has no response. It is dropped if this node does not lead, or if the log is full.
     @inlinable
-    public func tell(_ operation: (Logic, inout Decision<Record>) -> Void) {
+    public func submit(_ operation: (Logic, inout ShardDecision) -> Void) {
         if refusal(of: 0, onFullDisk: true) == nil { decide(operation) }
     }
 
@@ -112,10 +118,10 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     }
 
     @inlinable
-    func decide(_ operation: (Logic, inout Decision<Record>) -> Void) {
+    func decide(_ operation: (Logic, inout ShardDecision) -> Void) {
         let clock = environment.clock
         let before = deadline
-        var decision = Decision<Record>(now: clock.now, wallTime: clock.wallTime, featureLevel: featureLevel)
+        var decision = ShardDecision(now: clock.now, wallTime: clock.wallTime, featureLevel: featureLevel)
         operation(logic, &decision)
         carryOut(decision)
         deadline = logic.nextDeadline
@@ -124,7 +130,8 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     }
 
     @inlinable
-    func carryOut(_ decision: Decision<Record>) {
+    func carryOut(_ decision: ShardDecision) {
+        for effect in decision.immediateEffects { performer.perform(effect, of: self) }
         if !decision.records.isEmpty {
             do throws(ProposalRefused) {
                 try propose(decision)
@@ -132,15 +139,22 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
                 return takeBack(decision, CoordinatorError(error))
             }
         }
-        guard !decision.answers.isEmpty else { return }
-        guard decision.confirmsLeadership, mutant != .coordinatorUnconfirmed else { return hold(decision.answers, until: seen) }
+        let answers = decision.emitted.isEmpty ? decision.answers : answersAndEffects(of: decision)
+        guard !answers.isEmpty else { return }
+        guard decision.confirmsLeadership, mutant != .coordinatorUnconfirmed else { return hold(answers, until: seen) }
         let (seen, term) = (seen, leadership?.term)
-        let answers = decision.answers
         replica.confirmLeadership { [weak self] confirmed in
             guard confirmed, let self, let leadership, leadership.term == term else {
                 return answers.forEach { $0(.outcomeUnknown) }
             }
             hold(answers, until: seen)
+        }
+    }
+
+    @inlinable
+    func answersAndEffects(of decision: ShardDecision) -> [DecisionAnswer] {
+        decision.interleaveEffects { [weak self] effect in
+            if let self { performer.perform(effect, of: self) }
         }
     }
 
@@ -151,7 +165,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @inlinable var seen: LogIndex { leadership?.lastProposed ?? .zero }
 
     @inlinable
-    func propose(_ decision: Decision<Record>) throws(ProposalRefused) {
+    func propose(_ decision: ShardDecision) throws(ProposalRefused) {
         var writer = EntryWriter(capacity: writerCapacity, featureLevel: decision.featureLevel)
         CoordinatorEntry.write(decision.records, into: &writer)
         writerCapacity = min(max(256, writer.buffer.readableBytes), 4096)
@@ -184,11 +198,11 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     /// The log did not take what was decided: it is forgotten, with all that only the logic knew.
     @inlinable
-    func takeBack(_ decision: Decision<Record>, _ error: CoordinatorError) {
+    func takeBack(_ decision: ShardDecision, _ error: CoordinatorError) {
         var pending = image
         for entry in leadership?.proposed ?? [] { for record in entry.records { pending.replay(record) } }
         logic.resign(error)
-        logic.lead(pending, at: decision.now)
+        logic.lead(pending, at: decision.now, in: cluster)
         for answer in decision.answers { answer(error) }
         environment.log(.warning, "coordinator shard \(group): a state change was rolled back: \(error)")
     }
@@ -214,8 +228,8 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     func decideWhatIsDue(at now: Instant) -> Instant? {
         guard let due = nextDeadline, due <= now else { return nextDeadline }
         guard refusal(of: 0, onFullDisk: true) == nil else { return now + Self.refusedRetry }
-        var decision = Decision<Record>(now: now, wallTime: environment.clock.wallTime, featureLevel: featureLevel)
-        logic.timePassed(&decision)
+        var decision = ShardDecision(now: now, wallTime: environment.clock.wallTime, featureLevel: featureLevel)
+        logic.timePassed(topics: cluster, &decision)
         carryOut(decision)
         deadline = logic.nextDeadline
         // What is left over has its turn after others have had theirs.
@@ -275,7 +289,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         deadline = nil
         guard case .leader(let term) = role, !isStopping else { return }
         leadership = Leadership(term: term, lastProposed: replayed)
-        logic.lead(image, at: now)
+        logic.lead(image, at: now, in: cluster)
         deadline = logic.nextDeadline
         if deadline != nil { replica.wakeCore() }
     }

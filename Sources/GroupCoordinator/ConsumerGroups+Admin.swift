@@ -1,38 +1,75 @@
 public import Coordination
-import Environment
+public import Environment
 public import KafkaMessages
-import KafkaProtocol
+public import KafkaProtocol
 
+// A group that is not in the image counts as classic, because a classic group has members before its first generation is logged.
 extension ConsumerGroups {
-    /// This shard's part of ListGroups, by name, filtered by states and types (empty: all; compared as Kafka does, without regard to case).
+    /// This shard's part of ListGroups, sorted by name. An empty filter matches all groups. Filters ignore case, as in Kafka.
     public func list(
-        states: [String], types: [String], reply: @escaping Reply<[ListGroupsResponse.ListedGroup]>,
-        _ decision: inout Decision<GroupRecord>
+        states: [String], types: [String], reply: @escaping Reply<[ListGroupsResponse.ListedGroup]>, _ decision: inout GroupDecision
     ) {
         let (states, types) = (Set(states.map { $0.lowercased() }), Set(types.map { $0.lowercased() }))
-        guard types.isEmpty || types.contains("classic") else {
-            decision.answer(reply, [])
-            return
-        }
         var groups: [ListGroupsResponse.ListedGroup] = []
-        func add(_ name: String, state: String, type: String?) {
-            guard states.isEmpty || states.contains(state.lowercased()) else { return }
-            var entry = ListGroupsResponse.ListedGroup()
-            entry.groupId = name
-            entry.protocolType = type ?? ""
-            entry.groupState = state
-            entry.groupType = "classic"
-            groups.append(entry)
+        func add(_ entry: ListGroupsResponse.ListedGroup) {
+            guard states.isEmpty || states.contains(entry.groupState.lowercased()) else { return }
+            if types.isEmpty || types.contains(entry.groupType) { groups.append(entry) }
         }
-        for (name, group) in image.groups {
-            let alive = live[name]
-            let type = alive.map { $0.members.isEmpty } ?? true ? group.protocolType : alive?.protocolType
-            add(name, state: alive?.phase.name ?? LivePhase.empty.name, type: type)
+        for (name, group) in state.image.groups {
+            switch group.membership {
+            case .classic(let logged): add(classic.reporter.listEntry(of: name, logged))
+            }
         }
-        for (name, group) in live where image.groups[name] == nil {
-            add(name, state: group.phase.name, type: group.members.isEmpty ? nil : group.protocolType)
-        }
+        for name in classic.reporter.unloggedGroups { add(classic.reporter.listEntry(of: name, nil)) }
         groups.sort { Name($0.groupId) < Name($1.groupId) }
         decision.answer(reply, groups)
+    }
+
+    /// One group of DescribeGroups. An unknown group is `Dead`, and from v6 on also GROUP_ID_NOT_FOUND.
+    public func describe(
+        _ group: String, version: Int16, reply: @escaping Reply<DescribeGroupsResponse.DescribedGroup>, _ decision: inout GroupDecision
+    ) {
+        switch state.membership(of: group) {
+        case .classic, nil: decision.answer(reply, classic.reporter.describe(group, version: version))
+        }
+    }
+
+    /// The same, with the causes of the group's rebalances, for `martlet groups explain`.
+    public func describeExplained(
+        _ group: String, version: Int16, reply: @escaping Reply<DescribeGroupsResponse.DescribedGroup>, _ decision: inout GroupDecision
+    ) {
+        switch state.membership(of: group) {
+        case .classic, nil:
+            let description = classic.reporter.describeExplained(group, version: version, at: decision)
+            decision.answer(reply, description)
+        }
+    }
+
+    /// One group of DeleteGroups. Only a group without members is deleted, together with its offsets.
+    public func delete(_ group: String, reply: @escaping Reply<ErrorCode>, _ decision: inout GroupDecision) {
+        let isLogged = state.image.groups[group] != nil
+        var isKnown = isLogged
+        switch state.membership(of: group) {
+        case .classic, nil:
+            guard let live = classic.table.live[group] else { break }
+            guard live.members.isEmpty else { return decision.answer(reply, .nonEmptyGroup) }
+            classic.table.forgetPendingMembers(of: live)
+            isKnown = true
+        }
+        if isLogged { state.log(.deleted, of: group, in: &decision) }
+        decision.answer(reply, isKnown ? .none : group.isEmpty ? .invalidGroupId : .groupIdNotFound)
+    }
+
+    /// Everything that this coordinator knows about a group, committed or not; nil if the group is unknown.
+    public func inspect(_ group: String, at now: Instant) -> GroupInspection? {
+        switch state.membership(of: group) {
+        case .classic, nil: classic.reporter.inspect(group, at: now)
+        }
+    }
+
+    /// The shard's figures for metrics.
+    /// - Parameter committed: the shard's committed image. Metrics do not show uncommitted offsets.
+    public func report(_ committed: GroupsImage) -> GroupsReport {
+        GroupsReport(image: committed, living: classic.reporter.livingGroups, tallies: state.tallies)
     }
 }

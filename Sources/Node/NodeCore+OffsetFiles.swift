@@ -32,7 +32,7 @@ extension NodeCore {
         offsetCopying.round += 1
         let first = offsetCopying.round % max(1, shards.count)
         for shard in shards[first...] + shards[..<first] where files.count < OffsetCopying.togetherMax {
-            files += shard.logic.takeUncopied(atMost: OffsetCopying.togetherMax - files.count, shard.image)
+            files += shard.logic.offsets.takeUncopied(atMost: OffsetCopying.togetherMax - files.count, shard.image)
         }
         guard !files.isEmpty else { return offsetCopying.next }
         offsetCopying.isBusy = true
@@ -50,7 +50,9 @@ extension NodeCore {
         if let failure {
             for file in files {
                 // Whoever leads by now begins with all groups.
-                if let group = gateway.metadata.shards?.group(for: file.group) { gateway.coordinators[group]?.logic.copyAgain(file.group) }
+                if let group = gateway.metadata.shards?.group(for: file.group) {
+                    gateway.coordinators[group]?.logic.offsets.copyAgain(file.group)
+                }
             }
             if offsetCopying.failures == 0 {
                 node.environment.log(.warning, "committed offsets cannot be copied into the archive: \(failure)")

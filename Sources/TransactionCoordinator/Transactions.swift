@@ -24,16 +24,10 @@ public struct TransactionTally: Sendable {
     mutating func note(commits: Bool) { if commits { committed += 1 } else { aborted += 1 } }
 }
 
-/// How a transaction ended, for those who take part in it. Each writes it once, however often it is told, and reports that to ``Transactions/written(_:_:by:_:)``.
-public struct TransactionOutcome: Equatable, Sendable {
-    public var name: String
-    /// Of the outcomes under this name: greater than that of any before.
-    public var serial: UInt64
-    public var commits: Bool
-    public var producer: ProducerIdentity
-    public var participants: [RaftGroupID]
-    /// What is written under ``producer`` is of the next transaction, which may begin before everybody has written this outcome.
-    public var raisesEpoch: Bool
+/// Hands out producer ids that no producer has had.
+public protocol ProducerIDSource {
+    /// - Returns: nil if none is available yet. The client then has to retry.
+    func takeProducerID() -> Int64?
 }
 
 /// Decides for the transactional ids of one coordinator shard while this node leads it. Confined to the core that owns the shard.
@@ -44,19 +38,14 @@ public final class Transactions: CoordinatorLogic {
     public private(set) var image = TransactionsImage()
     /// Read at every decision; the host sets it when the node's settings change.
     public var settings: TransactionSettings
-    /// A producer id that nobody has had; nil: none is at hand, the client is to try again. Set once by the host.
-    public var takeProducerID: (() -> Int64?)?
-    /// Has participants write outcomes that are committed. Set once by the host.
-    public var tell: (([TransactionOutcome]) -> Void)?
-    /// Asks participants whether they have records of transactions that may have begun under the leader before. Set once by the host.
-    public var ask: ((DoubtfulTransaction) -> Void)?
+    let producerIDs: any ProducerIDSource
     /// Outcomes that not everybody has written yet.
     var open = NameTable<OpenOutcome>()
     /// By transactional id. They can only wait while its outcome stands in ``open``.
     var waiting = NameTable<[WaitingForOutcome]>()
     /// Transactions that have begun with those who took part in the last.
     var next = NameTable<NextTransaction>()
-    /// When those that were told are told again; nil: there are none.
+    /// When unconfirmed markers are sent again; nil if there are none.
     var retryAt: Instant?
     /// Of open transactions: one entry an id, which may be early.
     var timeouts = TimeQueue<String>()
@@ -71,7 +60,7 @@ public final class Transactions: CoordinatorLogic {
 
     struct OpenOutcome {
         var unwritten: Set<RaftGroupID>
-        var toldAt: Instant?
+        var sentAt: Instant?
     }
 
     struct Deadline {
@@ -81,14 +70,18 @@ public final class Transactions: CoordinatorLogic {
         var isInherited = false
     }
 
-    public init(settings: TransactionSettings, mutant: Mutant? = nil, memory: ShardMemory<TransactionFootprint> = ShardMemory()) {
+    public init(
+        settings: TransactionSettings, producerIDs: any ProducerIDSource, mutant: Mutant? = nil,
+        memory: ShardMemory<TransactionFootprint> = ShardMemory()
+    ) {
+        self.producerIDs = producerIDs
         self.memory = memory
         self.settings = settings
         self.mutant = mutant
     }
 
     /// Replays on the pending image and logs: the only way a decision changes it.
-    func log(_ change: TransactionRecord.Change, of name: String, in decision: inout Decision<TransactionRecord>) {
+    func log(_ change: TransactionRecord.Change, of name: String, in decision: inout TransactionDecision) {
         if case .ending(let commits, _, _, _, _) = change { tally.note(commits: commits) }
         let record = TransactionRecord(name, at: decision.wallTime, change)
         image.replay(record)
@@ -98,7 +91,7 @@ public final class Transactions: CoordinatorLogic {
 
     // MARK: - CoordinatorLogic
 
-    public func lead(_ image: TransactionsImage, at now: Instant) {
+    public func lead(_ image: TransactionsImage, at now: Instant, in cluster: any ClusterView) {
         resign(.outcomeUnknown)
         self.image = image
         expiryAt = now + settings.expiryInterval
@@ -142,8 +135,8 @@ public final class Transactions: CoordinatorLogic {
         return next == .distantFuture ? nil : next
     }
 
-    public func timePassed(_ decision: inout Decision<TransactionRecord>) {
-        tellAgain(&decision)
+    public func timePassed(topics: any TopicView, _ decision: inout TransactionDecision) {
+        resendMarkers(&decision)
         abortLate(&decision)
         forgetIdle(&decision)
     }

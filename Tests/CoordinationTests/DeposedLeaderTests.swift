@@ -11,11 +11,11 @@ import Testing
         old.isCut = true
         let new = try #require(cluster.elect())
         let (written, stale, current) = (ShardTests.Answers(), ShardTests.Answers(), ShardTests.Answers())
-        new.shard.tell { $0.add(1, to: "a", reply: written.reply, &$1) }
+        new.shard.submit { $0.add(1, to: "a", reply: written.reply, &$1) }
         cluster.settle()
         #expect(written.values == [1] && old.shard.isLeading)
         for (node, answers) in [(old, stale), (new, current)] {
-            node.shard.tell { registers, decision in decision.answer(answers.reply, registers.image.values["a", default: 0]) }
+            node.shard.submit { registers, decision in decision.answer(answers.reply, registers.image.values["a", default: 0]) }
         }
         old.isCut = false
         cluster.advance(by: .seconds(1))

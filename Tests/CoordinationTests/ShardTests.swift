@@ -157,7 +157,7 @@ import Testing
         let cluster = try ShardCluster(1)
         let leader = try #require(cluster.elect())
         let wakes = leader.world.wakes.withLock { $0 }
-        leader.shard.tell { registers, decision in registers.alarm = (decision.now + .milliseconds(70), "alarm") }
+        leader.shard.submit { registers, decision in registers.alarm = (decision.now + .milliseconds(70), "alarm") }
         #expect(leader.world.wakes.withLock { $0 } > wakes)
         cluster.advance(by: .milliseconds(50))
         #expect(leader.shard.image.values.isEmpty)

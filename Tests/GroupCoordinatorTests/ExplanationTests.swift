@@ -7,8 +7,8 @@ import Testing
 @testable import GroupCoordinator
 
 struct ExplanationTests {
-    private func image() -> GroupImage {
-        var image = GroupImage()
+    private func image() -> ClassicMembership {
+        var image = ClassicMembership()
         image.generation = 2
         image.history = RebalanceCause.Kind.allCases.enumerated().map { index, kind in
             RebalanceFact(

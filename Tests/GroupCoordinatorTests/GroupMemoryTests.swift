@@ -11,7 +11,7 @@ import Testing
     private static let bytesMax = 1 << 20
     private let coordinator = TestCoordinator(bytesMax: bytesMax)
 
-    private var bytes: Int { coordinator.logic.memory.shard.bytes }
+    private var bytes: Int { coordinator.logic.state.memory.shard.bytes }
 
     private func member(of group: String, user: String = "mallory", metadata: Int = 2) -> TestMember {
         let member = TestMember(coordinator, group: group)
@@ -29,7 +29,7 @@ import Testing
             $0.topics = [.with { ($0.name, $0.partitions) = ("t", [offset]) }]
         }
         let (answer, client) = (Answer<OffsetCommitResponse>(), member(of: group, user: user).client)
-        coordinator.perform { $0.commit(request, version: 9, from: client, reply: answer.reply, &$1) }
+        coordinator.perform { $0.offsets.commit(request, version: 9, from: client, reply: answer.reply, &$1) }
         return answer.value?.topics.first?.partitions.first?.errorCode
     }
 
@@ -104,11 +104,13 @@ import Testing
         let code = fill { number in
             let (transaction, answer) = (GroupTransaction(producerID: Int64(number), number: 1), Answer<TxnOffsetCommitResponse>())
             transactions.append(transaction)
-            coordinator.perform { $0.commit(request, in: transaction, from: client, reply: answer.reply, &$1) }
+            coordinator.perform { $0.offsets.commit(request, in: transaction, from: client, reply: answer.reply, &$1) }
             return answer.value?.topics.first?.partitions.first?.errorCode
         }
         #expect(code == .invalidCommitOffsetSize)
-        for transaction in transactions { coordinator.perform { $0.endTransaction(transaction, commits: false, reply: { _ in }, &$1) } }
+        for transaction in transactions {
+            coordinator.perform { $0.offsets.endTransaction(transaction, commits: false, reply: { _ in }, &$1) }
+        }
         #expect(bytes == 0)
     }
 
@@ -144,7 +146,7 @@ import Testing
         for _ in 0..<8 {
             for member in members { #expect(coordinator.stable([member]) == [[1]]) }
         }
-        #expect(coordinator.logic.image.groups["g0"]?.history.count == 9)
+        #expect(coordinator.logic.image.groups["g0"]?.classic.history.count == 9)
         expectHalfFullWithRoomForOthers()
     }
 
@@ -161,7 +163,7 @@ import Testing
         var request = OffsetCommitRequest()
         (request.groupId, request.generationIdOrMemberEpoch, request.topics) = ("g", -1, [topic])
         let (answer, client) = (Answer<OffsetCommitResponse>(), member(of: "g").client)
-        coordinator.perform { $0.commit(request, version: 9, from: client, reply: answer.reply, &$1) }
+        coordinator.perform { $0.offsets.commit(request, version: 9, from: client, reply: answer.reply, &$1) }
         return answer.value?.topics.first?.partitions.map(\.errorCode)
     }
 
@@ -169,22 +171,22 @@ import Testing
         #expect(fill { commit("g", partition: Int32($0), metadata: 4000) } == .invalidCommitOffsetSize)
         let expected: [ErrorCode] = [.offsetMetadataTooLarge, .invalidCommitOffsetSize, .none, .invalidCommitOffsetSize]
         #expect(commitAll([(2, 5000), (9999, 4000), (0, 4000), (1, 4001)]) == expected)
-        let offsets = coordinator.logic.offsetTable(of: "g")
+        let offsets = coordinator.logic.offsets.offsetTable(of: "g")
         #expect(offsets["t", 0]?.offset == 77 && offsets["t", 1]?.offset != 77 && offsets["t", 9999] == nil)
     }
 
     @Test func aCommitAddsItsExactDifferenceWithoutARecount() {
         #expect(commitAll([(0, 10), (1, 20), (0, 30)])?.count == 3)
         // A recount would drop this.
-        coordinator.logic.memory.shard.update("g") { $0.offsets += 7 }
+        coordinator.logic.state.memory.shard.update("g") { $0.offsets += 7 }
         #expect(commitAll([(1, 0), (2, 5), (0, 1), (0, 30), (2, 9)])?.count == 5)
-        #expect(coordinator.logic.memory.shard["g"]?.offsets == coordinator.logic.offsetTable(of: "g").footprint + 7)
+        #expect(coordinator.logic.state.memory.shard["g"]?.offsets == coordinator.logic.offsets.offsetTable(of: "g").footprint + 7)
     }
 
     @Test func theSmallestNodeHasRoomForAGroupAtItsMetadataLimits() {
         let coordinator = TestCoordinator(bytesMax: MemoryLimits().shardBytesMax, budget: CoordinatorBudget(recordBytesMax: 1 << 20))
         let bytes = 2 * GroupLimits().groupMetadataBytesMax + 10_000 * 1024
-        #expect(coordinator.logic.memory.admits(bytes, for: "g", by: member(of: "g").client))
+        #expect(coordinator.logic.state.memory.admits(bytes, for: "g", by: member(of: "g").client))
     }
 
     @Test func shardsShareTheBudgetOfTheirNodeAndReturnIt() {

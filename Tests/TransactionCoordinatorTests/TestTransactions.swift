@@ -14,8 +14,11 @@ final class TestTransactions {
     private(set) var now = Instant(nanoseconds: 1_000_000_000)
     /// Outcomes that participants were told, in order.
     private(set) var told: [TransactionOutcome] = []
-    var hasProducerIDs = true
-    private var nextProducerID: Int64 = 1000
+    private let producerIDs = ProducerIDs()
+    var hasProducerIDs: Bool {
+        get { producerIDs.areAvailable }
+        set { producerIDs.areAvailable = newValue }
+    }
     /// Transactions that a new leader was not sure of, in order.
     private(set) var doubted: [DoubtfulTransaction] = []
     /// Whether a participant has records of one; nil: it does not answer.
@@ -27,25 +30,15 @@ final class TestTransactions {
 
     /// - Parameter level: the cluster's.
     init(level: Int16 = TransactionRecord.carryingLevels.lowerBound, mutant: Mutant? = nil, bytesMax: Int = .max) {
-        logic = Transactions(settings: TransactionSettings(), mutant: mutant, memory: ShardMemory(bytesMax: bytesMax))
+        logic = Transactions(
+            settings: TransactionSettings(), producerIDs: producerIDs, mutant: mutant, memory: ShardMemory(bytesMax: bytesMax))
         self.level = level
-        begin()
-    }
-
-    private func begin() {
-        logic.takeProducerID = { [unowned self] in
-            guard hasProducerIDs else { return nil }
-            nextProducerID += 1
-            return nextProducerID
-        }
-        logic.tell = { [unowned self] in told += $0 }
-        logic.ask = { [unowned self] in doubted.append($0) }
-        logic.lead(committed, at: now)
+        logic.lead(committed, at: now, in: Cluster())
     }
 
     /// - Parameter isLost: another node takes over before the decision is committed.
-    func perform(isLost: Bool = false, _ operation: (Transactions, inout Decision<TransactionRecord>) -> Void) {
-        var decision = Decision<TransactionRecord>(
+    func perform(isLost: Bool = false, _ operation: (Transactions, inout TransactionDecision) -> Void) {
+        var decision = TransactionDecision(
             now: now, wallTime: WallTime(milliseconds: wallOrigin + now.nanoseconds / 1_000_000), featureLevel: level)
         operation(logic, &decision)
         guard !isLost else {
@@ -55,11 +48,17 @@ final class TestTransactions {
         for record in decision.records { committed.replay(read(record)) }
         #expect(committed == logic.image, "the pending image is what the log says")
         let before = doubted.count
+        for effect in decision.effects {
+            switch effect {
+            case .sendMarkers(let outcomes): told += outcomes
+            case .queryParticipants(let doubtful): doubted.append(doubtful)
+            }
+        }
         for answer in decision.answers { answer() }
         for doubtful in doubted[before...] {
             for participant in doubtful.participants {
                 guard let isOpen = hasRecords(doubtful, participant) else { continue }
-                perform { $0.learned(doubtful, isOpen: isOpen, in: participant, &$1) }
+                perform { $0.participantResponded(doubtful, isOpen: isOpen, in: participant, &$1) }
             }
         }
     }
@@ -81,7 +80,7 @@ final class TestTransactions {
     /// Another node takes over, with what a checkpoint holds.
     func changeLeader() {
         logic.resign(.outcomeUnknown)
-        logic = Transactions(settings: logic.settings, mutant: logic.mutant, memory: logic.memory)
+        logic = Transactions(settings: logic.settings, producerIDs: producerIDs, mutant: logic.mutant, memory: logic.memory)
         var writer = EntryWriter(featureLevel: level)
         committed.encode(into: &writer)
         var reader = EntryReader(writer.buffer)
@@ -93,23 +92,40 @@ final class TestTransactions {
         } catch {
             Issue.record("an image cannot be read: \(error)")
         }
-        begin()
+        logic.lead(committed, at: now, in: Cluster())
     }
 
     func advance(_ duration: Duration) {
         let end = now + duration
         while let next = logic.nextDeadline, next <= end {
             now = max(now, next)
-            perform { $0.timePassed(&$1) }
+            perform { $0.timePassed(topics: Cluster(), &$1) }
         }
         now = end
+    }
+
+    private final class ProducerIDs: ProducerIDSource {
+        var areAvailable = true
+        private var last: Int64 = 1000
+
+        func takeProducerID() -> Int64? {
+            guard areAvailable else { return nil }
+            last += 1
+            return last
+        }
+    }
+
+    private struct Cluster: ClusterView {
+        let hasSilentPeer = false
+
+        func hasTopic(_ name: String) -> Bool { true }
     }
 
     // MARK: - Requests
 
     private final class Box<Value> { var value: Value? }
 
-    func ask<Value>(_ operation: (Transactions, @escaping Reply<Value>, inout Decision<TransactionRecord>) -> Void) -> Value? {
+    func ask<Value>(_ operation: (Transactions, @escaping Reply<Value>, inout TransactionDecision) -> Void) -> Value? {
         let box = Box<Value>()
         perform { logic, decision in
             operation(
@@ -142,7 +158,7 @@ final class TestTransactions {
     /// Participants write the newest outcome.
     func write(_ name: String = "t") {
         guard let outcome = told.last(where: { $0.name == name }) else { return }
-        perform { $0.written(name, outcome.serial, by: outcome.participants, &$1) }
+        perform { $0.markersWritten(name, outcome.serial, by: outcome.participants, &$1) }
     }
 
     func phase(_ name: String = "t") -> TransactionImage.Phase? { committed.transactions[name]?.phase }

@@ -30,7 +30,7 @@ import Testing
                 // Some of those who were told write it; some say so twice, or late.
                 guard let outcome = host.told.suffix(8).randomElement(using: &random) else { break }
                 let some = outcome.participants.filter { _ in random.chance(0.7) }
-                host.perform { $0.written(outcome.name, outcome.serial, by: some, &$1) }
+                host.perform { $0.markersWritten(outcome.name, outcome.serial, by: some, &$1) }
             case 5:
                 guard
                     case .success(let producer) = host.initialize(

@@ -19,9 +19,9 @@ import Testing
         #expect(host.phase() == (commits ? .committing : .aborting))
         #expect(host.told.map(\.participants) == [[RaftGroupID(7), RaftGroupID(5000)]] && host.told[0].commits == commits)
         #expect(host.end(producer(0), commits: commits) == .failure(.concurrentTransactions))
-        host.perform { $0.written("t", 1, by: [RaftGroupID(7)], &$1) }
+        host.perform { $0.markersWritten("t", 1, by: [RaftGroupID(7)], &$1) }
         #expect(host.phase() == (commits ? .committing : .aborting), "one has not written it")
-        host.perform { $0.written("t", 1, by: [RaftGroupID(7), RaftGroupID(5000)], &$1) }
+        host.perform { $0.markersWritten("t", 1, by: [RaftGroupID(7), RaftGroupID(5000)], &$1) }
         #expect(host.phase() == (commits ? .committed : .aborted))
         #expect(host.end(producer(0), commits: commits) == .success(producer(0)), "once more the same")
         #expect(host.end(producer(0), commits: !commits) == .failure(.invalidTxnState), "once more the other")
@@ -181,7 +181,7 @@ import Testing
         _ = host.initialize()
         _ = host.join(producer(0), [5000, 5001])
         _ = host.end(producer(0), commits: true)
-        host.perform { $0.written("t", 1, by: [RaftGroupID(5000)], &$1) }
+        host.perform { $0.markersWritten("t", 1, by: [RaftGroupID(5000)], &$1) }
         host.advance(Transactions.retryPause)
         #expect(host.told.map(\.participants.count) == [2, 1])
         host.changeLeader()

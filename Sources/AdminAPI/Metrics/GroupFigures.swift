@@ -23,7 +23,7 @@ struct GroupFigures: Sendable {
                 if alive != nil { living[name] = nil }
                 groups.append(
                     GroupFigures(
-                        name: name, generation: image.generation, offsets: image.offsets, state: alive?.state ?? .empty,
+                        name: name, generation: image.membership.generation, offsets: image.offsets, state: alive?.state ?? .empty,
                         members: alive?.members ?? 0, tally: shard.tallies[name]))
             }
             // Those that form their first generation.

@@ -20,7 +20,7 @@ extension Transactions: HostedLogic {
 
 /// An operation of a coordinator: see `ConsumerGroups` and `Transactions`.
 typealias CoordinatorOperation<Logic: CoordinatorLogic, Value> =
-    @Sendable (Logic, @escaping Reply<Value>, inout Decision<Logic.Image.Record>) -> Void
+    @Sendable (Logic, @escaping Reply<Value>, inout Decision<Logic.Image.Record, Logic.Effect>) -> Void
 typealias GroupOperation<Value> = CoordinatorOperation<ConsumerGroups, Value>
 
 /// What a coordinator is asked, and how.
@@ -96,13 +96,13 @@ extension GatewayCore {
     }
 
     /// Tells the coordinator of `group` something that nobody waits for.
-    func tellGroup(_ group: String, _ news: @escaping @Sendable (ConsumerGroups, inout Decision<GroupRecord>) -> Void) {
+    func tellGroup(_ group: String, _ news: @escaping @Sendable (ConsumerGroups, inout GroupDecision) -> Void) {
         guard let shard = metadata.shards?.group(for: group) else { return }
         let owner = shared.owner(of: shard)
         guard owner != index else {
-            coordinators[shard]?.tell(news)
+            coordinators[shard]?.submit(news)
             return
         }
-        shared.inboxes[owner].post { $0.coordinators[shard]?.tell(news) }
+        shared.inboxes[owner].post { $0.coordinators[shard]?.submit(news) }
     }
 }

@@ -33,7 +33,7 @@ extension GatewayCore {
         guard let session = request.connection.groupSession, let held = session.held else { return }
         session.held = nil
         let member = held.member
-        tellGroup(member.group) { groups, decision in groups.releaseHeartbeat(of: member.id, in: member.group, &decision) }
+        tellGroup(member.group) { groups, decision in groups.classic.releaseHeartbeat(of: member.id, in: member.group, &decision) }
     }
 
     /// How long news of closed connections is kept back: when many go at once (a network or a proxy failed, a rack went dark), that says nothing
@@ -47,7 +47,7 @@ extension GatewayCore {
         let now = now
         if reason.isByClient, session?.members.isEmpty ?? true { disconnects.latest.note(ClientPlace(connection), at: now) }
         if let held = session?.held?.member {
-            tellGroup(held.group) { groups, decision in groups.releaseHeartbeat(of: held.id, in: held.group, &decision) }
+            tellGroup(held.group) { groups, decision in groups.classic.releaseHeartbeat(of: held.id, in: held.group, &decision) }
         }
         guard let session, !session.members.isEmpty else { return }
         disconnects.speaking -= 1
@@ -95,7 +95,7 @@ extension GatewayCore {
     private func tell(_ disconnect: Disconnect, isGone: Bool) {
         for member in disconnect.members {
             tellGroup(member.group) { groups, decision in
-                groups.disconnected(
+                groups.classic.liveness.disconnected(
                     disconnect.connection, member: member.id, of: member.group, closedAt: disconnect.closedAt, isGone: isGone, &decision)
             }
         }

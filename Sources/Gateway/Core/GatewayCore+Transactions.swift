@@ -38,7 +38,7 @@ extension GatewayCore {
                 let transaction = GroupTransaction(producerID: end.producerID, number: end.serial)
                 func ended(_ result: Result<Void, CoordinatorError>) { if case .success = result { done(true) } else { done(false) } }
                 shard.perform(onFullDisk: true, reply: ended) { groups, decision in
-                    groups.endTransaction(transaction, commits: end.commits, reply: ended, &decision)
+                    groups.offsets.endTransaction(transaction, commits: end.commits, reply: ended, &decision)
                 }
             }, done: done)
     }
@@ -55,7 +55,7 @@ extension GatewayCore {
                     if case .success(let isOpen) = result { done(isOpen) } else { done(nil) }
                 }
                 shard.perform(onFullDisk: true, reply: answered) { groups, decision in
-                    groups.hasOpenTransaction(of: producer, reply: answered, &decision)
+                    groups.offsets.hasOpenTransaction(of: producer, reply: answered, &decision)
                 }
             }, done: done)
     }

@@ -1,36 +1,50 @@
 import Environment
 import KafkaProtocol
 
-extension ConsumerGroups {
-    /// Whether an OffsetCommit may be accepted; nil: yes, and the member is known to live. O(1).
-    ///
-    /// The group of the empty name can be committed to, as in Kafka, though none can join it. A generation below zero without members is a simple
-    /// consumer, which commits to a group (or makes one) without joining it. While a rebalance is prepared, members may commit what they had, and who
-    /// is only joining may, too, if it knows the generation (as in Kafka: its number is all that fences); once the next generation is formed, they
-    /// must sync first.
-    func commitRefusal(
-        of name: String, member id: String, instance: String?, generation: Int32, version: Int16, from client: GroupClient, at now: Instant
-    ) -> ErrorCode? {
+// The classic protocol's part of `Memberships`, which documents these functions.
+extension ClassicGroupTable {
+    func isEmpty(_ name: String) -> Bool { live[name] == nil }
+
+    /// The rules are Kafka's. A commit with a negative generation is that of a standalone consumer, and is accepted if the group has no
+    /// members. While a rebalance is being prepared, every member that knows the generation may commit, even one that has only just
+    /// joined. Once the next generation is formed, members must sync first.
+    func validateCommit(to name: String, by committer: Committer, version: Int16, at now: Instant) -> ErrorCode? {
         guard let group = live[name], !group.members.isEmpty else {
-            if generation < 0 { return nil }
-            // An empty group has no members; one that does not exist has no generations.
-            if live[name] != nil || image.groups[name] != nil || image.transactional.has(name) { return .unknownMemberId }
+            if committer.generation < 0 { return nil }
+            // An empty group has no members, and a group that does not exist has no generations.
+            if live[name] != nil || state.image.groups[name] != nil || state.image.transactional.has(name) { return .unknownMemberId }
             return version >= 9 ? .groupIdNotFound : .illegalGeneration
         }
-        if generation < 0, id.isEmpty, instance == nil { return .unknownMemberId }
-        if let error = memberRefusal(id, instance: instance, in: group) { return error }
-        if generation != group.generation, mutant != .skipGenerationFence { return .illegalGeneration }
-        guard let member = group.members[id] else { return .unknownMemberId }
-        member.touch(from: client, for: .working, at: now)
+        if committer.isAnonymous { return .unknownMemberId }
+        if let error = memberRefusal(committer.member, instance: committer.instance, in: group) { return error }
+        if committer.generation != group.generation, state.mutant != .skipGenerationFence { return .illegalGeneration }
+        guard let member = group.members[committer.member] else { return .unknownMemberId }
+        member.touch(from: committer.client, for: .working, at: now)
         if case .completing = group.phase { return .rebalanceInProgress }
         return nil
     }
 
-    /// No members, no joins under way and no ids given out: offsets may expire, and the group may go.
-    func isQuiet(_ name: String) -> Bool { live[name] == nil }
+    func validateTransactionalCommit(to name: String, by committer: Committer, at now: Instant) -> ErrorCode? {
+        if committer.isAnonymous { return nil }
+        let refusal = validateCommit(to: name, by: committer, version: 0, at: now)
+        // The offsets of records that were read before the rebalance are committed together with the transaction's output.
+        return refusal == .rebalanceInProgress ? nil : refusal
+    }
 
-    /// A generation is formed and assigned, and no rebalance has begun.
-    func isStable(_ name: String) -> Bool {
-        if case .stable = live[name]?.phase { true } else { false }
+    /// Only the subscriptions of consumers can be parsed, so a group of another protocol type must have no members.
+    func validateOffsetDeletion(in name: String) -> ErrorCode? {
+        guard let group = live[name], !group.members.isEmpty, group.protocolType != "consumer" else { return nil }
+        return .nonEmptyGroup
+    }
+
+    func offsetExpiry(of name: String, _ logged: ClassicMembership) -> OffsetExpiry {
+        guard let group = live[name] else {
+            // A group without a protocol type has never had members.
+            guard logged.protocolType != nil, let since = logged.emptySince else { return .sinceCommit }
+            return .sinceEmpty(since)
+        }
+        // During a rebalance the subscriptions are not known (KAFKA-13636).
+        guard case .stable = group.phase, logged.protocolType == "consumer" else { return .suspended }
+        return .sinceCommit
     }
 }

@@ -2,20 +2,85 @@ import Coordination
 import Environment
 import KafkaProtocol
 
-extension ConsumerGroups {
-    /// A new leader's view of the image: all members live, each with a full session; a running rebalance's timeout begins anew. Stable groups stay
-    /// stable. If the former leader fell silent, members have as long as their clients may need to turn away from it.
-    func adoptMembers(at now: Instant) {
-        live = [:]
-        deadlines.removeAll()
-        // The order shows in deadlines that are equal.
-        let sessionMin = hasSilentPeer?() ?? false ? limits.unheardMin : .zero
-        for (name, group) in image.groups.inOrder where !group.members.isEmpty {
-            adopt(group, name, sessionMin: group.phase == .stable ? sessionMin : .zero, at: now)
+/// The classic groups of one shard as only the leader knows them, with their deadlines.
+final class ClassicGroupTable {
+    /// The groups that have members, joins in progress or pending member ids. The image describes all other groups.
+    private(set) var live = NameTable<LiveGroup>()
+    var deadlines = Deadlines()
+    let state: GroupShardState
+
+    init(state: GroupShardState) { self.state = state }
+
+    /// The group's last logged generation; nil if the image has no classic group of that name.
+    func logged(_ name: String) -> ClassicMembership? {
+        switch state.membership(of: name) {
+        case .classic(let membership): membership
+        case nil: nil
         }
     }
 
-    private func adopt(_ group: GroupImage, _ name: String, sessionMin: Duration, at now: Instant) {
+    /// Adds the group if it is not in the table yet.
+    func keep(_ group: LiveGroup) {
+        guard live[group.name] == nil else { return }
+        group.generation = logged(group.name)?.generation ?? 0
+        live[group.name] = group
+        state.memory.watch(group)
+    }
+
+    /// Removes the group if it has neither members nor pending member ids.
+    func forgetIfIdle(_ group: LiveGroup) {
+        guard group.isIdle else { return }
+        group.isGone = true
+        deadlines.forget(group.armedAt)
+        live[group.name] = nil
+    }
+
+    /// Withdraws the member ids that were handed out and not used yet.
+    func forgetPendingMembers(of group: LiveGroup) {
+        for id in group.pending.names {
+            group.removePending(id)
+            deadlines.forgetPending()
+        }
+        forgetIfIdle(group)
+    }
+
+    /// The error for a member's request to a group that is not in this table.
+    func refusal(forAbsent name: String) -> ErrorCode {
+        switch state.membership(of: name) {
+        case .classic, nil: .unknownMemberId
+        }
+    }
+
+    /// Checks that the member id and the instance id name a member.
+    /// - Returns: UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID if they do not.
+    func memberRefusal(_ id: String, instance: String?, in group: LiveGroup) -> ErrorCode? {
+        if let instance {
+            guard let owner = group.instances[instance] else { return .unknownMemberId }
+            return owner.hasSameBytes(as: id) || state.mutant == .staticNotFenced
+                ? (group.members[owner] == nil ? .unknownMemberId : nil) : .fencedInstanceId
+        }
+        return group.members[id] == nil ? .unknownMemberId : nil
+    }
+
+    // MARK: - Leadership
+
+    /// Rebuilds the table from the image when this node becomes the leader. Every member gets a full session, a stable group stays stable,
+    /// and the timeout of a rebalance in progress restarts.
+    /// - Parameter afterSilence: the previous leader may be unresponsive. Members then get the time that their clients need to notice.
+    func adoptMembers(at now: Instant, afterSilence: Bool) {
+        live = [:]
+        deadlines.removeAll()
+        let sessionMin = afterSilence ? state.limits.unheardMin : .zero
+        // Sorted, because equal deadlines fire in the order in which they were armed.
+        for (name, group) in state.image.groups.inOrder {
+            switch group.membership {
+            case .classic(let logged):
+                if !logged.members.isEmpty { adopt(logged, name, sessionMin: logged.phase == .stable ? sessionMin : .zero, at: now) }
+            }
+        }
+    }
+
+    private func adopt(_ group: ClassicMembership, _ name: String, sessionMin: Duration, at now: Instant) {
         let adopted = LiveGroup(name)
         adopted.generation = group.generation
         adopted.protocolType = group.protocolType
@@ -27,7 +92,7 @@ extension ConsumerGroups {
             let member = LiveMember(bare, imageID: info.id, order: adopted.makeOrder(), idIsUnknownToClient: false, at: now)
             member.sessionDeadline = now + max(member.sessionTimeout, sessionMin)
             adopted.add(member)
-            if mutant != .sessionNotRebuilt { deadlines.armSession(of: member, in: adopted) }
+            if state.mutant != .sessionNotRebuilt { deadlines.armSession(of: member, in: adopted) }
         }
         let deadline = now + adopted.rebalanceTimeout
         switch group.phase {
@@ -45,7 +110,7 @@ extension ConsumerGroups {
             adopted.phase = .stable(LivePhase.Syncing(since: now, deadline: deadline))
         }
         live[name] = adopted
-        memory.watch(adopted)
+        state.memory.watch(adopted)
         deadlines.armPhase(of: adopted)
     }
 

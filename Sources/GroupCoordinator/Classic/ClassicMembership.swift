@@ -1,8 +1,8 @@
 public import Environment
 import KafkaProtocol
 
-/// One group, as it is replicated: membership of its last complete generation, committed offsets, and why it rebalanced.
-public struct GroupImage: Equatable, Sendable {
+/// The replicated membership of a classic group: its last complete generation, and why it rebalanced.
+public struct ClassicMembership: Equatable, Sendable {
     /// 0 until the first generation. Counts on when the group is emptied; begins anew only after DeleteGroups.
     public internal(set) var generation: Int32 = 0
     public internal(set) var phase = GroupPhase.empty
@@ -16,8 +16,7 @@ public struct GroupImage: Equatable, Sendable {
     public internal(set) var members: [String: MemberImage] = [:]
     /// When the last member went, or the group was made by a commit; nil while it has members. What offsets' expiry counts from (KIP-211).
     public internal(set) var emptySince: WallTime?
-    public internal(set) var offsets = OffsetTable()
-    /// The newest last; bounded by `GroupImage.historyMax`.
+    /// The newest last; bounded by ``historyMax``.
     public internal(set) var history: [RebalanceFact] = []
 
     /// Part of what replay does, so no setting: 16 rebalances tell a story and cost a group about 2 KB.

@@ -14,3 +14,9 @@ public struct GroupsImage: CoordinatorImage, Equatable {
         for name in groups.names { groups[name]?.offsets = OffsetTable() }
     }
 }
+
+/// The replicated state of one group.
+public struct GroupImage: Equatable, Sendable {
+    public internal(set) var membership = Membership.classic(ClassicMembership())
+    public internal(set) var offsets = OffsetTable()
+}

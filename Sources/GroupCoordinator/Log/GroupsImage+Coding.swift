@@ -41,6 +41,12 @@ extension GroupsImage {
 
 extension PackedWriter {
     fileprivate mutating func group(_ group: GroupImage) {
+        switch group.membership {
+        case .classic(let membership): classicGroup(membership, group.offsets)
+        }
+    }
+
+    private mutating func classicGroup(_ group: ClassicMembership, _ table: OffsetTable) {
         signed(Int64(group.generation))
         byte(group.phase.rawValue)
         optionalText(group.protocolType)
@@ -53,7 +59,7 @@ extension PackedWriter {
             for (_, member) in group.members.sorted(by: { $0.key < $1.key }) { self.member(member) }
         }
         optionalNumber(group.emptySince?.milliseconds)
-        offsets(group.offsets)
+        offsets(table)
         count(group.history.count)
         for fact in group.history { self.fact(fact) }
     }
@@ -144,7 +150,7 @@ extension PackedReader {
     }
 
     fileprivate mutating func group() throws(EntryCodingError) -> GroupImage {
-        var group = GroupImage()
+        var group = ClassicMembership()
         group.generation = try int32()
         let number = try byte()
         guard let phase = GroupPhase(rawValue: number) else {
@@ -164,9 +170,9 @@ extension PackedReader {
             group.members[member.id] = member
         }
         group.emptySince = try optionalNumber().map { WallTime(milliseconds: $0) }
-        group.offsets = try offsetTable()
+        let offsets = try offsetTable()
         for _ in 0..<(try count(elementBytes: 7)) { group.history.append(try fact()) }
-        return group
+        return GroupImage(membership: .classic(group), offsets: offsets)
     }
 
     private mutating func offsetTable() throws(EntryCodingError) -> OffsetTable {

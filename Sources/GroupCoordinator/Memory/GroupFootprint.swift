@@ -3,7 +3,7 @@ public import Coordination
 /// The estimated memory of one consumer group on its coordinator, in parts that change separately.
 public struct GroupFootprint: Footprint, Equatable {
     /// The tables that every group has, its name in them, and a full rebalance history without details.
-    static func baseBytes(of name: String) -> Int { 1536 + GroupImage.historyMax * 96 + name.utf8.count }
+    static func baseBytes(of name: String) -> Int { 1536 + ClassicMembership.historyMax * 96 + name.utf8.count }
 
     /// The table of one producer's pending offsets. It stays until the transaction ends, even if it is empty.
     static func pendingTableBytes(of name: String) -> Int { 256 + name.utf8.count }
@@ -44,8 +44,24 @@ extension PendingMember {
     func footprint(id: String) -> Int { 256 + id.utf8.count + clientID.utf8.count }
 }
 
-extension GroupImage {
-    var historyFootprint: Int { history.reduce(1 + (protocolType?.utf8.count ?? 0)) { $0 + $1.detailBytes } }
+extension Membership {
+    var historyFootprint: Int {
+        switch self {
+        case .classic(let classic): classic.history.reduce(1 + (classic.protocolType?.utf8.count ?? 0)) { $0 + $1.detailBytes }
+        }
+    }
+
+    var membersFootprint: Int {
+        switch self {
+        case .classic(let classic): classic.members.values.reduce(0) { $0 + $1.footprint }
+        }
+    }
+
+    var assignmentsFootprint: Int {
+        switch self {
+        case .classic(let classic): classic.members.values.reduce(0) { $0 + $1.assignment.count }
+        }
+    }
 }
 
 extension RebalanceFact {

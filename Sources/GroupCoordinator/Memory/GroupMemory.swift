@@ -47,7 +47,7 @@ final class GroupMemory {
     func replayed(_ change: GroupRecord.Change, of group: String, in image: GroupsImage) {
         switch change {
         case .generation, .memberReplaced: countMembers(of: group, in: image)
-        case .membersRemoved: if image.groups[group]?.members.isEmpty ?? true { countMembers(of: group, in: image) }
+        case .membersRemoved: if !(image.groups[group]?.membership.hasMembers ?? false) { countMembers(of: group, in: image) }
         case .assignment: countAssignments(of: group, in: image)
         case .offsetsRemoved: countOffsets(of: group, in: image)
         case .deleted:
@@ -61,7 +61,7 @@ final class GroupMemory {
     func addOffsets(_ growth: Int, to name: String, in image: GroupsImage) {
         update(name) {
             $0.offsets += growth
-            if $0.history == 0 { $0.history = image.groups[name]?.historyFootprint ?? 0 }
+            if $0.history == 0 { $0.history = image.groups[name]?.membership.historyFootprint ?? 0 }
         }
     }
 
@@ -81,7 +81,7 @@ final class GroupMemory {
         let group = image.groups[name]
         update(name) {
             $0.offsets = group?.offsets.footprint ?? 0
-            $0.history = group?.historyFootprint ?? 0
+            $0.history = group?.membership.historyFootprint ?? 0
         }
         countPendingOffsets(of: name, in: image)
     }
@@ -96,14 +96,14 @@ final class GroupMemory {
     private func countMembers(of name: String, in image: GroupsImage) {
         let group = image.groups[name]
         update(name) {
-            $0.history = group?.historyFootprint ?? 0
-            $0.loggedMembers = group?.members.values.reduce(0) { $0 + $1.footprint } ?? 0
+            $0.history = group?.membership.historyFootprint ?? 0
+            $0.loggedMembers = group?.membership.membersFootprint ?? 0
             if $0.loggedMembers == 0 { $0.assignments = 0 }
         }
     }
 
     private func countAssignments(of name: String, in image: GroupsImage) {
-        let bytes = image.groups[name]?.members.values.reduce(0) { $0 + $1.assignment.count } ?? 0
+        let bytes = image.groups[name]?.membership.assignmentsFootprint ?? 0
         update(name) { $0.assignments = bytes }
     }
 

@@ -2,57 +2,58 @@ public import Coordination
 public import Environment
 import KafkaProtocol
 
-extension ConsumerGroups {
+extension OffsetCleaner {
     /// Topics are gone from the cluster: so are the offsets committed for them. More than ``GroupLimits/offsetsRemovedMax`` take several turns.
     ///
     /// - Parameter topics: and until when what was committed belongs to them; the rest belongs to new topics of the same names.
-    public func topicsDeleted(_ topics: [String: WallTime], _ decision: inout Decision<GroupRecord>) {
+    public func topicsDeleted(_ topics: [String: WallTime], _ decision: inout GroupDecision) {
         guard !topics.isEmpty else { return }
         var groups: [String] = []
-        for (name, group) in image.groups where group.offsets.topics.contains(where: { topics[$0.name] != nil }) { groups.append(name) }
+        for (name, group) in state.image.groups where group.offsets.topics.contains(where: { topics[$0.name] != nil }) {
+            groups.append(name)
+        }
         guard !groups.isEmpty else { return }
         groups.sort { Name($0) > Name($1) }
-        upkeep.forgotten.append(OffsetUpkeep.Forgotten(topics: topics, groups: groups))
-        var budget = limits.offsetsRemovedMax
-        forgetOffsets(&budget, &decision)
+        deletions.append(TopicDeletion(topics: topics, groups: groups))
+        var budget = state.limits.offsetsRemovedMax
+        removeOffsetsOfDeletedTopics(&budget, &decision)
     }
 
     /// Whether groups that are led here have committed offsets to one of the topics.
     public func hasOffsets(ofAny topics: Set<String>) -> Bool {
-        !topics.isEmpty && image.groups.contains { $0.1.offsets.topics.contains { topics.contains($0.name) } }
+        !topics.isEmpty && state.image.groups.contains { $0.1.offsets.topics.contains { topics.contains($0.name) } }
     }
 
     /// Goes on with what ``topicsDeleted(_:_:)`` began.
-    func forgetOffsets(_ budget: inout Int, _ decision: inout Decision<GroupRecord>) {
-        while budget > 0, let forgotten = upkeep.forgotten.first {
-            guard let group = forgotten.groups.last else {
-                upkeep.forgotten.removeFirst()
+    func removeOffsetsOfDeletedTopics(_ budget: inout Int, _ decision: inout GroupDecision) {
+        while budget > 0, let deletion = deletions.first {
+            guard let group = deletion.groups.last else {
+                deletions.removeFirst()
                 continue
             }
-            let removed = offsets(of: group, in: forgotten, atMost: budget)
-            if !removed.isEmpty { log(.offsetsRemoved(removed), of: group, in: &decision) }
-            if removed.count < budget { upkeep.forgotten[0].groups.removeLast() }
+            let removed = offsets(of: group, in: deletion, atMost: budget)
+            if !removed.isEmpty { state.log(.offsetsRemoved(removed), of: group, in: &decision) }
+            if removed.count < budget { deletions[0].groups.removeLast() }
             // Counted also when nothing was left to remove: looking is work, too.
             budget -= max(removed.count, 1)
         }
-        if upkeep.forgotten.first?.groups.isEmpty == true { upkeep.forgotten.removeFirst() }
+        if deletions.first?.groups.isEmpty == true { deletions.removeFirst() }
     }
 
-    /// News of a deletion is told once, to who leads then: if nobody did, or who did could not finish, this finds what is left. A topic that this node
-    /// does not know may also be one that it has not heard of yet, which only the controller can tell.
-    func noticeDeletedTopics(at now: WallTime) {
-        guard let knowsTopic, let findDeleted else { return }
+    /// A shard learns of a topic's deletion only once. This finds the offsets that remain if the shard had no leader then, or if the leader
+    /// did not finish. Only the controller can tell a deleted topic from one that this node has not learned of yet.
+    func queryUnknownTopics(in topics: any TopicView, _ decision: inout GroupDecision) {
         var unknown: Set<String> = []
-        for (_, group) in image.groups {
-            for topic in group.offsets.topics where !knowsTopic(topic.name) { unknown.insert(topic.name) }
+        for (_, group) in state.image.groups {
+            for topic in group.offsets.topics where !topics.hasTopic(topic.name) { unknown.insert(topic.name) }
         }
-        if !unknown.isEmpty { findDeleted(unknown, now) }
+        if !unknown.isEmpty { decision.emitImmediately(.findDeletedTopics(unknown, at: decision.wallTime)) }
     }
 
-    private func offsets(of group: String, in forgotten: OffsetUpkeep.Forgotten, atMost count: Int) -> [GroupPartition] {
+    private func offsets(of group: String, in deletion: TopicDeletion, atMost count: Int) -> [GroupPartition] {
         var found: [GroupPartition] = []
-        for topic in image.groups[group]?.offsets.topics ?? [] {
-            guard let end = forgotten.topics[topic.name] else { continue }
+        for topic in state.image.groups[group]?.offsets.topics ?? [] {
+            guard let end = deletion.topics[topic.name] else { continue }
             for entry in topic.partitions where entry.offset.committedAt <= end {
                 if found.count == count { return found }
                 found.append(GroupPartition(topic: topic.name, partition: entry.partition))

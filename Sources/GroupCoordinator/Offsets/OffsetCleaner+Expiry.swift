@@ -5,42 +5,29 @@ import KafkaProtocol
 // Expiry of offsets (KIP-211). What expires is decided by the leader, by its clock and settings, and logged by name: replay asks no clock.
 //
 // Every `expiryInterval` all groups are looked at; those with something to expire are then worked off, so many offsets a turn.
-extension ConsumerGroups {
-    /// Begins to lead. Shards begin apart from each other, so that a node does not sweep all of them at once.
-    func startUpkeep(at now: Instant) {
-        let interval = settings.expiryInterval
-        upkeep = OffsetUpkeep(expiry: .waiting(until: now + interval * Double.random(in: 0.5...1, using: &random)))
-    }
-
-    /// Does what time asks of offsets, within ``GroupLimits/offsetsRemovedMax``.
-    func upkeepOffsets(_ decision: inout Decision<GroupRecord>) {
-        var budget = limits.offsetsRemovedMax
-        forgetOffsets(&budget, &decision)
-        expireOffsets(&budget, &decision)
-    }
-
-    private func expireOffsets(_ budget: inout Int, _ decision: inout Decision<GroupRecord>) {
-        if case .waiting(let until) = upkeep.expiry {
+extension OffsetCleaner {
+    func expireOffsets(_ budget: inout Int, topics: any TopicView, _ decision: inout GroupDecision) {
+        if case .waiting(let until) = expiry {
             guard until <= decision.now else { return }
-            noticeDeletedTopics(at: decision.wallTime)
-            upkeep.expiry = .sweeping(mutant == .expiryForgotten ? [] : groupsToExpire(at: decision.wallTime))
+            queryUnknownTopics(in: topics, &decision)
+            expiry = .sweeping(state.mutant == .expiryForgotten ? [] : groupsToExpire(at: decision.wallTime))
         }
-        guard case .sweeping(var groups) = upkeep.expiry else { return }
+        guard case .sweeping(var groups) = expiry else { return }
         while budget > 0, let group = groups.last {
             let expired = expiredOffsets(of: group, at: decision.wallTime, atMost: budget)
-            if !expired.isEmpty { log(.offsetsRemoved(expired), of: group, in: &decision) }
-            if isForgotten(group, at: decision.wallTime, expired: !expired.isEmpty) { log(.deleted, of: group, in: &decision) }
+            if !expired.isEmpty { state.log(.offsetsRemoved(expired), of: group, in: &decision) }
+            if isForgotten(group, at: decision.wallTime, expired: !expired.isEmpty) { state.log(.deleted, of: group, in: &decision) }
             if expired.count < budget { groups.removeLast() }
             // Counted also when nothing was left to remove: looking is work, too.
             budget -= max(expired.count, 1)
         }
-        upkeep.expiry = groups.isEmpty ? .waiting(until: decision.now + settings.expiryInterval) : .sweeping(groups)
+        expiry = groups.isEmpty ? .waiting(until: decision.now + state.settings.expiryInterval) : .sweeping(groups)
     }
 
     /// In falling order of name: the last is the first to do. Looks at every offset; asks for members' subscriptions only later.
     private func groupsToExpire(at now: WallTime) -> [String] {
         var names: [String] = []
-        for (name, group) in image.groups {
+        for (name, group) in state.image.groups {
             guard let rule = expiryRule(of: name, group) else { continue }
             let isDue = group.offsets.topics.contains { topic in topic.partitions.contains { rule.isDue($0.offset, at: now) } }
             if isDue || isForgotten(name, at: now, expired: false) { names.append(name) }
@@ -49,12 +36,12 @@ extension ConsumerGroups {
     }
 
     private func expiredOffsets(of name: String, at now: WallTime, atMost count: Int) -> [GroupPartition] {
-        guard let group = image.groups[name], let rule = expiryRule(of: name, group) else { return [] }
-        let subscription = group.subscription
+        guard let group = state.image.groups[name], let rule = expiryRule(of: name, group) else { return [] }
+        let subscription = group.membership.subscription
         var expired: [GroupPartition] = []
-        for topic in group.offsets.topics where mutant == .expiryWhileMembers || !subscription.includes(topic.name) {
+        for topic in group.offsets.topics where state.mutant == .expiryWhileMembers || !subscription.includes(topic.name) {
             for entry in topic.partitions
-            where rule.isDue(entry.offset, at: now) && !image.transactional.has(name, topic.name, entry.partition) {
+            where rule.isDue(entry.offset, at: now) && !state.image.transactional.has(name, topic.name, entry.partition) {
                 if expired.count == count { return expired }
                 expired.append(GroupPartition(topic: topic.name, partition: entry.partition))
             }
@@ -64,23 +51,20 @@ extension ConsumerGroups {
 
     /// nil: nothing of the group expires now.
     private func expiryRule(of name: String, _ group: GroupImage) -> ExpiryRule? {
-        let retention = settings.offsetsRetentionMilliseconds
-        if isQuiet(name) {
-            // A group of simple offsets never had members whose going could be counted from.
-            return ExpiryRule(retentionMilliseconds: retention, countsFrom: group.protocolType == nil ? nil : group.emptySince)
+        let retention = state.settings.offsetsRetentionMilliseconds
+        switch memberships.offsetExpiry(of: name, group.membership) {
+        case .suspended: return state.mutant == .expiryWhileMembers ? ExpiryRule(retentionMilliseconds: retention, countsFrom: nil) : nil
+        case .sinceCommit: return ExpiryRule(retentionMilliseconds: retention, countsFrom: nil)
+        case .sinceEmpty(let time): return ExpiryRule(retentionMilliseconds: retention, countsFrom: time)
         }
-        // Never during a rebalance: who consumes what is not known then (KAFKA-13636).
-        if mutant == .expiryWhileMembers || (isStable(name) && group.protocolType == "consumer") {
-            return ExpiryRule(retentionMilliseconds: retention, countsFrom: nil)
-        }
-        return nil
     }
 
     /// Nothing is left of the group that anybody could ask for: no members, no offsets, and (unless an offset expired just now) for a while.
     private func isForgotten(_ name: String, at now: WallTime, expired: Bool) -> Bool {
-        guard let group = image.groups[name], group.offsets.isEmpty, isQuiet(name), !image.transactional.has(name) else { return false }
-        guard !expired, let since = group.emptySince else { return true }
-        return now.milliseconds >= since.milliseconds.saturatingAdd(settings.expiryInterval.milliseconds)
+        guard let group = state.image.groups[name], group.offsets.isEmpty, memberships.isEmpty(name), !state.image.transactional.has(name)
+        else { return false }
+        guard !expired, let since = group.membership.emptySince else { return true }
+        return now.milliseconds >= since.milliseconds.saturatingAdd(state.settings.expiryInterval.milliseconds)
     }
 }
 

@@ -1,34 +1,65 @@
+import Coordination
 import Environment
+import KafkaProtocol
 
-/// What is left to remove of committed offsets: known to the leader alone, since only what it decides is logged.
-struct OffsetUpkeep {
+/// Removes the committed offsets that have expired or whose topic was deleted, a limited number in each turn.
+///
+/// Only the leader knows what is left to do. The log has just the removals.
+public final class OffsetCleaner {
     enum Expiry {
-        /// The next look at all groups.
+        /// Waits for the next scan of all groups.
         case waiting(until: Instant)
-        /// Groups that may have something to expire, in falling order of name.
+        /// The groups that may have offsets to expire, in descending order of name.
         case sweeping([String])
     }
 
-    /// Topics that were deleted, and the groups yet to be freed of them, in falling order of name.
-    struct Forgotten {
-        /// What was committed until that time. The rest belongs to a new topic of the name.
+    /// Deleted topics, and the groups that still have offsets for them.
+    struct TopicDeletion {
+        /// Offsets committed up to this time are removed. Later ones belong to a new topic of the same name.
         let topics: [String: WallTime]
+        /// In descending order of name.
         var groups: [String]
     }
 
-    /// nil: this node does not lead.
+    let state: GroupShardState
+    let memberships: Memberships
+    /// Nil if this node does not lead.
     var expiry: Expiry?
     /// The oldest first.
-    var forgotten: [Forgotten] = []
+    var deletions: [TopicDeletion] = []
 
-    /// When there is something to do.
+    init(state: GroupShardState, memberships: Memberships) {
+        self.state = state
+        self.memberships = memberships
+    }
+
+    /// The first scan is at a random time, so that a node does not scan all of its shards at once.
+    func start(at now: Instant) {
+        let interval = state.settings.expiryInterval
+        expiry = .waiting(until: now + interval * Double.random(in: 0.5...1, using: &state.random))
+        deletions = []
+    }
+
+    func stop() {
+        expiry = nil
+        deletions = []
+    }
+
     var nextDeadline: Instant? {
-        if !forgotten.isEmpty { return Self.atOnce }
+        if state.image.groups.isEmpty { return nil }
+        if !deletions.isEmpty { return Self.atOnce }
         return switch expiry {
         case .waiting(let until): until
         case .sweeping: Self.atOnce
         case nil: nil
         }
+    }
+
+    /// Removes at most `GroupLimits.offsetsRemovedMax` offsets.
+    func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
+        var budget = state.limits.offsetsRemovedMax
+        removeOffsetsOfDeletedTopics(&budget, &decision)
+        expireOffsets(&budget, topics: topics, &decision)
     }
 
     private static let atOnce = Instant(nanoseconds: .min)

@@ -3,7 +3,7 @@ import Environment
 public import KafkaMessages
 import KafkaProtocol
 
-extension ConsumerGroups {
+extension OffsetManager {
     /// OffsetCommit, v0-v10. Topics that do not exist were answered by the caller, who passes only those that do, by name.
     ///
     /// - v1 alone carries the time of the commit; v2-v4 how long to keep it.
@@ -12,13 +12,13 @@ extension ConsumerGroups {
     /// - A negative generation is that of a simple consumer or an admin: it makes the group, and is refused while the group has members.
     public func commit(
         _ request: OffsetCommitRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<OffsetCommitResponse>,
-        _ decision: inout Decision<GroupRecord>
+        _ decision: inout GroupDecision
     ) {
-        var refusal = commitRefusal(
-            of: request.groupId, member: request.memberId, instance: request.groupInstanceId,
-            generation: request.generationIdOrMemberEpoch, version: version, from: client, at: decision.now)
-        if mutant == .zombieCommitAccepted, image.groups[request.groupId] != nil { refusal = nil }
-        if refusal == nil, image.groups.count >= limits.groupsMax, image.groups[request.groupId] == nil {
+        let committer = Committer(
+            member: request.memberId, instance: request.groupInstanceId, generation: request.generationIdOrMemberEpoch, client: client)
+        var refusal = memberships.validateCommit(to: request.groupId, by: committer, version: version, at: decision.now)
+        if state.mutant == .zombieCommitAccepted, state.image.groups[request.groupId] != nil { refusal = nil }
+        if refusal == nil, state.image.groups.count >= state.limits.groupsMax, state.image.groups[request.groupId] == nil {
             refusal = .coordinatorNotAvailable
         }
 
@@ -46,19 +46,19 @@ extension ConsumerGroups {
             response.topics.append(answer)
         }
         var growth = offsetTable(of: request.groupId).growth(by: changes)
-        if !memory.admits(growth, for: request.groupId, by: client) {
+        if !state.memory.admits(growth, for: request.groupId, by: client) {
             changes = rejectGrowing(changes, of: request.groupId, in: &response)
             growth = offsetTable(of: request.groupId).growth(by: changes)
         }
         if !changes.isEmpty {
-            log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
-            if growth != 0 { memory.addOffsets(growth, to: request.groupId, in: image) }
+            state.log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
+            if growth != 0 { state.memory.addOffsets(growth, to: request.groupId, in: state.image) }
         }
         decision.answer(reply, response)
     }
 
     /// Do not keep the result across a commit, which would then copy the table.
-    func offsetTable(of group: String) -> OffsetTable { image.groups[group]?.offsets ?? OffsetTable() }
+    func offsetTable(of group: String) -> OffsetTable { state.image.groups[group]?.offsets ?? OffsetTable() }
 
     /// - Parameter changes: one for each partition of the response that has no error, in the same order.
     /// - Returns: the changes that need no more memory.
@@ -93,7 +93,7 @@ extension ConsumerGroups {
 
     /// Kafka counts characters of UTF-16; there are never more of them than bytes of UTF-8.
     func isTooLong(_ metadata: String?) -> Bool {
-        guard let metadata, metadata.utf8.count > settings.offsetMetadataMax else { return false }
-        return metadata.utf16.count > settings.offsetMetadataMax
+        guard let metadata, metadata.utf8.count > state.settings.offsetMetadataMax else { return false }
+        return metadata.utf16.count > state.settings.offsetMetadataMax
     }
 }

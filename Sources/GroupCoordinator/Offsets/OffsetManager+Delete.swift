@@ -2,28 +2,25 @@ public import Coordination
 public import KafkaMessages
 import KafkaProtocol
 
-extension ConsumerGroups {
+extension OffsetManager {
     /// OffsetDelete, v0 (KIP-496). Topics and partitions that do not exist were answered by the caller; one without an offset is no error.
     ///
     /// A topic that a group of consumers subscribes to keeps its offsets; other groups must have no members, since what they consume is unknown
     /// here. The group stays when its last offset goes: the next expiry removes it.
     public func deleteOffsets(
-        _ request: OffsetDeleteRequest, reply: @escaping Reply<OffsetDeleteResponse>, _ decision: inout Decision<GroupRecord>
+        _ request: OffsetDeleteRequest, reply: @escaping Reply<OffsetDeleteResponse>, _ decision: inout GroupDecision
     ) {
         var response = OffsetDeleteResponse()
         if request.groupId.isEmpty {
             response.errorCode = .invalidGroupId
             return decision.answer(reply, response)
         }
-        guard let group = image.groups[request.groupId] else {
-            response.errorCode = .groupIdNotFound
+        if let error = memberships.validateOffsetDeletion(in: request.groupId) {
+            response.errorCode = error
             return decision.answer(reply, response)
         }
-        let subscription = group.subscription
-        if let live = live[request.groupId], !live.members.isEmpty, live.protocolType != "consumer" {
-            response.errorCode = .nonEmptyGroup
-            return decision.answer(reply, response)
-        }
+        let group = state.image.groups[request.groupId] ?? GroupImage()
+        let subscription = group.membership.subscription
         var removed: [GroupPartition] = []
         for topic in request.topics {
             var answer = OffsetDeleteResponse.OffsetDeleteResponseTopic()
@@ -41,7 +38,7 @@ extension ConsumerGroups {
             }
             response.topics.append(answer)
         }
-        if !removed.isEmpty { log(.offsetsRemoved(removed), of: request.groupId, in: &decision) }
+        if !removed.isEmpty { state.log(.offsetsRemoved(removed), of: request.groupId, in: &decision) }
         decision.answer(reply, response)
     }
 }

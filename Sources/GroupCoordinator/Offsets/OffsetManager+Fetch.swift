@@ -1,7 +1,8 @@
 public import Coordination
 public import KafkaMessages
+import KafkaProtocol
 
-extension ConsumerGroups {
+extension OffsetManager {
     /// One group of OffsetFetch (v0-v7 as the group form). Topics nil: all that are committed, in order.
     ///
     /// What is not committed is -1 without an error, in a group that does not exist too; a fetch makes no group. Member and epoch (v9) mean nothing
@@ -11,11 +12,15 @@ extension ConsumerGroups {
     /// - Parameter requireStable: what an open transaction may change is answered with an error, and asked for again (v7, KIP-447).
     public func fetch(
         _ request: OffsetFetchRequest.OffsetFetchRequestGroup, version: Int16, requireStable: Bool,
-        reply: @escaping Reply<OffsetFetchResponse.OffsetFetchResponseGroup>, _ decision: inout Decision<GroupRecord>
+        reply: @escaping Reply<OffsetFetchResponse.OffsetFetchResponseGroup>, _ decision: inout GroupDecision
     ) {
-        let offsets = image.groups[request.groupId]?.offsets ?? OffsetTable()
         var response = OffsetFetchResponse.OffsetFetchResponseGroup()
         response.groupId = request.groupId
+        if let error = memberships.validateFetch(from: request.groupId, member: request.memberId, epoch: request.memberEpoch) {
+            response.errorCode = error
+            return decision.answer(reply, response)
+        }
+        let offsets = offsetTable(of: request.groupId)
         if let topics = request.topics {
             response.topics = topics.map { Self.answer($0, offsets[$0.name]) }
         } else {
@@ -26,7 +31,7 @@ extension ConsumerGroups {
     }
 
     private func refuseUnstable(_ response: inout OffsetFetchResponse.OffsetFetchResponseGroup) {
-        let (group, open) = (response.groupId, image.transactional)
+        let (group, open) = (response.groupId, state.image.transactional)
         guard open.has(group) else { return }
         for topic in response.topics.indices {
             let name = response.topics[topic].name

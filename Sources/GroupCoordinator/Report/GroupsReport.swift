@@ -24,16 +24,6 @@ public enum GroupState: String, CaseIterable, Sendable {
     case stable = "Stable"
 }
 
-extension ConsumerGroups {
-    /// - Parameter committed: the shard's image; what is proposed and not yet committed is nobody's business.
-    public func report(_ committed: GroupsImage) -> GroupsReport {
-        GroupsReport(
-            image: committed,
-            living: live.unordered.map { GroupsReport.Living(name: $0.name, state: $0.phase.state, members: $0.members.count) },
-            tallies: tallies)
-    }
-}
-
 extension LivePhase {
     var state: GroupState {
         switch self {

@@ -8,73 +8,68 @@ import Replication
 import Storage
 import TransactionCoordinator
 
-// The coordinators of transactions that this core owns, and how what they decide gets to the partitions.
+/// Performs the effects of a transaction coordinator shard: sends markers to the leaders of a transaction's participants, and reports their
+/// responses back to the shard.
+///
+/// It never retries. The coordinator emits the effect again for each participant that has not confirmed.
+final class TransactionMarkerSender: EffectPerformer {
+    typealias Logic = Transactions
 
-extension NodeCore {
-    func openTransactionShard(
-        _ group: RaftGroupID, _ first: Configuration, _ settings: TransactionSettings, isNewcomer: Bool
-    ) throws(StartError) {
-        let checkpoint = try checkpoint(of: group, TransactionShard.self)
-        let logic = Transactions(
-            settings: settings, mutant: node.configuration.mutant,
-            memory: .limited(for: "a transactional id", by: gateway.shared, budget: node.coordinatorBudget))
-        let shard = TransactionShard(
-            group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), environment: node.environment,
-            mutant: node.configuration.mutant)
-        logic.takeProducerID = { [weak gateway] in gateway?.takeProducerID() }
-        logic.tell = { [weak self, weak shard] outcomes in
-            guard let self, let shard else { return }
-            for outcome in outcomes { tell(outcome, of: shard) }
-        }
-        logic.ask = { [weak self, weak shard] doubtful in
-            guard let self, let shard else { return }
-            for participant in doubtful.participants {
-                hasOpenTransaction(of: doubtful.producerID, in: participant) { [weak shard] isOpen in
-                    guard let isOpen else { return }
-                    shard?.tell { transactions, decision in transactions.learned(doubtful, isOpen: isOpen, in: participant, &decision) }
-                }
-            }
-        }
-        shard.replica = try add(
-            group, shard, checkpoint?.mark ?? .initial(first), in: TransactionShard.directory(of: group), isNewcomer: isNewcomer)
-        gateway.transactions.insert(shard)
+    /// Weak, because the gateway owns the shard, which owns its performer.
+    private weak var gateway: GatewayCore?
+    private let nodeID: NodeID
+    private let peers: PeerRequests
+
+    init(_ context: CoreContext) {
+        gateway = context.gateway
+        nodeID = context.nodeID
+        peers = context.node.questions
     }
 
-    func transactionSettings(_ image: MetadataImage) -> TransactionSettings {
-        let configuration = node.configuration
-        func value(_ name: String) -> String? { image.brokerValue(name, node: configuration.id, staticConfigs: configuration.settings) }
-        var settings = TransactionSettings()
-        settings.firstEpoch = configuration.firstProducerEpoch
-        settings.timeoutMillisecondsMax = value("transaction.max.timeout.ms").flatMap { Int32($0) } ?? settings.timeoutMillisecondsMax
-        settings.expirationMilliseconds = value("transactional.id.expiration.ms").flatMap { Int64($0) } ?? settings.expirationMilliseconds
-        return settings
+    func perform(_ effect: TransactionEffect, of shard: TransactionShard) {
+        switch effect {
+        case .sendMarkers(let outcomes): for outcome in outcomes { sendMarkers(of: outcome, for: shard) }
+        case .queryParticipants(let doubtful): queryParticipants(of: doubtful, for: shard)
+        }
     }
 
-    /// Has every participant write an outcome. One that does not answer is told again by the coordinator.
-    private func tell(_ outcome: TransactionOutcome, of shard: TransactionShard) {
+    private func sendMarkers(of outcome: TransactionOutcome, for shard: TransactionShard) {
         let end = TransactionEnd(
             producerID: outcome.producer.id, producerEpoch: outcome.producer.epoch, commits: outcome.commits, serial: outcome.serial,
             coordinatorEpoch: shard.replica.term.leaderEpoch, raisesEpoch: outcome.raisesEpoch)
         for participant in outcome.participants {
-            write(end, in: participant) { [weak shard] isWritten in
+            sendMarker(end, to: participant) { [weak shard] isWritten in
                 guard isWritten else { return }
-                shard?.tell { transactions, decision in transactions.written(outcome.name, outcome.serial, by: [participant], &decision) }
+                shard?.submit { transactions, decision in
+                    transactions.markersWritten(outcome.name, outcome.serial, by: [participant], &decision)
+                }
             }
         }
     }
 
-    /// - Parameter done: gets nil if nobody has told: it is asked again.
+    private func queryParticipants(of doubtful: DoubtfulTransaction, for shard: TransactionShard) {
+        for participant in doubtful.participants {
+            hasOpenTransaction(of: doubtful.producerID, in: participant) { [weak shard] isOpen in
+                guard let isOpen else { return }
+                shard?.submit { transactions, decision in
+                    transactions.participantResponded(doubtful, isOpen: isOpen, in: participant, &decision)
+                }
+            }
+        }
+    }
+
+    /// - Parameter done: gets nil if there was no response.
     private func hasOpenTransaction(of producer: Int64, in participant: RaftGroupID, done: @escaping (Bool?) -> Void) {
         askLeader(
             of: participant, gone: false, OpenTransactionCoding.question(producer, in: participant), read: OpenTransactionCoding.isOpen,
-            here: { gateway.hasOpenTransaction(of: producer, in: participant, done: $0) }, done: done)
+            here: { $0.hasOpenTransaction(of: producer, in: participant, done: $1) }, done: done)
     }
 
-    private func write(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Bool) -> Void) {
+    private func sendMarker(_ end: TransactionEnd, to partition: RaftGroupID, done: @escaping (Bool) -> Void) {
         askLeader(
             of: partition, gone: true, TransactionEndCoding.question(end, in: partition),
             read: { answer throws(EntryCodingError) in try TransactionEndCoding.isWritten(answer) },
-            here: { done in gateway.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
+            here: { gateway, done in gateway.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
     }
 
     /// Asks whoever leads what takes part in a transaction.
@@ -84,15 +79,16 @@ extension NodeCore {
     ///   - done: gets nil if there was no answer.
     private func askLeader(
         of participant: RaftGroupID, gone: Bool, _ question: @autoclosure () -> ByteBuffer,
-        read: @escaping @Sendable (ByteBuffer) throws(EntryCodingError) -> Bool?, here: (@escaping (Bool?) -> Void) -> Void,
+        read: @escaping @Sendable (ByteBuffer) throws(EntryCodingError) -> Bool?, here: (GatewayCore, @escaping (Bool?) -> Void) -> Void,
         done: @escaping (Bool?) -> Void
     ) {
+        guard let gateway else { return }
         guard let leader = gateway.shared.leaders.leader(of: participant)?.node else {
             return done(gateway.metadata.isDeleted(participant) ? gone : nil)
         }
-        guard leader != node.configuration.id else { return here(done) }
+        guard leader != nodeID else { return here(gateway, done) }
         let question = question()
-        gateway.ask(for: Transactions.retryPause) { [questions = node.questions] answer in
+        gateway.ask(for: Transactions.retryPause) { [questions = peers] answer in
             let number = questions.ask(leader, question, read: read, done: { answer($0 ?? nil) })
             return { questions.close(number) }
         } done: { (told: Bool??) in

@@ -90,7 +90,11 @@ extension SimulatedWorld {
                 guard let shard = shard(of: name, on: node) else {
                     return SimulationFailure(.liveness, "node \(node.index) has no coordinator of \(name)")
                 }
-                let group = shard.image.groups[name]
+                let group: ClassicMembership? =
+                    switch shard.image.groups[name]?.membership {
+                    case .classic(let membership): membership
+                    case nil: nil
+                    }
                 let members = group?.members.keys.sorted() ?? []
                 if let stranger = members.first(where: { !living.contains($0) }) {
                     return SimulationFailure(

@@ -10,7 +10,7 @@ public struct ListedTransaction: Sendable {
 
 extension Transactions {
     /// DescribeTransactions; nil: nobody has used the id lately.
-    public func describe(_ name: String, reply: @escaping Reply<TransactionImage?>, _ decision: inout Decision<TransactionRecord>) {
+    public func describe(_ name: String, reply: @escaping Reply<TransactionImage?>, _ decision: inout TransactionDecision) {
         decision.answer(reply, image.transactions[name].map { shown(name, $0) })
     }
 
@@ -33,7 +33,7 @@ extension Transactions {
     /// ListTransactions.
     public func list(
         where isAsked: (TransactionImage) -> Bool, reply: @escaping Reply<[ListedTransaction]>,
-        _ decision: inout Decision<TransactionRecord>
+        _ decision: inout TransactionDecision
     ) {
         var found: [ListedTransaction] = []
         for (name, transaction) in image.transactions {

@@ -9,7 +9,7 @@ extension Transactions {
     ///   also abort what it never began, to be sure.
     public func end(
         _ name: String, _ producer: ProducerIdentity, commits: Bool, raisesEpoch: Bool, reply: @escaping Reply<ProducerAnswer>,
-        _ decision: inout Decision<TransactionRecord>
+        _ decision: inout TransactionDecision
     ) {
         let known: TransactionImage
         let current = image.transactions[name]
@@ -45,21 +45,21 @@ extension Transactions {
 
     private func end(
         _ known: TransactionImage, _ name: String, commits: Bool, raisesEpoch: Bool, _ reply: @escaping Reply<ProducerAnswer>,
-        _ decision: inout Decision<TransactionRecord>
+        _ decision: inout TransactionDecision
     ) {
         guard raisesEpoch else {
-            decide(commits: commits, name, endedAs: known.producer, next: known.producer, former: known.former, &decision)
+            beginEnding(commits: commits, name, endedAs: known.producer, next: known.producer, former: known.former, &decision)
             return decision.answer(reply, .success(known.producer))
         }
         guard let next = successor(of: known.producer) else { return decision.answer(reply, .failure(.coordinatorLoadInProgress)) }
-        decide(commits: commits, name, endedAs: known.producer.next, next: next, former: known.producer, &decision)
+        beginEnding(commits: commits, name, endedAs: known.producer.next, next: next, former: known.producer, &decision)
         decision.answer(reply, .success(next))
     }
 
-    /// Decides an outcome, and has it written once that is committed.
-    func decide(
+    /// Logs the commit or abort, and emits the effect that sends its markers.
+    func beginEnding(
         commits: Bool, _ name: String, endedAs: ProducerIdentity, next: ProducerIdentity, former: ProducerIdentity?,
-        _ decision: inout Decision<TransactionRecord>
+        _ decision: inout TransactionDecision
     ) {
         var everybody = image.transactions[name].map { self.participants(of: name, $0) } ?? []
         if mutant == .carriedForgotten { everybody.subtract(self.next[name]?.participants ?? []) }
@@ -78,12 +78,12 @@ extension Transactions {
             return log(.ended, of: name, in: &decision)
         }
         open[name] = OpenOutcome(unwritten: participants)
-        announce([name], &decision)
+        emitMarkers(of: [name], &decision)
     }
 
-    /// Participants have written an outcome, or are gone with their topic.
-    public func written(
-        _ name: String, _ serial: UInt64, by participants: some Sequence<RaftGroupID>, _ decision: inout Decision<TransactionRecord>
+    /// Participants have written their markers, or were deleted with their topic. After the last one, the transaction has ended.
+    public func markersWritten(
+        _ name: String, _ serial: UInt64, by participants: some Sequence<RaftGroupID>, _ decision: inout TransactionDecision
     ) {
         guard image.transactions[name]?.serial == serial else { return }
         open[name]?.unwritten.subtract(participants)
@@ -93,12 +93,12 @@ extension Transactions {
         takeWaiting(for: name, &decision)
     }
 
-    /// Once all that was decided so far is committed: an outcome that is lost with this leader must reach nobody.
-    private func announce(_ names: [String], _ decision: inout Decision<TransactionRecord>) {
+    /// The effect waits for the commit: no participant may see a commit or abort that could still be lost with this leader.
+    private func emitMarkers(of names: [String], _ decision: inout TransactionDecision) {
         let outcomes = names.compactMap(outcome)
-        for name in names { open[name]?.toldAt = decision.now }
+        for name in names { open[name]?.sentAt = decision.now }
         retryAt = retryAt ?? decision.now + Self.retryPause
-        decision.answer({ [weak self] result in if case .success = result { self?.tell?(outcomes) } }, ())
+        decision.emit(.sendMarkers(outcomes))
     }
 
     private func outcome(_ name: String) -> TransactionOutcome? {
@@ -108,19 +108,19 @@ extension Transactions {
         // After a rotation the next transaction has another producer id, so every record under this one belongs to the transaction that ends.
         let raisesEpoch = !transaction.carried.isEmpty && transaction.producer.id == producer.id
         return TransactionOutcome(
-            name: name, serial: transaction.serial, commits: commits && (mutant != .outcomeForgotten || open.toldAt == nil),
+            name: name, serial: transaction.serial, commits: commits && (mutant != .outcomeForgotten || open.sentAt == nil),
             producer: producer, participants: open.unwritten.sorted(), raisesEpoch: raisesEpoch)
     }
 
-    /// How long participants have to write an outcome before they are told again.
+    /// How long a participant has to confirm its marker before the marker is sent again.
     public static var retryPause: Duration { .milliseconds(250) }
 
-    func tellAgain(_ decision: inout Decision<TransactionRecord>) {
+    func resendMarkers(_ decision: inout TransactionDecision) {
         guard let due = retryAt, due <= decision.now else { return }
         refuseLate(&decision)
         let now = decision.now
-        let names = open.inOrder.filter { $0.value.toldAt.map { $0 + Self.retryPause <= now } ?? true }.map(\.name)
+        let names = open.inOrder.filter { $0.value.sentAt.map { $0 + Self.retryPause <= now } ?? true }.map(\.name)
         retryAt = open.isEmpty ? nil : now + Self.retryPause
-        if !names.isEmpty { announce(names, &decision) }
+        if !names.isEmpty { emitMarkers(of: names, &decision) }
     }
 }

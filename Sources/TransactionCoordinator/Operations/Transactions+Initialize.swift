@@ -12,7 +12,7 @@ extension Transactions {
     ///   - user: who is charged for the memory of a new id.
     public func initialize(
         _ name: String, timeoutMilliseconds: Int32, as expected: ProducerIdentity?, by user: String? = nil,
-        reply: @escaping Reply<ProducerAnswer>, _ decision: inout Decision<TransactionRecord>
+        reply: @escaping Reply<ProducerAnswer>, _ decision: inout TransactionDecision
     ) {
         guard !name.isEmpty else { return decision.answer(reply, .failure(.invalidRequest)) }
         guard timeoutMilliseconds > 0, timeoutMilliseconds <= settings.timeoutMillisecondsMax else {
@@ -41,7 +41,7 @@ extension Transactions {
 
     private func begin(
         _ name: String, after producer: ProducerIdentity?, former: ProducerIdentity?, _ timeoutMilliseconds: Int32,
-        _ reply: @escaping Reply<ProducerAnswer>, _ decision: inout Decision<TransactionRecord>
+        _ reply: @escaping Reply<ProducerAnswer>, _ decision: inout TransactionDecision
     ) {
         guard let next = successor(of: producer) else { return decision.answer(reply, .failure(.coordinatorLoadInProgress)) }
         log(.initialized(next, former: former, timeoutMilliseconds: timeoutMilliseconds), of: name, in: &decision)
@@ -51,16 +51,15 @@ extension Transactions {
     /// Aborts the open transaction and fences its producer. The producer id rotates if its epochs are exhausted (KAFKA-20090).
     /// - Parameter former: the identity with which the fenced client may continue.
     /// - Returns: false if a new producer id is needed and none is available yet. Nothing has changed then.
-    func fence(_ name: String, _ known: TransactionImage, former: ProducerIdentity?, _ decision: inout Decision<TransactionRecord>) -> Bool
-    {
+    func fence(_ name: String, _ known: TransactionImage, former: ProducerIdentity?, _ decision: inout TransactionDecision) -> Bool {
         guard let next = mutant == .lastEpochNotRotated ? known.producer.next : successor(of: known.producer) else { return false }
-        decide(commits: false, name, endedAs: known.producer.next, next: next, former: former, &decision)
+        beginEnding(commits: false, name, endedAs: known.producer.next, next: next, former: former, &decision)
         return true
     }
 
     /// - Returns: nil if a new id is needed, and none is at hand.
     func successor(of producer: ProducerIdentity?) -> ProducerIdentity? {
         if let producer, !producer.isLast { return producer.next }
-        return takeProducerID?().map { ProducerIdentity(id: $0, epoch: settings.firstEpoch) }
+        return producerIDs.takeProducerID().map { ProducerIdentity(id: $0, epoch: settings.firstEpoch) }
     }
 }

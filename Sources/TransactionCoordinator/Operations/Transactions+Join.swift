@@ -18,7 +18,7 @@ extension Transactions {
     /// begins with the first.
     public func join(
         _ name: String, _ producer: ProducerIdentity, _ participants: Set<RaftGroupID>, reply: @escaping Reply<TransactionAnswer>,
-        _ decision: inout Decision<TransactionRecord>
+        _ decision: inout TransactionDecision
     ) {
         let known: TransactionImage
         switch find(name, producer) {
@@ -48,7 +48,7 @@ extension Transactions {
     /// A producer's transaction: asked by who gets records of it.
     public func participants(
         _ name: String, _ producer: ProducerIdentity, reply: @escaping Reply<TransactionAnswer>,
-        _ decision: inout Decision<TransactionRecord>
+        _ decision: inout TransactionDecision
     ) {
         let answer = find(name, producer).flatMap { known -> TransactionAnswer in
             // Whoever asks is about to write something.
@@ -59,7 +59,7 @@ extension Transactions {
     }
 
     /// Something is about to be written in the transaction: its time runs from the first on.
-    private func begin(_ name: String, _ known: TransactionImage, at decision: Decision<TransactionRecord>) {
+    private func begin(_ name: String, _ known: TransactionImage, at decision: TransactionDecision) {
         guard known.phase != .ongoing, !(next[name]?.isSure ?? false) else { return }
         watch(name, for: .milliseconds(Int64(known.timeoutMilliseconds)), at: decision.now)
         next[name]?.isSure = true

@@ -10,21 +10,12 @@ struct NextTransaction {
     var isSure = true
 }
 
-/// A transaction that may have begun under the leader before: its producer has said nothing since.
-public struct DoubtfulTransaction: Equatable, Sendable {
-    public var name: String
-    /// See ``OpenTransaction/number``.
-    public var number: UInt64
-    public var producerID: Int64
-    public var participants: [RaftGroupID]
-}
-
 /// What has to wait until everybody has written the outcome of the last transaction.
 struct WaitingForOutcome {
     /// Its client is told to come again then.
     var until: Instant
-    var perform: (Transactions, inout Decision<TransactionRecord>) -> Void
-    var refuse: (inout Decision<TransactionRecord>) -> Void
+    var perform: (Transactions, inout TransactionDecision) -> Void
+    var refuse: (inout TransactionDecision) -> Void
     var fail: (CoordinatorError) -> Void
 }
 
@@ -41,8 +32,8 @@ extension Transactions {
 
     /// - Parameter perform: answers by `reply`.
     func afterOutcome<Value>(
-        of name: String, reply: @escaping Reply<Result<Value, ErrorCode>>, _ decision: Decision<TransactionRecord>,
-        perform: @escaping (Transactions, inout Decision<TransactionRecord>) -> Void
+        of name: String, reply: @escaping Reply<Result<Value, ErrorCode>>, _ decision: TransactionDecision,
+        perform: @escaping (Transactions, inout TransactionDecision) -> Void
     ) {
         waiting[name, default: []].append(
             WaitingForOutcome(until: decision.now + Self.outcomeWaitMax, perform: perform) { decision in
@@ -53,13 +44,13 @@ extension Transactions {
     }
 
     /// The outcome that these have waited for is written.
-    func takeWaiting(for name: String, _ decision: inout Decision<TransactionRecord>) {
+    func takeWaiting(for name: String, _ decision: inout TransactionDecision) {
         let ready = waiting[name] ?? []
         waiting[name] = nil
         for one in ready { one.perform(self, &decision) }
     }
 
-    func refuseLate(_ decision: inout Decision<TransactionRecord>) {
+    func refuseLate(_ decision: inout TransactionDecision) {
         for (name, all) in waiting.inOrder {
             let left = all.filter { $0.until > decision.now }
             guard left.count < all.count else { continue }
@@ -78,16 +69,16 @@ extension Transactions {
     }
 
     /// Its time is over, if it has begun at all: that is asked of those who would have records of it.
-    func resolve(_ name: String, _ transaction: TransactionImage, _ open: NextTransaction, _ decision: inout Decision<TransactionRecord>) {
+    func resolve(_ name: String, _ transaction: TransactionImage, _ open: NextTransaction, _ decision: inout TransactionDecision) {
         let doubtful = DoubtfulTransaction(
             name: name, number: transaction.serial + 1, producerID: transaction.producer.id, participants: open.participants.sorted())
         watch(name, for: Self.doubtPause, at: decision.now)
-        decision.answer({ [weak self] result in if case .success = result { self?.ask?(doubtful) } }, ())
+        decision.emit(.queryParticipants(doubtful))
     }
 
-    /// A participant has answered what was asked of a ``DoubtfulTransaction``.
-    public func learned(
-        _ doubtful: DoubtfulTransaction, isOpen: Bool, in participant: RaftGroupID, _ decision: inout Decision<TransactionRecord>
+    /// Takes a participant's response to ``TransactionEffect/queryParticipants(_:)``.
+    public func participantResponded(
+        _ doubtful: DoubtfulTransaction, isOpen: Bool, in participant: RaftGroupID, _ decision: inout TransactionDecision
     ) {
         let name = doubtful.name
         guard let known = image.transactions[name], known.serial + 1 == doubtful.number, let open = next[name], !open.isSure,

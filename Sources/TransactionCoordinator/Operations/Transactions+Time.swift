@@ -17,7 +17,7 @@ extension Transactions {
         }
     }
 
-    func abortLate(_ decision: inout Decision<TransactionRecord>) {
+    func abortLate(_ decision: inout TransactionDecision) {
         for _ in 0..<Self.perTurnMax {
             guard let (time, name) = timeouts.popFirst(through: decision.now) else { return }
             // Another entry, for an earlier time, took its place.
@@ -41,12 +41,12 @@ extension Transactions {
         }
     }
 
-    func abortLate(_ name: String, _ known: TransactionImage, _ decision: inout Decision<TransactionRecord>) {
+    func abortLate(_ name: String, _ known: TransactionImage, _ decision: inout TransactionDecision) {
         // Its client may go on as the next one, if it asks.
         if !fence(name, known, former: known.producer, &decision) { watch(name, for: Self.retryPause, at: decision.now) }
     }
 
-    func forgetIdle(_ decision: inout Decision<TransactionRecord>) {
+    func forgetIdle(_ decision: inout TransactionDecision) {
         guard expiryAt <= decision.now else { return }
         let oldest = decision.wallTime.milliseconds - settings.expirationMilliseconds
         func isIdle(_ name: String, _ transaction: TransactionImage) -> Bool {

@@ -6,6 +6,8 @@ final class Registers: CoordinatorLogic {
     /// Version 2 added when a register was set.
     static let versions = FormatVersions(since: 1, 2)
 
+    typealias Effect = String
+
     struct Image: CoordinatorImage, Equatable {
         var values: [String: Int64] = [:]
         /// Milliseconds; only of what was set since there is version 2.
@@ -77,10 +79,12 @@ final class Registers: CoordinatorLogic {
     private(set) var isLeading = false
     private(set) var resignations: [CoordinatorError] = []
     private var parked: [Reply<Int64>] = []
+    /// The effects that ``EffectRecorder`` has performed, in order.
+    var performed: [Effect] = []
     /// A register that time sets.
     var alarm: (at: Instant, name: String)?
 
-    func lead(_ image: Image, at now: Instant) {
+    func lead(_ image: Image, at now: Instant, in cluster: any ClusterView) {
         self.image = image
         isLeading = true
     }
@@ -96,7 +100,7 @@ final class Registers: CoordinatorLogic {
 
     var nextDeadline: Instant? { alarm?.at }
 
-    func timePassed(_ decision: inout Decision<Record>) {
+    func timePassed(topics: any TopicView, _ decision: inout Decision<Record, Effect>) {
         guard let alarm, alarm.at <= decision.now else { return }
         self.alarm = nil
         set(alarm.name, 1, &decision)
@@ -104,24 +108,36 @@ final class Registers: CoordinatorLogic {
 
     // MARK: - Operations
 
-    func add(_ amount: Int64, to name: String, reply: @escaping Reply<Int64>, _ decision: inout Decision<Record>) {
+    func add(_ amount: Int64, to name: String, reply: @escaping Reply<Int64>, _ decision: inout Decision<Record, Effect>) {
         let value = image.values[name, default: 0] + amount
         set(name, value, &decision)
         decision.answer(reply, value)
     }
 
-    func get(_ name: String, reply: @escaping Reply<Int64>, _ decision: inout Decision<Record>) {
+    func get(_ name: String, reply: @escaping Reply<Int64>, _ decision: inout Decision<Record, Effect>) {
         decision.answer(reply, image.values[name, default: 0])
     }
 
     func park(_ reply: @escaping Reply<Int64>) { parked.append(reply) }
 
-    private func set(_ name: String, _ value: Int64, _ decision: inout Decision<Record>) {
+    private func set(_ name: String, _ value: Int64, _ decision: inout Decision<Record, Effect>) {
         let time = decision.featureLevel >= 2 ? decision.wallTime.milliseconds : nil
         let record = Record(name: name, value: value, time: time)
         image.replay(record)
         decision.log(record)
     }
+}
+
+struct EffectRecorder: EffectPerformer {
+    typealias Logic = Registers
+
+    func perform(_ effect: String, of shard: CoordinatorShard<Registers>) { shard.logic.performed.append(effect) }
+}
+
+struct EmptyCluster: ClusterView {
+    let hasSilentPeer = false
+
+    func hasTopic(_ name: String) -> Bool { false }
 }
 
 extension EntryReader {

@@ -59,7 +59,8 @@ final class ShardCluster {
         let checkpoint = try Shard.readCheckpoint(of: Self.group, from: world.simulatedDisk)
         let mark = checkpoint?.mark ?? .initial(Configuration(voters: voters))
         let shard = Shard(
-            group: Self.group, logic: Registers(), image: checkpoint?.image ?? Registers.Image(), environment: world, mutant: mutant)
+            group: Self.group, logic: Registers(), image: checkpoint?.image ?? Registers.Image(), cluster: EmptyCluster(),
+            performer: EffectRecorder(), environment: world, mutant: mutant)
         shard.replica = try core.add(
             Self.group, machine: shard,
             recovered: Recovered(

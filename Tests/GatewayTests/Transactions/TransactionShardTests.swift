@@ -22,7 +22,7 @@ import TransactionCoordinator
     }
 
     private func perform<Value>(
-        _ name: String, _ operation: (Transactions, @escaping Reply<Value>, inout Decision<TransactionRecord>) -> Void
+        _ name: String, _ operation: (Transactions, @escaping Reply<Value>, inout TransactionDecision) -> Void
     ) throws -> Value {
         let group = try #require(fixture.cores[0].gateway.metadata.transactionShards).group(for: name)
         let shard = try #require(fixture.cores.lazy.compactMap { $0.gateway.transactions[group] }.first)

@@ -39,11 +39,11 @@ struct ImageCodingTests {
         }
         #expect(forgetting { _ in })
         #expect(!forgetting { $0.offsets = OffsetTable() })
-        #expect(!forgetting { $0.members = [:] })
-        #expect(!forgetting { $0.history = [] })
-        #expect(!forgetting { $0.emptySince = nil })
-        #expect(!forgetting { $0.leader = nil })
-        #expect(!forgetting { $0.generation = 0 })
+        #expect(!forgetting { $0.classic.members = [:] })
+        #expect(!forgetting { $0.classic.history = [] })
+        #expect(!forgetting { $0.classic.emptySince = nil })
+        #expect(!forgetting { $0.classic.leader = nil })
+        #expect(!forgetting { $0.classic.generation = 0 })
     }
 
     @Test func equalImagesGiveEqualBytesHoweverTheyCameAbout() {

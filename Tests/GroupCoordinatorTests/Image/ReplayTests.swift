@@ -36,12 +36,12 @@ struct ReplayTests {
 
     @Test func aGenerationHasItsMembersWithoutAssignments() throws {
         let group = try #require(after(generation(1, [member("a", assignment: [9]), member("b")])))
-        #expect(group.phase == .completing)
-        #expect(group.generation == 1)
-        #expect(group.leader == "a")
-        #expect(group.members.keys.sorted() == ["a", "b"])
-        #expect(group.members.values.allSatisfy { $0.assignment.isEmpty })
-        #expect(group.emptySince == nil)
+        #expect(group.classic.phase == .completing)
+        #expect(group.classic.generation == 1)
+        #expect(group.classic.leader == "a")
+        #expect(group.classic.members.keys.sorted() == ["a", "b"])
+        #expect(group.classic.members.values.allSatisfy { $0.assignment.isEmpty })
+        #expect(group.classic.emptySince == nil)
     }
 
     @Test func whoIsNotAssignedAnythingGetsNothing() throws {
@@ -49,10 +49,10 @@ struct ReplayTests {
             after(
                 generation(1, [member("a"), member("b")]), .assignment(generation: 1, byMember: ["a": [1], "b": [2]], syncMilliseconds: 5),
                 generation(2, [member("a"), member("b")]), .assignment(generation: 2, byMember: ["a": [3]], syncMilliseconds: 6)))
-        #expect(group.phase == .stable)
-        #expect(group.members["a"]?.assignment == [3])
-        #expect(group.members["b"]?.assignment == [])
-        #expect(group.history.map(\.syncMilliseconds) == [5, 6])
+        #expect(group.classic.phase == .stable)
+        #expect(group.classic.members["a"]?.assignment == [3])
+        #expect(group.classic.members["b"]?.assignment == [])
+        #expect(group.classic.history.map(\.syncMilliseconds) == [5, 6])
     }
 
     @Test func anAssignmentOfAnotherGenerationChangesNothing() {
@@ -63,21 +63,21 @@ struct ReplayTests {
     @Test func anEmptiedGroupCountsOnAndKeepsItsType() throws {
         let later = WallTime(milliseconds: start.milliseconds + 1000)
         let group = try #require(after(generation(1, [member("a")]), .membersRemoved(["a"], at: later)))
-        #expect(group.phase == .empty)
-        #expect(group.generation == 2)
-        #expect(group.emptySince == later)
-        #expect(group.protocolType == "consumer")
-        #expect(group.leader == nil)
-        #expect(group.protocolName == nil)
+        #expect(group.classic.phase == .empty)
+        #expect(group.classic.generation == 2)
+        #expect(group.classic.emptySince == later)
+        #expect(group.classic.protocolType == "consumer")
+        #expect(group.classic.leader == nil)
+        #expect(group.classic.protocolName == nil)
     }
 
     @Test func whenSomeMembersGoTheOthersMustJoinAnew() throws {
         let group = try #require(after(generation(1, [member("a"), member("b")]), .membersRemoved(["a"], at: start)))
-        #expect(group.phase == .preparing)
-        #expect(group.generation == 1)
-        #expect(group.members.keys.sorted() == ["b"])
-        #expect(group.leader == nil)
-        #expect(group.emptySince == nil)
+        #expect(group.classic.phase == .preparing)
+        #expect(group.classic.generation == 1)
+        #expect(group.classic.members.keys.sorted() == ["b"])
+        #expect(group.classic.leader == nil)
+        #expect(group.classic.emptySince == nil)
     }
 
     @Test func removingFromAnEmptyGroupDoesNotCount() {
@@ -86,7 +86,7 @@ struct ReplayTests {
     }
 
     @Test func theLastGenerationNumberIsFollowedByTheFirst() {
-        #expect(after(generation(.max, [member("a")]), .membersRemoved(["a"], at: start))?.generation == 1)
+        #expect(after(generation(.max, [member("a")]), .membersRemoved(["a"], at: start))?.classic.generation == 1)
     }
 
     @Test func aReplacedStaticMemberKeepsAssignmentAndLead() throws {
@@ -94,18 +94,18 @@ struct ReplayTests {
             after(
                 generation(1, [member("a", instance: "i")]), .assignment(generation: 1, byMember: ["a": [7]], syncMilliseconds: 0),
                 .memberReplaced(old: "a", with: member("a2", instance: "i", assignment: [8]))))
-        #expect(group.members.keys.sorted() == ["a2"])
-        #expect(group.members["a2"]?.assignment == [7])
-        #expect(group.leader == "a2")
-        #expect(group.phase == .stable)
+        #expect(group.classic.members.keys.sorted() == ["a2"])
+        #expect(group.classic.members["a2"]?.assignment == [7])
+        #expect(group.classic.leader == "a2")
+        #expect(group.classic.phase == .stable)
     }
 
     @Test func aCommitMakesAGroupOfGenerationZero() throws {
         let group = try #require(after(offsets(5)))
-        #expect(group.generation == 0)
-        #expect(group.phase == .empty)
-        #expect(group.protocolType == nil)
-        #expect(group.emptySince == start)
+        #expect(group.classic.generation == 0)
+        #expect(group.classic.phase == .empty)
+        #expect(group.classic.protocolType == nil)
+        #expect(group.classic.emptySince == start)
         #expect(group.offsets["t", 0]?.offset == 5)
         #expect(group.offsets["t", 1] == nil)
         #expect(group.offsets["u", 0] == nil)
@@ -113,7 +113,7 @@ struct ReplayTests {
 
     @Test func aCommitDoesNotTouchWhenTheGroupBecameEmpty() {
         let earlier = WallTime(milliseconds: 77)
-        #expect(after(generation(1, [member("a")]), .membersRemoved(["a"], at: earlier), offsets(5))?.emptySince == earlier)
+        #expect(after(generation(1, [member("a")]), .membersRemoved(["a"], at: earlier), offsets(5))?.classic.emptySince == earlier)
     }
 
     @Test func offsetsOutliveMembersAndGoWithTheGroup() {
@@ -145,7 +145,7 @@ struct ReplayTests {
     @Test func historyIsBounded() throws {
         var image = GroupsImage()
         for number in 1...40 { image.replay(GroupRecord(group: "g", generation(Int32(number), [member("a")]))) }
-        #expect(image.groups["g"]?.history.map(\.generation) == Array(25...40))
+        #expect(image.groups["g"]?.classic.history.map(\.generation) == Array(25...40))
     }
 }
 

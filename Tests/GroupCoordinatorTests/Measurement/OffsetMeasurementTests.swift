@@ -58,7 +58,7 @@ import Testing
         for partitions: Int32 in [1, 5] {
             let logic = ConsumerGroups(settings: GroupSettings(), limits: GroupLimits(), random: SeededRandom(seed: 1))
             var committed = Self.image()
-            logic.lead(committed, at: Instant(nanoseconds: 0))
+            logic.lead(committed, at: Instant(nanoseconds: 0), in: TestCluster())
             let requests = (0..<min(Self.groups, 1000)).map { Self.commit($0, partitions: partitions) }
             var answered = 0
             var bytes = 0
@@ -66,9 +66,9 @@ import Testing
                 // The first write to a shared image copies it.
                 committed.replay(GroupRecord(group: Self.name(0), .offsets([], at: WallTime(milliseconds: 0))))
                 Self.measure("OffsetCommit of \(partitions): \(step)", rounds: Self.rounds) { round in
-                    var decision = Decision<GroupRecord>(
+                    var decision = GroupDecision(
                         now: Instant(nanoseconds: Int64(round)), wallTime: WallTime(milliseconds: 1_790_000_000_000 + Int64(round)))
-                    logic.commit(
+                    logic.offsets.commit(
                         requests[round % requests.count], version: 9, from: OffsetsHost.client, reply: { _ in answered += 1 }, &decision)
                     if step == "decide" { return }
                     var writer = EntryWriter(capacity: 256)
@@ -98,7 +98,7 @@ import Testing
 
     @Test func aFetch() throws {
         let logic = ConsumerGroups(settings: GroupSettings(), limits: GroupLimits(), random: SeededRandom(seed: 1))
-        logic.lead(Self.image(), at: Instant(nanoseconds: 0))
+        logic.lead(Self.image(), at: Instant(nanoseconds: 0), in: TestCluster())
         let request = OffsetFetchRequest.OffsetFetchRequestGroup.with {
             $0.groupId = Self.name(17)
             $0.topics = [
@@ -110,8 +110,8 @@ import Testing
         }
         var sum: Int64 = 0
         Self.measure("OffsetFetch of 5", rounds: Self.rounds) { _ in
-            var decision = Decision<GroupRecord>(now: Instant(nanoseconds: 0), wallTime: WallTime(milliseconds: 0))
-            logic.fetch(
+            var decision = GroupDecision(now: Instant(nanoseconds: 0), wallTime: WallTime(milliseconds: 0))
+            logic.offsets.fetch(
                 request, version: 8, requireStable: false, reply: { sum += (try? $0.get())?.topics[0].partitions[4].committedOffset ?? 0 },
                 &decision)
             for answer in decision.answers { answer() }
@@ -154,11 +154,11 @@ import Testing
         let logic = ConsumerGroups(settings: GroupSettings(), limits: GroupLimits(), random: SeededRandom(seed: 1))
         var image = Self.image()
         for name in image.groups.names { image.groups[name]?.forgetMembership() }
-        logic.lead(image, at: Instant(nanoseconds: 0))
+        logic.lead(image, at: Instant(nanoseconds: 0), in: TestCluster())
         Self.measure("look for what expires among \(Self.groups) groups", rounds: 1) { _ in
-            var decision = Decision<GroupRecord>(
+            var decision = GroupDecision(
                 now: Instant(nanoseconds: 700_000_000_000), wallTime: WallTime(milliseconds: 1_790_000_700_000))
-            logic.timePassed(&decision)
+            logic.timePassed(topics: TestCluster(), &decision)
             #expect(decision.records.isEmpty)
         }
     }
@@ -189,6 +189,6 @@ extension GroupImage {
         let offsets = offsets
         self = GroupImage()
         self.offsets = offsets
-        emptySince = WallTime(milliseconds: 1_790_000_000_000)
+        classic.emptySince = WallTime(milliseconds: 1_790_000_000_000)
     }
 }

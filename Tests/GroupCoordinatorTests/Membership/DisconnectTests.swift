@@ -170,7 +170,7 @@ import Testing
         connectAnew(all[0])
         all[0].beat(every: .seconds(3))
         coordinator.perform { [now = coordinator.now] in
-            $0.disconnected(old, member: all[0].id, of: "g", closedAt: now, isGone: true, &$1)
+            $0.classic.liveness.disconnected(old, member: all[0].id, of: "g", closedAt: now, isGone: true, &$1)
         }
         coordinator.advance(.seconds(10))
         #expect(coordinator.group("g")?.members.count == 1)

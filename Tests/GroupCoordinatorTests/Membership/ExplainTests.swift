@@ -9,10 +9,8 @@ import Testing
 @Suite struct ExplainTests {
     let coordinator = TestCoordinator()
 
-    private func explain() -> GroupImage? {
-        let answer = Answer<GroupImage?>()
-        coordinator.perform { $0.explain("g", reply: answer.reply, &$1) }
-        return answer.value ?? nil
+    private func explain() -> ClassicMembership? {
+        coordinator.logic.classic.reporter.explain("g", at: GroupDecision(now: coordinator.now, wallTime: coordinator.wallTime))
     }
 
     @Test func aRebalanceTellsItsCauseAndCourse() throws {
@@ -77,6 +75,6 @@ import Testing
             coordinator.stable([members[0]])
             members[0].leave()
         }
-        #expect(explain()?.history.count == GroupImage.historyMax)
+        #expect(explain()?.history.count == ClassicMembership.historyMax)
     }
 }

@@ -206,7 +206,7 @@ import Testing
         let member = TestMember(coordinator)
         member.protocols = []
         #expect(member.sendJoin().value?.errorCode == .inconsistentGroupProtocol)
-        #expect(coordinator.state("g") == "Dead" && coordinator.logic.live.isEmpty)
+        #expect(coordinator.state("g") == "Dead" && coordinator.logic.classic.table.live.isEmpty)
     }
 
     @Test func groupsAreLimited() {

@@ -116,10 +116,10 @@ import Testing
         coordinator.stable(all)
         coordinator.advance(.milliseconds(1500))
         #expect(coordinator.state("g") == "Empty" && coordinator.group("g")?.members.isEmpty == true)
-        #expect(coordinator.logic.live.isEmpty)
+        #expect(coordinator.logic.classic.table.live.isEmpty)
         // What was armed fires once and is forgotten.
         coordinator.advance(.seconds(60))
-        #expect(coordinator.logic.deadlines.next == nil)
+        #expect(coordinator.logic.classic.table.deadlines.next == nil)
     }
 
     @Test func aClientThatGivesUpBeforeItKnowsItsIDIsNoMember() {
@@ -191,7 +191,7 @@ import Testing
         let all = members(1)
         coordinator.stable(all)
         let held = all[0].heartbeat(holdFor: .seconds(2))
-        coordinator.perform { $0.releaseHeartbeat(of: all[0].id, in: "g", &$1) }
+        coordinator.perform { $0.classic.releaseHeartbeat(of: all[0].id, in: "g", &$1) }
         #expect(held.value?.errorCode == ErrorCode.none)
         coordinator.advance(.seconds(3))
         let older = all[0].heartbeat(holdFor: .seconds(2))
@@ -207,9 +207,9 @@ import Testing
         for member in all { member.session = 1000 }
         coordinator.stable(all)
         coordinator.perform { logic, decision in
-            var late = Decision<GroupRecord>(now: decision.now + .seconds(5), wallTime: decision.wallTime)
-            logic.timePassed(&late)
-            #expect(late.records.count <= 10 && (logic.deadlines.next ?? .distantFuture) <= late.now)
+            var late = GroupDecision(now: decision.now + .seconds(5), wallTime: decision.wallTime)
+            logic.timePassed(topics: TestCluster(), &late)
+            #expect(late.records.count <= 10 && (logic.classic.table.deadlines.next ?? .distantFuture) <= late.now)
             for record in late.records { decision.log(record) }
         }
     }
@@ -221,6 +221,6 @@ import Testing
             coordinator.advance(.seconds(1))
             for member in all { _ = member.heartbeat(holdFor: step % 2 == 0 ? .seconds(2) : nil) }
         }
-        #expect(coordinator.logic.deadlines.count < 150)
+        #expect(coordinator.logic.classic.table.deadlines.count < 150)
     }
 }

@@ -120,7 +120,7 @@ import Testing
         }
         let answer = Answer<LeaveGroupResponse>()
         let admin = GroupClient(connection: ConnectionID(core: 0, serial: 9), clientID: "admin", host: "/")
-        coordinator.perform { $0.leave(request, version: 3, from: admin, reply: answer.reply, &$1) }
+        coordinator.perform { $0.classic.leave(request, version: 3, from: admin, reply: answer.reply, &$1) }
         #expect(answer.value?.members.map(\.errorCode.rawValue) == [82, 25, 82, 0, 0, 25, 25])
         #expect(coordinator.state("g") == "Empty")
     }

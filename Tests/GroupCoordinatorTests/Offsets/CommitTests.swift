@@ -37,7 +37,7 @@ struct CommitTests {
         }
         request.topics.append(.with { $0.name = "without partitions" })
         var answer: OffsetCommitResponse?
-        try host.perform { $0.commit(request, version: 10, from: OffsetsHost.client, reply: { answer = try? $0.get() }, &$1) }
+        try host.perform { $0.offsets.commit(request, version: 10, from: OffsetsHost.client, reply: { answer = try? $0.get() }, &$1) }
         #expect(answer?.topics.map(\.name) == ["t", "u", "t"])
         #expect(answer?.topics.allSatisfy { $0.topicId == KafkaUUID(high: 1, low: 2) } == true)
     }

@@ -66,7 +66,7 @@ struct ExpiryTests {
             // The look at groups is due, and so is the offset; but a member came just before (v9: has asked for its id).
             host.skip(.seconds(8 * 86_400))
             #expect((try host.join("g", version: version) != nil) == (version == 9))
-            try host.perform { $0.timePassed(&$1) }
+            try host.perform { $0.timePassed(topics: TestCluster(), &$1) }
             #expect(try host.offsets("g") == ["t-0: 1"])
         }
     }
@@ -79,7 +79,7 @@ struct ExpiryTests {
         #expect(try host.offsets("g") == ["t-0: 1", "u-0: 1"])
         try host.advance(aLook)
         #expect(try host.offsets("g") == ["t-0: 1"])
-        #expect(host.committed.groups["g"]?.members.count == 1)
+        #expect(host.committed.groups["g"]?.classic.members.count == 1)
     }
 
     @Test func membersWhoseSubscriptionIsUnknownKeepEverything() throws {
@@ -97,7 +97,7 @@ struct ExpiryTests {
         image.replay(.commit("g", "t", at: WallTime(milliseconds: 1_700_000_000_000)))
         let host = OffsetsHost(image)
         try host.advance(.seconds(46))
-        #expect(host.committed.groups["g"]?.phase == .empty)
+        #expect(host.committed.groups["g"]?.classic.phase == .empty)
         try host.advance(justUnderAWeek)
         #expect(try host.offsets("g") == ["t-0: 1"])
         try host.advance(aLook)
@@ -153,7 +153,7 @@ struct ExpiryTests {
         var turns = 0
         while let next = host.groups.nextDeadline, next <= host.now {
             let logged = host.log.count
-            try host.perform { $0.timePassed(&$1) }
+            try host.perform { $0.timePassed(topics: TestCluster(), &$1) }
             let removed = host.log.dropFirst(logged).reduce(0) { sum, record in
                 guard case .offsetsRemoved(let partitions) = record.change else { return sum }
                 return sum + partitions.count

@@ -135,16 +135,17 @@ struct TopicsDeletedTests {
         try host.commit("a", [("t", 0, 1), ("u", 0, 2), ("v", 0, 3)])
         try host.commit("b", [("u", 1, 3)])
         try host.changeLeader()
-        var asked: [(topics: Set<String>, at: WallTime)] = []
-        host.groups.knowsTopic = { $0 == "u" }
-        host.groups.findDeleted = { asked.append(($0, $1)) }
+        host.cluster.topics = ["u"]
         try host.advance(.seconds(601))
         // Perhaps it is only this node that does not know them yet: the controller says which are gone, whatever the time of day.
-        let question = try #require(asked.first)
-        #expect(question.topics == ["t", "v"])
+        let (topics, askedAt) =
+            switch try #require(host.immediateEffects.first) {
+            case .findDeletedTopics(let topics, let time): (topics, time)
+            }
+        #expect(topics == ["t", "v"])
         #expect(try host.offsets("a") == ["t-0: 1", "u-0: 2", "v-0: 3"])
         try host.commit("b", [("t", 1, 4)])
-        try host.perform { $0.topicsDeleted(["t": question.at], &$1) }
+        try host.perform { $0.offsets.cleaner.topicsDeleted(["t": askedAt], &$1) }
         #expect(try host.offsets("a") == ["u-0: 2", "v-0: 3"])
         #expect(try host.offsets("b") == ["t-1: 4", "u-1: 3"])
         #expect(host.differences == 0)

@@ -25,14 +25,15 @@ import Testing
             ]
         }
         try host.perform {
-            $0.commit(request, in: GroupTransaction(producerID: producer, number: number), from: Self.client, reply: answer.reply, &$1)
+            $0.offsets.commit(
+                request, in: GroupTransaction(producerID: producer, number: number), from: Self.client, reply: answer.reply, &$1)
         }
         return answer.value?.topics.first?.partitions.first?.errorCode
     }
 
     private func end(_ number: UInt64, commits: Bool, by producer: Int64 = 7) throws {
         try host.perform {
-            $0.endTransaction(GroupTransaction(producerID: producer, number: number), commits: commits, reply: { _ in }, &$1)
+            $0.offsets.endTransaction(GroupTransaction(producerID: producer, number: number), commits: commits, reply: { _ in }, &$1)
         }
     }
 
@@ -42,7 +43,7 @@ import Testing
             group.topics = [.with { ($0.name, $0.partitionIndexes) = ("t", [0]) }]
         }
         let answer = Answer<OffsetFetchResponse.OffsetFetchResponseGroup>()
-        try host.perform { $0.fetch(request, version: 8, requireStable: requireStable, reply: answer.reply, &$1) }
+        try host.perform { $0.offsets.fetch(request, version: 8, requireStable: requireStable, reply: answer.reply, &$1) }
         return answer.value?.topics.first?.partitions.first.map { ($0.errorCode, $0.committedOffset) }
     }
 

@@ -201,7 +201,7 @@ final class MembershipLife {
     private func checkCommit(_ consumer: Consumer) {
         let member = consumer.member
         let group = coordinator.group(member.group)
-        let alive = coordinator.logic.live[member.group]
+        let alive = coordinator.logic.classic.table.live[member.group]
         let joins = if case .preparing = alive?.phase { alive?.members[member.id] != nil } else { false }
         let isCurrent = (group?.members[member.id] != nil || joins) && group?.generation == member.generation
         if member.commitRefusal() == nil, !isCurrent {
@@ -235,7 +235,9 @@ final class MembershipLife {
     private func checkForgotten() {
         let open = heartbeats.filter(\.isOpen).count + joins.filter(\.isOpen).count + syncs.filter(\.isOpen).count
         if open > 0 { breaches.append("\(open) requests were never answered") }
-        if !coordinator.logic.live.isEmpty || coordinator.logic.deadlines.next != nil { breaches.append("something is kept of nobody") }
+        if !coordinator.logic.classic.table.live.isEmpty || coordinator.logic.classic.table.deadlines.next != nil {
+            breaches.append("something is kept of nobody")
+        }
         if coordinator.group("g")?.members.isEmpty == false { breaches.append("dead members are kept") }
     }
 }

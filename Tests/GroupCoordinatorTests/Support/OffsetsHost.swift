@@ -17,6 +17,8 @@ final class OffsetsHost {
     private(set) var now = Instant(nanoseconds: 5_000_000_000)
     /// Set by the last step.
     private(set) var confirmsLeadership = false
+    private(set) var immediateEffects: [GroupEffect] = []
+    var cluster = TestCluster()
     /// The cluster's feature level.
     var featureLevel: Int16 = 1
     private var checksMemory: Bool { mutant == nil && log.count < 200 }
@@ -38,15 +40,16 @@ final class OffsetsHost {
         committed = image
         random = SeededRandom(seed: seed)
         groups = ConsumerGroups(settings: settings, limits: limits, random: random.fork(), mutant: mutant)
-        groups.lead(image, at: now)
+        groups.lead(image, at: now, in: TestCluster())
     }
 
     var wallTime: WallTime { WallTime(milliseconds: wallOrigin + now.nanoseconds / 1_000_000) }
 
-    func perform(_ operation: (ConsumerGroups, inout Decision<GroupRecord>) -> Void) throws {
-        var decision = Decision<GroupRecord>(now: now, wallTime: wallTime, featureLevel: featureLevel)
+    func perform(_ operation: (ConsumerGroups, inout GroupDecision) -> Void) throws {
+        var decision = GroupDecision(now: now, wallTime: wallTime, featureLevel: featureLevel)
         operation(groups, &decision)
         confirmsLeadership = decision.confirmsLeadership
+        immediateEffects += decision.immediateEffects
         for record in decision.records {
             log.append(record)
             committed.replay(try GroupRecord(encoded: record.encoded))
@@ -62,7 +65,7 @@ final class OffsetsHost {
         let fresh = GroupMemory(shard: ShardMemory())
         fresh.count(groups.image)
         for name in Set(log.map(\.group)) {
-            let (counted, expected) = (groups.memory.shard[name] ?? GroupFootprint(), fresh.shard[name] ?? GroupFootprint())
+            let (counted, expected) = (groups.state.memory.shard[name] ?? GroupFootprint(), fresh.shard[name] ?? GroupFootprint())
             #expect(counted.offsets == expected.offsets && counted.history == expected.history, "group \(name)")
             // A plain commit removes pending offsets, which stay counted until their transaction ends.
             #expect(counted.pendingOffsets >= expected.pendingOffsets && (counted.pendingOffsets == 0) == (expected.pendingOffsets == 0))
@@ -73,7 +76,7 @@ final class OffsetsHost {
         let end = now + duration
         while let next = groups.nextDeadline, next <= end {
             now = max(now, next)
-            try perform { $0.timePassed(&$1) }
+            try perform { $0.timePassed(topics: cluster, &$1) }
         }
         now = end
     }
@@ -85,7 +88,7 @@ final class OffsetsHost {
     func changeLeader() throws {
         groups.resign(.outcomeUnknown)
         groups = ConsumerGroups(settings: settings, limits: limits, random: random.fork(), mutant: mutant)
-        groups.lead(try GroupsImage(encoded: committed.encoded), at: now)
+        groups.lead(try GroupsImage(encoded: committed.encoded), at: now, in: TestCluster())
     }
 
     func change(_ change: (inout GroupSettings) -> Void) {
@@ -118,7 +121,7 @@ final class OffsetsHost {
         }
         change(&request)
         var answer: OffsetCommitResponse?
-        try perform { $0.commit(request, version: version, from: Self.client, reply: { answer = try? $0.get() }, &$1) }
+        try perform { $0.offsets.commit(request, version: version, from: Self.client, reply: { answer = try? $0.get() }, &$1) }
         return try #require(answer).topics.flatMap { $0.partitions.map(\.errorCode) }
     }
 
@@ -134,7 +137,7 @@ final class OffsetsHost {
             }
         }
         var answer: OffsetFetchResponse.OffsetFetchResponseGroup?
-        try perform { $0.fetch(request, version: 8, requireStable: true, reply: { answer = try? $0.get() }, &$1) }
+        try perform { $0.offsets.fetch(request, version: 8, requireStable: true, reply: { answer = try? $0.get() }, &$1) }
         return try #require(answer)
     }
 
@@ -155,7 +158,7 @@ final class OffsetsHost {
             }
         }
         var answer: OffsetDeleteResponse?
-        try perform { $0.deleteOffsets(request, reply: { answer = try? $0.get() }, &$1) }
+        try perform { $0.offsets.deleteOffsets(request, reply: { answer = try? $0.get() }, &$1) }
         let response = try #require(answer)
         return [response.errorCode] + response.topics.flatMap { $0.partitions.map(\.errorCode) }
     }
@@ -169,7 +172,7 @@ final class OffsetsHost {
     func topicsDeleted(_ topics: Set<String>) throws {
         try perform { groups, decision in
             let now = decision.wallTime
-            groups.topicsDeleted(Dictionary(topics.map { ($0, now) }, uniquingKeysWith: { $1 }), &decision)
+            groups.offsets.cleaner.topicsDeleted(Dictionary(topics.map { ($0, now) }, uniquingKeysWith: { $1 }), &decision)
         }
     }
 
@@ -190,7 +193,7 @@ final class OffsetsHost {
             ]
         }
         var answer: JoinGroupResponse?
-        try perform { $0.join(request, version: version, from: Self.client, reply: { answer = try? $0.get() }, &$1) }
+        try perform { $0.classic.join(request, version: version, from: Self.client, reply: { answer = try? $0.get() }, &$1) }
         return answer
     }
 }

@@ -35,7 +35,7 @@ final class TestCoordinator {
         self.mutant = mutant
         random = SeededRandom(seed: seed)
         logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget))
-        logic.lead(committed, at: now)
+        logic.lead(committed, at: now, in: TestCluster())
     }
 
     private static func makeLogic(
@@ -49,8 +49,8 @@ final class TestCoordinator {
 
     var wallTime: WallTime { WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000) }
 
-    func perform(_ operation: (ConsumerGroups, inout Decision<GroupRecord>) -> Void) {
-        var decision = Decision<GroupRecord>(now: now, wallTime: wallTime)
+    func perform(_ operation: (ConsumerGroups, inout GroupDecision) -> Void) {
+        var decision = GroupDecision(now: now, wallTime: wallTime)
         operation(logic, &decision)
         confirmedLeadership = decision.confirmsLeadership
         for record in decision.records {
@@ -63,9 +63,9 @@ final class TestCoordinator {
     }
 
     private func expectCountedMembers() {
-        for (name, group) in logic.live {
+        for (name, group) in logic.classic.table.live {
             let pending = group.pending.reduce(0) { $0 + $1.value.footprint(id: $1.name) }
-            #expect(logic.memory.shard[name]?.liveMembers == group.inOrder.reduce(pending) { $0 + $1.info.footprint })
+            #expect(logic.state.memory.shard[name]?.liveMembers == group.inOrder.reduce(pending) { $0 + $1.info.footprint })
         }
     }
 
@@ -74,7 +74,7 @@ final class TestCoordinator {
         let end = now + duration
         while let next = logic.nextDeadline, next <= end {
             now = max(now, next)
-            perform { $0.timePassed(&$1) }
+            perform { $0.timePassed(topics: TestCluster(), &$1) }
         }
         now = end
     }
@@ -84,11 +84,10 @@ final class TestCoordinator {
     func changeLeader(isSilent: Bool = false) {
         logic.resign(.outcomeUnknown)
         logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget))
-        logic.hasSilentPeer = { isSilent }
-        logic.lead(committed, at: now)
+        logic.lead(committed, at: now, in: TestCluster(hasSilentPeer: isSilent))
     }
 
-    func group(_ name: String) -> GroupImage? { committed.groups[name] }
+    func group(_ name: String) -> ClassicMembership? { committed.groups[name]?.classic }
 
     /// State, and member ids by arrival.
     func describe(_ group: String) -> DescribeGroupsResponse.DescribedGroup {
@@ -98,6 +97,25 @@ final class TestCoordinator {
     }
 
     func state(_ group: String) -> String { describe(group).groupState }
+}
+
+struct TestCluster: ClusterView {
+    /// Nil: every topic exists.
+    var topics: Set<String>?
+    var hasSilentPeer = false
+
+    func hasTopic(_ name: String) -> Bool { topics?.contains(name) ?? true }
+}
+
+extension GroupImage {
+    var classic: ClassicMembership {
+        get {
+            switch membership {
+            case .classic(let classic): classic
+            }
+        }
+        set { membership = .classic(newValue) }
+    }
 }
 
 /// Takes an answer, once.

@@ -23,7 +23,7 @@ extension GatewayCore {
     public func leave(_ leave: GroupLeave, _ done: @escaping (Result<LeaveGroupResponse, CoordinatorError>) -> Void) {
         onGroup(
             leave.message.groupId, for: nil,
-            { $0.leave(leave.message, version: leave.version, from: leave.client, reply: $1, &$2) }, done: done)
+            { $0.classic.leave(leave.message, version: leave.version, from: leave.client, reply: $1, &$2) }, done: done)
     }
 
     /// Has the members leave a group that another node coordinates.

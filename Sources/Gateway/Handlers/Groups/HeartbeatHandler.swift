@@ -24,10 +24,10 @@ enum HeartbeatHandler: RequestHandler {
         }
         // Asked again, it is answered at once: what came behind it meanwhile has released it already, and would wait for as long as it is held.
         let again: GroupOperation<HeartbeatResponse> = { groups, reply, decision in
-            groups.heartbeat(message, from: client, holdFor: nil, reply: reply, &decision)
+            groups.classic.heartbeat(message, from: client, holdFor: nil, reply: reply, &decision)
         }
         core.onGroup(message.groupId, for: request, again: again) { groups, reply, decision in
-            groups.heartbeat(message, from: client, holdFor: holdFor, reply: reply, &decision)
+            groups.classic.heartbeat(message, from: client, holdFor: holdFor, reply: reply, &decision)
         } done: { result in
             if let session = request.connection.groupSession, session.held?.slot == request.slot { session.held = nil }
             request.respond(

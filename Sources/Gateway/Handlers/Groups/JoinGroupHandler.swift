@@ -21,7 +21,7 @@ enum JoinGroupHandler: RequestHandler {
         let (version, group) = (request.version, message.groupId)
         let client = request.groupClient(for: message.memberId, of: group, on: core)
         core.onGroup(group, for: request) { groups, reply, decision in
-            groups.join(message, version: version, from: client, reply: reply, &decision)
+            groups.classic.join(message, version: version, from: client, reply: reply, &decision)
         } done: { result in
             switch result {
             case .success(let response):

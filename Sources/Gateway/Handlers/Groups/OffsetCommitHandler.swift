@@ -42,7 +42,7 @@ enum OffsetCommitHandler: RequestHandler {
         let named = version >= 10 ? metadata : nil
         // A commit is about as large in the log as on the wire.
         core.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) { groups, reply, decision in
-            groups.commit(asked, version: version, from: client, reply: reply, &decision)
+            groups.offsets.commit(asked, version: version, from: client, reply: reply, &decision)
         } done: { result in
             var response: OffsetCommitResponse
             switch result {

@@ -31,7 +31,7 @@ enum OffsetDeleteHandler: RequestHandler {
         }
         let (asked, refused) = divide(message, core.metadata)
         core.onGroup(message.groupId, for: request) { groups, reply, decision in
-            groups.deleteOffsets(asked, reply: reply, &decision)
+            groups.offsets.deleteOffsets(asked, reply: reply, &decision)
         } done: { result in
             switch result {
             case .success(var response):

@@ -45,7 +45,7 @@ enum OffsetFetchHandler: RequestHandler {
             }
             let named = group
             core.onGroup(group.groupId, for: request) { groups, reply, decision in
-                groups.fetch(named, version: version, requireStable: isStable, reply: reply, &decision)
+                groups.offsets.fetch(named, version: version, requireStable: isStable, reply: reply, &decision)
             } done: { result in
                 var answer: Group
                 switch result {

@@ -15,7 +15,7 @@ enum SyncGroupHandler: RequestHandler {
         let version = request.version
         let client = request.groupClient(for: message.memberId, of: message.groupId, on: core)
         core.onGroup(message.groupId, for: request) { groups, reply, decision in
-            groups.sync(message, version: version, from: client, reply: reply, &decision)
+            groups.classic.sync(message, version: version, from: client, reply: reply, &decision)
         } done: { result in
             switch result {
             case .success(let response): request.respond(response)

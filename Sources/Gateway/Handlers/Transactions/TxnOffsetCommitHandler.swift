@@ -49,7 +49,7 @@ enum TxnOffsetCommitHandler: RequestHandler {
             }
             let transaction = GroupTransaction(producerID: producer.id, number: number)
             core.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) { groups, reply, decision in
-                groups.commit(commit, in: transaction, from: client, reply: reply, &decision)
+                groups.offsets.commit(commit, in: transaction, from: client, reply: reply, &decision)
             } done: { (result: Result<TxnOffsetCommitResponse, CoordinatorError>) in
                 switch result {
                 case .failure(let error): fail(ErrorCode(error, to: request.apiKey))

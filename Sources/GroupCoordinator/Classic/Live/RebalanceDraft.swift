@@ -24,7 +24,7 @@ struct RebalanceDraft {
         }
     }
 
-    func fact(generation: Int32, members: Int, at decision: Decision<GroupRecord>) -> RebalanceFact {
+    func fact(generation: Int32, members: Int, at decision: GroupDecision) -> RebalanceFact {
         let took = (decision.now - begun).milliseconds
         let begunAt = begunAt ?? WallTime(milliseconds: decision.wallTime.milliseconds.saturatingAdd(-took))
         return RebalanceFact(

@@ -3,7 +3,7 @@ public import Environment
 import KafkaMessages
 import KafkaProtocol
 
-extension ConsumerGroups {
+extension MemberLiveness {
     /// The client closed the connection that it had spoken over for this member, or something between it and us did. A dynamic member that lived on it is
     /// removed when it is silent beyond the time at which it had to speak: `GroupLimits.disconnectReturn` after its next heartbeat is due, and
     /// `GroupLimits.disconnectGrace` after the close, whichever is later. When nobody knows yet how often it sends heartbeats, its session decides. Any request
@@ -16,9 +16,9 @@ extension ConsumerGroups {
     ///     where others hear of a rebalance only at their next heartbeat, it begins now: the member still has until the time above to join it.
     public func disconnected(
         _ connection: ConnectionID, member: String, of group: String, closedAt: Instant, isGone: Bool,
-        _ decision: inout Decision<GroupRecord>
+        _ decision: inout GroupDecision
     ) {
-        guard let group = live[group] else { return }
+        guard let group = table.live[group] else { return }
         if !member.isEmpty {
             if let known = group.members[member] {
                 if known.connection == connection { cutSession(of: known, in: group, closedAt, isGone: isGone, &decision) }
@@ -36,7 +36,7 @@ extension ConsumerGroups {
     }
 
     /// A client has joined as a new member. If it lost the connection of another before, that was its former life: who goes on keeps its member id.
-    func supersede(by newcomer: LiveMember, in group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    func supersede(by newcomer: LiveMember, in group: LiveGroup, _ decision: inout GroupDecision) {
         guard group.mayHaveAbsent else { return }
         let absent = group.inOrder.filter { $0.absence != nil }
         group.mayHaveAbsent = !absent.isEmpty
@@ -46,20 +46,20 @@ extension ConsumerGroups {
     }
 
     private func cutSession(
-        of member: LiveMember, in group: LiveGroup, _ closedAt: Instant, isGone: Bool, _ decision: inout Decision<GroupRecord>
+        of member: LiveMember, in group: LiveGroup, _ closedAt: Instant, isGone: Bool, _ decision: inout GroupDecision
     ) {
         // A static member may be restarting: that is what its session is for.
         guard !member.isStatic, member.livesOnItsConnection else { return }
         if member.idIsUnknownToClient, member.join != nil {
-            remove([(member, RebalanceCause(.disconnected, of: member))], from: group, answering: .unknownMemberId, &decision)
+            rebalancer.remove([(member, RebalanceCause(.disconnected, of: member))], from: group, answering: .unknownMemberId, &decision)
             return
         }
-        answerHeartbeat(of: member, .none, &decision)
+        member.answerHeartbeat(.none, &decision)
         // Who had asked for something asks again at once.
         let isAsking = member.join != nil || member.sync != nil
-        let assumed = isGone || isAsking ? limits.heartbeatIntervalAssumed : nil
+        let assumed = isGone || isAsking ? state.limits.heartbeatIntervalAssumed : nil
         let due = member.heartbeatDue(lostAt: isGone ? nil : closedAt, assuming: assumed)
-        let silentUntil = due.map { max(closedAt + limits.disconnectGrace, $0 + limits.disconnectReturn) }
+        let silentUntil = due.map { max(closedAt + state.limits.disconnectGrace, $0 + state.limits.disconnectReturn) }
         let until = min(member.sessionDeadline, silentUntil ?? .distantFuture)
         member.absence = (closedAt, until)
         group.mayHaveAbsent = true
@@ -67,7 +67,7 @@ extension ConsumerGroups {
         // first, what the lost member had would lie idle for twice as long.
         let othersHearLate = group.inOrder.contains { $0 !== member && !$0.hearsAtOnce }
         member.sessionDeadline = isGone && othersHearLate ? min(until, decision.now) : until
-        deadlines.armSession(of: member, in: group)
+        table.deadlines.armSession(of: member, in: group)
     }
 }
 

@@ -3,10 +3,22 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-extension ConsumerGroups {
-    func deadlinesPassed(_ decision: inout Decision<GroupRecord>) {
-        for _ in 0..<limits.deadlinesPerTurn {
-            guard let target = deadlines.due(at: decision.now) else { return }
+/// Removes the members of classic groups that miss a deadline or lose their connection.
+public final class MemberLiveness {
+    let state: GroupShardState
+    let table: ClassicGroupTable
+    let rebalancer: Rebalancer
+
+    init(state: GroupShardState, table: ClassicGroupTable, rebalancer: Rebalancer) {
+        self.state = state
+        self.table = table
+        self.rebalancer = rebalancer
+    }
+
+    /// Handles the deadlines that are due, up to `GroupLimits.deadlinesPerTurn`.
+    func timePassed(_ decision: inout GroupDecision) {
+        for _ in 0..<state.limits.deadlinesPerTurn {
+            guard let target = table.deadlines.due(at: decision.now) else { return }
             switch target {
             case .session(let group, let member): sessionPassed(of: member, in: group, &decision)
             case .hold(let group, let member): holdPassed(of: member, in: group, &decision)
@@ -16,82 +28,82 @@ extension ConsumerGroups {
         }
     }
 
-    private func sessionPassed(of member: LiveMember, in group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    private func sessionPassed(of member: LiveMember, in group: LiveGroup, _ decision: inout GroupDecision) {
         let now = decision.now
         if member.sessionDeadline > now {
-            deadlines.armSession(of: member, in: group)
+            table.deadlines.armSession(of: member, in: group)
             return
         }
         if let absence = member.absence {
             let cause = RebalanceCause(.disconnected, of: member, milliseconds: (now - absence.since).milliseconds)
             if absence.until > now {
                 member.sessionDeadline = absence.until
-                deadlines.armSession(of: member, in: group)
-                if case .stable = group.phase { beginRebalance(of: group, cause, &decision) }
+                table.deadlines.armSession(of: member, in: group)
+                if case .stable = group.phase { rebalancer.beginRebalance(of: group, cause, &decision) }
             } else {
-                remove([(member, cause)], from: group, answering: .unknownMemberId, &decision)
+                rebalancer.remove([(member, cause)], from: group, answering: .unknownMemberId, &decision)
             }
             return
         }
         // Who waits for us cannot be expected to speak: its connection is muted by the open request. A new member's client may have given up
         // and come again under another id, though.
-        let hasGivenUp = member.imageID == nil && member.join.map { now - $0.since >= limits.newMemberJoinMax } ?? false
+        let hasGivenUp = member.imageID == nil && member.join.map { now - $0.since >= state.limits.newMemberJoinMax } ?? false
         if !hasGivenUp, member.join != nil || member.sync != nil {
             member.sessionDeadline = now + member.sessionTimeout
-            deadlines.armSession(of: member, in: group)
+            table.deadlines.armSession(of: member, in: group)
             return
         }
         let cause = RebalanceCause(.sessionExpired, of: member, milliseconds: (now - member.lastSeen).milliseconds)
-        remove([(member, cause)], from: group, answering: .unknownMemberId, &decision)
+        rebalancer.remove([(member, cause)], from: group, answering: .unknownMemberId, &decision)
     }
 
-    private func holdPassed(of member: LiveMember, in group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    private func holdPassed(of member: LiveMember, in group: LiveGroup, _ decision: inout GroupDecision) {
         guard let heartbeat = member.heartbeat else { return }
         if heartbeat.until > decision.now {
-            deadlines.armHold(of: member, until: heartbeat.until, in: group)
+            table.deadlines.armHold(of: member, until: heartbeat.until, in: group)
         } else {
-            answerHeartbeat(of: member, .none, &decision)
+            member.answerHeartbeat(.none, &decision)
         }
     }
 
-    private func phasePassed(of group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    private func phasePassed(of group: LiveGroup, _ decision: inout GroupDecision) {
         let now = decision.now
         guard let deadline = group.phaseDeadline else { return }
         guard deadline <= now else {
-            deadlines.armPhase(of: group)
+            table.deadlines.armPhase(of: group)
             return
         }
         switch group.phase {
         case .empty: break
         case .preparing(let preparing):
             if preparing.gathering == nil {
-                dropUnjoined(from: group, preparing, &decision)
+                rebalancer.dropUnjoined(from: group, preparing, &decision)
             } else {
-                completeIfReady(group, &decision)
+                rebalancer.completeIfReady(group, &decision)
             }
         case .completing, .stable:
             let late = group.inOrder.filter(\.awaitsSync).map { ($0, RebalanceCause(.notSynced, of: $0)) }
-            remove(late, from: group, answering: .unknownMemberId, &decision)
+            rebalancer.remove(late, from: group, answering: .unknownMemberId, &decision)
         }
     }
 
-    private func pendingPassed(_ id: String, of group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    private func pendingPassed(_ id: String, of group: LiveGroup, _ decision: inout GroupDecision) {
         guard let pending = group.pending[id] else { return }
         if pending.expiresAt > decision.now {
-            deadlines.arm(pending: id, of: group, at: pending.expiresAt)
+            table.deadlines.arm(pending: id, of: group, at: pending.expiresAt)
             stopAwaiting(id, in: group, &decision)
         } else {
             group.removePending(id)
-            completeIfReady(group, &decision)
-            forgetIfIdle(group)
+            rebalancer.completeIfReady(group, &decision)
+            table.forgetIfIdle(group)
         }
     }
 
     /// A join phase goes on without the member id, though it can still be used.
-    func stopAwaiting(_ id: String, in group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    func stopAwaiting(_ id: String, in group: LiveGroup, _ decision: inout GroupDecision) {
         guard group.awaited.remove(id) != nil, case .preparing(var preparing) = group.phase else { return }
         preparing.draft.note(RebalanceCause(.pendingExpired, member: id, clientID: group.pending[id]?.clientID ?? ""))
         group.phase = .preparing(preparing)
-        completeIfReady(group, &decision)
+        rebalancer.completeIfReady(group, &decision)
     }
 }

@@ -3,11 +3,11 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-extension ConsumerGroups {
+extension Rebalancer {
     /// Members leave, expire or are removed: what they have parked is answered with `error`, and the group goes on without them.
     func remove(
         _ leavers: [(member: LiveMember, cause: RebalanceCause)], from group: LiveGroup, answering error: ErrorCode,
-        _ decision: inout Decision<GroupRecord>
+        _ decision: inout GroupDecision
     ) {
         guard let first = leavers.first else { return }
         for (member, _) in leavers { discard(member, from: group, answering: error, &decision) }
@@ -34,21 +34,21 @@ extension ConsumerGroups {
     }
 
     /// Takes the member out of the live group alone.
-    func discard(_ member: LiveMember, from group: LiveGroup, answering error: ErrorCode, _ decision: inout Decision<GroupRecord>) {
+    func discard(_ member: LiveMember, from group: LiveGroup, answering error: ErrorCode, _ decision: inout GroupDecision) {
         let (join, sync) = (group.takeJoin(of: member), member.takeSync())
         group.remove(member)
-        deadlines.forget(member.sessionArmedAt)
-        deadlines.forget(member.holdArmedAt)
+        table.deadlines.forget(member.sessionArmedAt)
+        table.deadlines.forget(member.holdArmedAt)
         if let join { decision.answer(join.reply, .failed(error, member: member.id)) }
         if let sync { decision.answer(sync.reply, .failed(error)) }
-        answerHeartbeat(of: member, error, &decision)
+        member.answerHeartbeat(error, &decision)
     }
 
-    func logRemoval(of members: [LiveMember], from group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    func logRemoval(of members: [LiveMember], from group: LiveGroup, _ decision: inout GroupDecision) {
         let ids = members.compactMap(\.imageID)
-        guard !ids.isEmpty, mutant != .leaveUnlogged else { return }
-        log(.membersRemoved(ids, at: decision.wallTime), of: group.name, in: &decision)
-        group.generation = image.groups[group.name]?.generation ?? 0
+        guard !ids.isEmpty, state.mutant != .leaveUnlogged else { return }
+        state.log(.membersRemoved(ids, at: decision.wallTime), of: group.name, in: &decision)
+        group.generation = table.logged(group.name)?.generation ?? 0
     }
 
     func note(_ cause: RebalanceCause, in group: LiveGroup) {
@@ -58,8 +58,8 @@ extension ConsumerGroups {
     }
 
     /// The last member is gone: a generation without members is logged, which tells why.
-    func becomeEmpty(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout Decision<GroupRecord>) {
-        if let former = image.groups[group.name], !former.members.isEmpty, mutant != .leaveUnlogged {
+    func becomeEmpty(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
+        if let former = table.logged(group.name), !former.members.isEmpty, state.mutant != .leaveUnlogged {
             let number = Self.next(former.generation)
             var fact = draft.fact(generation: number, members: 0, at: decision)
             // What is counted from is that it is empty: now, whatever was done to the time of day since it began.
@@ -67,21 +67,13 @@ extension ConsumerGroups {
             let type = group.protocolType ?? ""
             let nobody = GroupRecord.Generation(
                 number: number, protocolType: type, protocolName: "", leader: "", members: [], fact: fact)
-            log(.generation(nobody), of: group.name, in: &decision)
+            state.log(.generation(nobody), of: group.name, in: &decision)
             group.generation = number
         }
         group.phase = .empty
         group.leader = nil
         group.protocolName = nil
         group.formerAssignments = [:]
-        forgetIfIdle(group)
-    }
-
-    /// What is not worth keeping in memory goes: the image says it all.
-    func forgetIfIdle(_ group: LiveGroup) {
-        guard group.isIdle else { return }
-        group.isGone = true
-        deadlines.forget(group.armedAt)
-        live[group.name] = nil
+        table.forgetIfIdle(group)
     }
 }

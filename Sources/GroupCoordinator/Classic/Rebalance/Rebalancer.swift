@@ -2,18 +2,25 @@ import Coordination
 import Environment
 import KafkaMessages
 import KafkaProtocol
-import NIOCore
 
-// A rebalance: begun by a cause, prepared until all have joined, completed by a logged generation.
-extension ConsumerGroups {
+/// Moves a classic group through a rebalance: starts it, waits until the members have rejoined, and logs the new generation.
+final class Rebalancer {
+    let state: GroupShardState
+    let table: ClassicGroupTable
+
+    init(state: GroupShardState, table: ClassicGroupTable) {
+        self.state = state
+        self.table = table
+    }
+
     /// Members must join anew. Whoever waits for an assignment or holds a heartbeat open is told; the caller has parked its join, if that is the
     /// cause.
-    func beginRebalance(of group: LiveGroup, _ cause: RebalanceCause, _ decision: inout Decision<GroupRecord>) {
+    func beginRebalance(of group: LiveGroup, _ cause: RebalanceCause, _ decision: inout GroupDecision) {
         let now = decision.now
         var gathering: LivePhase.Gathering?
         switch group.phase {
         case .empty:
-            gathering = LivePhase.Gathering(quietUntil: now + limits.joinQuiet, until: now + limits.joinWaitMax)
+            gathering = LivePhase.Gathering(quietUntil: now + state.limits.joinQuiet, until: now + state.limits.joinWaitMax)
         case .preparing: violated("a rebalance must not start while one is being prepared")
         case .completing: group.formerAssignments = [:]
         case .stable: break
@@ -21,14 +28,14 @@ extension ConsumerGroups {
         for member in group.inOrder {
             group.setAwaitsSync(false, of: member)
             if let sync = member.takeSync() { decision.answer(sync.reply, .failed(.rebalanceInProgress)) }
-            answerHeartbeat(of: member, .rebalanceInProgress, &decision)
+            member.answerHeartbeat(.rebalanceInProgress, &decision)
             endPatience(with: member, in: group, at: now)
         }
         var draft = RebalanceDraft(begunAt: decision.wallTime, begun: now)
         draft.note(cause)
         let deadline = now + group.rebalanceTimeout
         group.phase = .preparing(LivePhase.Preparing(deadline: deadline, gathering: gathering, draft: draft))
-        deadlines.armPhase(of: group)
+        table.deadlines.armPhase(of: group)
     }
 
     /// A member that was never heard since this node leads may have died with the former coordinator. While the others work, that costs only what it had; now
@@ -36,16 +43,16 @@ extension ConsumerGroups {
     private func endPatience(with member: LiveMember, in group: LiveGroup, at now: Instant) {
         guard member.connection == nil, member.lastSeen + member.sessionTimeout < member.sessionDeadline else { return }
         member.sessionDeadline = max(now, member.lastSeen + member.sessionTimeout)
-        deadlines.armSession(of: member, in: group)
+        table.deadlines.armSession(of: member, in: group)
     }
 
     /// Forms the generation when nobody is waited for any more.
-    func completeIfReady(_ group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    func completeIfReady(_ group: LiveGroup, _ decision: inout GroupDecision) {
         guard case .preparing(let preparing) = group.phase, group.joined > 0 else { return }
         if let gathering = preparing.gathering {
             let isQuiet = group.awaited.isEmpty && gathering.quietUntil <= decision.now
             guard isQuiet || gathering.until <= decision.now else {
-                deadlines.armPhase(of: group)
+                table.deadlines.armPhase(of: group)
                 return
             }
         } else if !group.hasAllJoined {
@@ -56,7 +63,7 @@ extension ConsumerGroups {
 
     /// The rebalance timeout has passed: dynamic members that have not joined are dropped. Static ones stay members for as long as their session lasts
     /// (KIP-345), but nobody waits for them.
-    func dropUnjoined(from group: LiveGroup, _ preparing: LivePhase.Preparing, _ decision: inout Decision<GroupRecord>) {
+    func dropUnjoined(from group: LiveGroup, _ preparing: LivePhase.Preparing, _ decision: inout GroupDecision) {
         var preparing = preparing
         let waited = (decision.now - preparing.draft.begun).milliseconds
         let dropped = group.inOrder.filter { $0.join == nil && !$0.isStatic }
@@ -76,11 +83,11 @@ extension ConsumerGroups {
             // Only static members, all away: their sessions decide.
             preparing.deadline = decision.now + group.rebalanceTimeout
             group.phase = .preparing(preparing)
-            deadlines.armPhase(of: group)
+            table.deadlines.armPhase(of: group)
         }
     }
 
-    private func complete(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout Decision<GroupRecord>) {
+    private func complete(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
         let now = decision.now
         let members = group.inOrder
         if let leader = group.leader, group.members[leader]?.join != nil {
@@ -89,7 +96,7 @@ extension ConsumerGroups {
             group.leader = members.first { $0.join != nil }?.id
         }
         guard let leader = group.leader else { violated("a generation must have a member that joined") }
-        let former = image.groups[group.name]
+        let former = table.logged(group.name)
         let generation = Self.next(former?.generation ?? 0)
         let protocolName = group.chooseProtocol()
         group.formerAssignments = [:]
@@ -97,7 +104,7 @@ extension ConsumerGroups {
             guard let imageID = member.imageID, let bytes = former?.members[imageID]?.assignment, !bytes.isEmpty else { continue }
             group.formerAssignments[member.id] = bytes
         }
-        log(
+        state.log(
             .generation(
                 GroupRecord.Generation(
                     number: generation, protocolType: group.protocolType ?? "", protocolName: protocolName, leader: leader,
@@ -112,34 +119,12 @@ extension ConsumerGroups {
             member.idIsUnknownToClient = false
             if member.absence == nil {
                 member.heard(at: now)
-                deadlines.armSession(of: member, in: group)
+                table.deadlines.armSession(of: member, in: group)
             }
-            decision.answer(join.reply, joinResponse(to: member, of: group))
+            decision.answer(join.reply, group.joinResponse(to: member))
         }
         group.phase = .completing(LivePhase.Syncing(since: now, deadline: now + group.rebalanceTimeout))
-        deadlines.armPhase(of: group)
-    }
-
-    /// The group's generation, as JoinGroup tells it: the leader hears of all members.
-    func joinResponse(to member: LiveMember, of group: LiveGroup) -> JoinGroupResponse {
-        var response = JoinGroupResponse()
-        response.generationId = group.generation
-        response.protocolType = group.protocolType
-        response.protocolName = group.protocolName
-        response.leader = group.leader ?? ""
-        response.memberId = member.id
-        if member.id == group.leader { response.members = joinedMembers(of: group) }
-        return response
-    }
-
-    func joinedMembers(of group: LiveGroup) -> [JoinGroupResponse.JoinGroupResponseMember] {
-        group.inOrder.map { member in
-            var entry = JoinGroupResponse.JoinGroupResponseMember()
-            entry.memberId = member.id
-            entry.groupInstanceId = member.info.instanceID
-            entry.metadata = ByteBuffer(bytes: member.metadata(for: group.protocolName ?? ""))
-            return entry
-        }
+        table.deadlines.armPhase(of: group)
     }
 
     /// Numbers begin again after 2^31 - 1.

@@ -1,17 +1,16 @@
-public import Environment
+import Environment
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-extension ConsumerGroups {
-    /// What this coordinator knows of a group now, committed or not; nil: nothing.
-    public func inspect(_ name: String, at now: Instant) -> GroupInspection? {
-        let (alive, image) = (live[name], image.groups[name])
+extension ClassicReporter {
+    func inspect(_ name: String, at now: Instant) -> GroupInspection? {
+        let (alive, image) = (table.live[name], table.logged(name))
         guard alive != nil || image != nil else { return nil }
         var inspection = GroupInspection(
             group: name, state: (alive?.phase.state ?? .empty).rawValue, generation: image?.generation ?? 0,
             protocolType: image?.protocolType,
-            protocolName: image?.protocolName, leader: image?.leader, offsets: image?.offsets.count ?? 0)
+            protocolName: image?.protocolName, leader: image?.leader, offsets: state.image.groups[name]?.offsets.count ?? 0)
         guard let alive else { return inspection }
         inspection.protocolType = alive.protocolType ?? inspection.protocolType
         inspection.leader = alive.leader

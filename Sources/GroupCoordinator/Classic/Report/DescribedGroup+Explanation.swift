@@ -6,7 +6,7 @@ extension DescribeGroupsResponse.DescribedGroup {
     /// first. Only for requests that ask: to others the answer is Kafka's, byte for byte.
     ///
     /// - Parameter awaited: who has not joined the rebalance under way, which is then the last of the history; nil: there is none.
-    public mutating func explain(by image: GroupImage, awaited: [String]?) {
+    public mutating func explain(by image: ClassicMembership, awaited: [String]?) {
         generation = image.generation
         rebalances = image.history.map(DescribeGroupsResponse.Rebalance.init)
         if let awaited, !rebalances.isEmpty {

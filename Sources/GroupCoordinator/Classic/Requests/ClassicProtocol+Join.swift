@@ -4,7 +4,7 @@ public import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-extension ConsumerGroups {
+extension ClassicProtocol {
     /// JoinGroup, all versions. The answer comes when the generation is formed (or at once: errors, MEMBER_ID_REQUIRED, a member that changes
     /// nothing).
     ///
@@ -14,21 +14,21 @@ extension ConsumerGroups {
     /// - v9: a static leader that restarts is told the members, and to assign nothing (KIP-814).
     public func join(
         _ request: JoinGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<JoinGroupResponse>,
-        _ decision: inout Decision<GroupRecord>
+        _ decision: inout GroupDecision
     ) {
-        if let error = refusal(of: request) {
+        if let error = admission.refusal(of: request) {
             decision.answer(reply, .failed(error, member: request.memberId))
             return
         }
-        let group = live[request.groupId] ?? LiveGroup(request.groupId)
+        let group = table.live[request.groupId] ?? LiveGroup(request.groupId)
         let protocols = request.protocols.map { MemberProtocol(name: $0.name, metadata: Bytes($0.metadata.readableBytesView)) }
         var join = JoinAttempt(request: request, version: version, client: client, protocols: protocols, reply: reply)
-        if mutant == .memberDedupedByClientID, request.memberId.isEmpty,
+        if state.mutant == .memberDedupedByClientID, request.memberId.isEmpty,
             let twin = group.inOrder.first(where: { $0.info.clientID == client.clientID })
         {
             join.memberID = twin.id
         }
-        if let error = refusal(of: join, by: group) {
+        if let error = admission.refusal(of: join, by: group) {
             // Kafka forgets the id of a member that comes too late.
             let tellsID = error != .groupMaxSizeReached
             decision.answer(reply, .failed(error, member: tellsID ? join.memberID : ""))
@@ -38,16 +38,16 @@ extension ConsumerGroups {
             joinWithoutID(join, group, &decision)
         } else if group.pending[join.memberID] != nil {
             group.removePending(join.memberID)
-            deadlines.forgetPending()
+            table.deadlines.forgetPending()
             addMember(id: join.memberID, join, to: group, &decision)
-        } else if let error = memberRefusal(join.memberID, instance: request.groupInstanceId, in: group) {
+        } else if let error = table.memberRefusal(join.memberID, instance: request.groupInstanceId, in: group) {
             decision.answer(reply, .failed(error, member: join.memberID))
         } else if let member = group.members[join.memberID] {
             rejoin(member, join, group, &decision)
         }
     }
 
-    private func joinWithoutID(_ join: JoinAttempt, _ group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    private func joinWithoutID(_ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
         if let instance = join.request.groupInstanceId {
             if let old = group.instances[instance].flatMap({ group.members[$0] }) {
                 replaceStatic(old, join, group, &decision)
@@ -62,22 +62,22 @@ extension ConsumerGroups {
     }
 
     /// MEMBER_ID_REQUIRED: so that a client that gives up and comes again is not taken for two members (KIP-394).
-    private func requireID(_ join: JoinAttempt, _ group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
-        guard group.pending.count < limits.pendingMembersMax else {
+    private func requireID(_ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
+        guard group.pending.count < state.limits.pendingMembersMax else {
             decision.answer(join.reply, .failed(.coordinatorNotAvailable, member: ""))
             return
         }
         let id = makeMemberID(join.client.clientID)
         let session = Duration.milliseconds(Int64(join.request.sessionTimeoutMs))
-        let awaitedUntil = decision.now + min(session, limits.pendingAwaitMax)
+        let awaitedUntil = decision.now + min(session, state.limits.pendingAwaitMax)
         group.addPending(
             PendingMember(clientID: join.client.clientID, connection: join.client.connection, expiresAt: decision.now + session), id: id)
-        keep(group)
-        deadlines.arm(pending: id, of: group, at: awaitedUntil)
+        table.keep(group)
+        table.deadlines.arm(pending: id, of: group, at: awaitedUntil)
         decision.answer(join.reply, .failed(.memberIdRequired, member: id))
     }
 
-    private func addMember(id: String, _ join: JoinAttempt, to group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    private func addMember(id: String, _ join: JoinAttempt, to group: LiveGroup, _ decision: inout GroupDecision) {
         let now = decision.now
         let info = MemberImage(
             id: id, instanceID: join.request.groupInstanceId, clientID: join.client.clientID, clientHost: join.client.host,
@@ -86,28 +86,28 @@ extension ConsumerGroups {
         let member = LiveMember(info, imageID: nil, order: group.makeOrder(), idIsUnknownToClient: join.memberID.isEmpty, at: now)
         if group.members.isEmpty { group.protocolType = join.request.protocolType }
         group.add(member)
-        keep(group)
+        table.keep(group)
         member.touch(from: join.client, for: .joining, at: now)
         group.park(join.parked(at: now), of: member)
-        deadlines.armSession(of: member, in: group)
-        supersede(by: member, in: group, &decision)
+        table.deadlines.armSession(of: member, in: group)
+        liveness.supersede(by: member, in: group, &decision)
         let cause = RebalanceCause(.memberJoined, of: member, reason: join.request.reason)
         if case .preparing(var preparing) = group.phase {
             preparing.draft.note(cause)
             preparing.draft.lastToJoin = member.id
-            preparing.gathering?.quietUntil = now + limits.joinQuiet
+            preparing.gathering?.quietUntil = now + state.limits.joinQuiet
             group.phase = .preparing(preparing)
-        } else if mutant == .lateJoinerOrphaned, case .completing = group.phase {
+        } else if state.mutant == .lateJoinerOrphaned, case .completing = group.phase {
             return
         } else {
-            beginRebalance(of: group, cause, &decision)
+            rebalancer.beginRebalance(of: group, cause, &decision)
             joinedLast(member, group)
         }
-        completeIfReady(group, &decision)
+        rebalancer.completeIfReady(group, &decision)
     }
 
     /// A known member joins again.
-    private func rejoin(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    private func rejoin(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
         let changes = member.info.protocols != join.protocols
         member.touch(from: join.client, for: .joining, at: decision.now)
         let cause: RebalanceCause
@@ -115,23 +115,23 @@ extension ConsumerGroups {
         case .empty: violated("an empty group must have no members")
         case .preparing:
             park(join, of: member, group, &decision)
-            completeIfReady(group, &decision)
+            rebalancer.completeIfReady(group, &decision)
             return
         case .completing where !changes, .stable where !changes && member.id != group.leader:
-            deadlines.armSession(of: member, in: group)
-            decision.answer(join.reply, joinResponse(to: member, of: group))
+            table.deadlines.armSession(of: member, in: group)
+            decision.answer(join.reply, group.joinResponse(to: member))
             return
         case .completing, .stable:
             cause = RebalanceCause(member.id == group.leader ? .leaderRejoined : .metadataChanged, of: member, reason: join.request.reason)
         }
         park(join, of: member, group, &decision)
-        beginRebalance(of: group, cause, &decision)
+        rebalancer.beginRebalance(of: group, cause, &decision)
         joinedLast(member, group)
-        completeIfReady(group, &decision)
+        rebalancer.completeIfReady(group, &decision)
     }
 
     /// Takes over what the request says, and parks it.
-    func park(_ join: JoinAttempt, of member: LiveMember, _ group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    func park(_ join: JoinAttempt, of member: LiveMember, _ group: LiveGroup, _ decision: inout GroupDecision) {
         group.setProtocols(join.protocols, of: member)
         member.info.sessionTimeoutMilliseconds = join.request.sessionTimeoutMs
         member.info.rebalanceTimeoutMilliseconds = join.request.rebalanceTimeoutMs
@@ -139,7 +139,7 @@ extension ConsumerGroups {
         // The same member asks twice: the older request is answered first, so that none is left open.
         if let older = group.takeJoin(of: member) { decision.answer(older.reply, .failed(.rebalanceInProgress, member: member.id)) }
         group.park(join.parked(at: decision.now), of: member)
-        deadlines.armSession(of: member, in: group)
+        table.deadlines.armSession(of: member, in: group)
         joinedLast(member, group)
     }
 
@@ -149,19 +149,11 @@ extension ConsumerGroups {
         group.phase = .preparing(preparing)
     }
 
-    func keep(_ group: LiveGroup) {
-        if live[group.name] == nil {
-            group.generation = image.groups[group.name]?.generation ?? 0
-            live[group.name] = group
-            memory.watch(group)
-        }
-    }
-
     /// Kafka's form: the instance or client id, and a UUID. A very long name is shortened, so that the id fits a string of the protocol.
     func makeMemberID(_ name: String) -> String {
         let name = name.prefix(bytesMax: 1024)
-        let high = (random.next() & 0xFFFF_FFFF_FFFF_0FFF) | 0x0000_0000_0000_4000
-        let low = (random.next() & 0x3FFF_FFFF_FFFF_FFFF) | 0x8000_0000_0000_0000
+        let high = (state.random.next() & 0xFFFF_FFFF_FFFF_0FFF) | 0x0000_0000_0000_4000
+        let low = (state.random.next() & 0x3FFF_FFFF_FFFF_FFFF) | 0x8000_0000_0000_0000
         func hex(_ bits: UInt64, _ digits: Int) -> String {
             let text = String(bits & (1 << (4 * UInt64(digits)) - 1), radix: 16)
             return String(repeating: "0", count: digits - text.count) + text

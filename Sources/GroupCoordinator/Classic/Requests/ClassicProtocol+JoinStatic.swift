@@ -3,11 +3,11 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-extension ConsumerGroups {
+extension ClassicProtocol {
     /// A static member's client has started anew: it takes the member's place under a new id (KIP-345). What the old one still asks is fenced.
     ///
     /// In a stable group nothing else happens, if the group would choose the same protocol again.
-    func replaceStatic(_ old: LiveMember, _ join: JoinAttempt, _ group: LiveGroup, _ decision: inout Decision<GroupRecord>) {
+    func replaceStatic(_ old: LiveMember, _ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
         let now = decision.now
         var info = old.info
         info.id = makeMemberID(join.request.groupInstanceId ?? "")
@@ -18,37 +18,37 @@ extension ConsumerGroups {
         info.rebalanceTimeoutMilliseconds = join.request.rebalanceTimeoutMs
         let member = LiveMember(info, imageID: old.imageID, order: old.order, idIsUnknownToClient: true, at: now)
         let formerLeader = group.leader ?? ""
-        discard(old, from: group, answering: .fencedInstanceId, &decision)
+        rebalancer.discard(old, from: group, answering: .fencedInstanceId, &decision)
         group.add(member)
         if formerLeader == old.id { group.leader = member.id }
         if let bytes = group.formerAssignments.removeValue(forKey: old.id) { group.formerAssignments[member.id] = bytes }
         member.touch(from: join.client, for: .joining, at: now)
-        deadlines.armSession(of: member, in: group)
+        table.deadlines.armSession(of: member, in: group)
 
         switch group.phase {
         case .empty: violated("an empty group must have no members")
         case .preparing:
             park(join, of: member, group, &decision)
-            completeIfReady(group, &decision)
+            rebalancer.completeIfReady(group, &decision)
         case .stable where Name(group.chooseProtocol()) == group.protocolName.map(Name.init):
             takePlace(of: old.id, member, formerLeader: formerLeader, join, group, &decision)
         case .stable, .completing:
             // The leader may be assigning to the old id at this moment.
             park(join, of: member, group, &decision)
-            beginRebalance(of: group, RebalanceCause(.staticReplaced, of: member, reason: join.request.reason), &decision)
+            rebalancer.beginRebalance(of: group, RebalanceCause(.staticReplaced, of: member, reason: join.request.reason), &decision)
             joinedLast(member, group)
-            completeIfReady(group, &decision)
+            rebalancer.completeIfReady(group, &decision)
         }
     }
 
     private func takePlace(
         of old: String, _ member: LiveMember, formerLeader: String, _ join: JoinAttempt, _ group: LiveGroup,
-        _ decision: inout Decision<GroupRecord>
+        _ decision: inout GroupDecision
     ) {
         member.imageID = member.id
         member.idIsUnknownToClient = false
-        log(.memberReplaced(old: old, with: member.info), of: group.name, in: &decision)
-        var response = joinResponse(to: member, of: group)
+        state.log(.memberReplaced(old: old, with: member.info), of: group.name, in: &decision)
+        var response = group.joinResponse(to: member)
         if join.version >= 9 {
             response.skipAssignment = member.id == group.leader
         } else {

@@ -3,14 +3,14 @@ import Environment
 public import KafkaMessages
 import KafkaProtocol
 
-extension ConsumerGroups {
+extension ClassicProtocol {
     /// LeaveGroup, all versions. What an unknown group or member is answered with differs: below v3 at the top, then per member.
     ///
     /// - v3: many members at once; a static member by its instance id alone, as admins do (KIP-345).
     /// - v5: tells why (KIP-800).
     public func leave(
         _ request: LeaveGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<LeaveGroupResponse>,
-        _ decision: inout Decision<GroupRecord>
+        _ decision: inout GroupDecision
     ) {
         var response = LeaveGroupResponse()
         if request.groupId.isEmpty {
@@ -19,33 +19,36 @@ extension ConsumerGroups {
             return
         }
         var leavers: [(LiveMember, RebalanceCause)] = []
-        let group = live[request.groupId]
+        let group = table.live[request.groupId]
+        func take(_ identity: LeaveGroupRequest.MemberIdentity) -> ErrorCode {
+            guard let group else { return table.refusal(forAbsent: request.groupId) }
+            return takeLeave(identity, of: group, client, &leavers)
+        }
         if version < 3 {
             var identity = LeaveGroupRequest.MemberIdentity()
             identity.memberId = request.memberId
-            response.errorCode = takeLeave(identity, of: group, client, &leavers)
+            response.errorCode = take(identity)
         } else {
             for identity in request.members {
                 var entry = LeaveGroupResponse.MemberResponse()
                 entry.memberId = identity.memberId
                 entry.groupInstanceId = identity.groupInstanceId
-                entry.errorCode = takeLeave(identity, of: group, client, &leavers)
+                entry.errorCode = take(identity)
                 response.members.append(entry)
             }
         }
         if let group {
-            remove(leavers, from: group, answering: .unknownMemberId, &decision)
-            completeIfReady(group, &decision)
-            forgetIfIdle(group)
+            rebalancer.remove(leavers, from: group, answering: .unknownMemberId, &decision)
+            rebalancer.completeIfReady(group, &decision)
+            table.forgetIfIdle(group)
         }
         decision.answer(reply, response)
     }
 
     private func takeLeave(
-        _ identity: LeaveGroupRequest.MemberIdentity, of group: LiveGroup?, _ client: GroupClient,
+        _ identity: LeaveGroupRequest.MemberIdentity, of group: LiveGroup, _ client: GroupClient,
         _ leavers: inout [(LiveMember, RebalanceCause)]
     ) -> ErrorCode {
-        guard let group else { return .unknownMemberId }
         let member: LiveMember
         if identity.memberId.isEmpty {
             guard let instance = identity.groupInstanceId, let named = group.instances[instance].flatMap({ group.members[$0] }) else {
@@ -54,10 +57,10 @@ extension ConsumerGroups {
             member = named
         } else if group.pending[identity.memberId] != nil {
             group.removePending(identity.memberId)
-            deadlines.forgetPending()
+            table.deadlines.forgetPending()
             return .none
         } else {
-            if let error = memberRefusal(identity.memberId, instance: identity.groupInstanceId, in: group) { return error }
+            if let error = table.memberRefusal(identity.memberId, instance: identity.groupInstanceId, in: group) { return error }
             guard let named = group.members[identity.memberId] else { return .unknownMemberId }
             member = named
         }

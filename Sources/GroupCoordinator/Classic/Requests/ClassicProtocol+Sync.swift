@@ -4,20 +4,20 @@ public import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-extension ConsumerGroups {
+extension ClassicProtocol {
     /// SyncGroup, all versions: the leader brings the assignment; the others' answers wait for it.
     ///
     /// - v3: static members (KIP-345).
     /// - v5: names the protocol, which must be the generation's (KIP-559).
     public func sync(
         _ request: SyncGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<SyncGroupResponse>,
-        _ decision: inout Decision<GroupRecord>
+        _ decision: inout GroupDecision
     ) {
         if let error = refusal(of: request, version: version) {
             decision.answer(reply, .failed(error))
             return
         }
-        guard let group = live[request.groupId], let member = group.members[request.memberId] else {
+        guard let group = table.live[request.groupId], let member = group.members[request.memberId] else {
             decision.answer(reply, .failed(.unknownMemberId))
             return
         }
@@ -34,7 +34,7 @@ extension ConsumerGroups {
             if member.id == group.leader { assign(request, group, syncing, &decision) }
         case .stable:
             group.setAwaitsSync(false, of: member)
-            let assignment = member.imageID.flatMap { image.groups[group.name]?.members[$0]?.assignment } ?? []
+            let assignment = member.imageID.flatMap { table.logged(group.name)?.members[$0]?.assignment } ?? []
             decision.answer(reply, syncResponse(assignment, of: group))
         }
     }
@@ -42,29 +42,29 @@ extension ConsumerGroups {
     private func refusal(of request: SyncGroupRequest, version: Int16) -> ErrorCode? {
         if version >= 5, request.protocolType == nil || request.protocolName == nil { return .inconsistentGroupProtocol }
         if request.groupId.isEmpty { return .invalidGroupId }
-        guard let group = live[request.groupId] else { return .unknownMemberId }
-        if let error = memberRefusal(request.memberId, instance: request.groupInstanceId, in: group) { return error }
-        if request.generationId != group.generation, mutant != .skipGenerationFence { return .illegalGeneration }
+        guard let group = table.live[request.groupId] else { return table.refusal(forAbsent: request.groupId) }
+        if let error = table.memberRefusal(request.memberId, instance: request.groupInstanceId, in: group) { return error }
+        if request.generationId != group.generation, state.mutant != .skipGenerationFence { return .illegalGeneration }
         if let type = request.protocolType, Name(type) != group.protocolType.map(Name.init) { return .inconsistentGroupProtocol }
         if let name = request.protocolName, Name(name) != group.protocolName.map(Name.init) { return .inconsistentGroupProtocol }
         let bytes = request.assignments.reduce(0) { $0 + $1.assignment.readableBytes }
-        return bytes <= limits.groupMetadataBytesMax ? nil : .invalidRequest
+        return bytes <= state.limits.groupMetadataBytesMax ? nil : .invalidRequest
     }
 
     private func hasRoom(for request: SyncGroupRequest, from client: GroupClient) -> Bool {
         let bytes = request.assignments.reduce(0) { $0 + $1.assignment.readableBytes }
-        return memory.admits(bytes - (memory.shard[request.groupId]?.assignments ?? 0), for: request.groupId, by: client)
+        return state.memory.admits(bytes - (state.memory.shard[request.groupId]?.assignments ?? 0), for: request.groupId, by: client)
     }
 
     private func assign(
-        _ request: SyncGroupRequest, _ group: LiveGroup, _ syncing: LivePhase.Syncing, _ decision: inout Decision<GroupRecord>
+        _ request: SyncGroupRequest, _ group: LiveGroup, _ syncing: LivePhase.Syncing, _ decision: inout GroupDecision
     ) {
         var byMember: [String: Bytes] = [:]
         for entry in request.assignments where group.members[entry.memberId] != nil {
             byMember[entry.memberId] = Bytes(entry.assignment.readableBytesView)
         }
         let took = (decision.now - syncing.since).milliseconds
-        log(.assignment(generation: group.generation, byMember: byMember, syncMilliseconds: took), of: group.name, in: &decision)
+        state.log(.assignment(generation: group.generation, byMember: byMember, syncMilliseconds: took), of: group.name, in: &decision)
         group.phase = .stable(syncing)
         group.formerAssignments = [:]
         for member in group.inOrder {

@@ -2,6 +2,7 @@ import Coordination
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import NIOCore
 
 extension LiveMember {
     func takeSync() -> ParkedSync? {
@@ -12,6 +13,46 @@ extension LiveMember {
     func takeHeartbeat() -> ParkedHeartbeat? {
         defer { heartbeat = nil }
         return heartbeat
+    }
+
+    /// Responds to the member's held heartbeat, if it has one.
+    func answerHeartbeat(_ error: ErrorCode, _ decision: inout GroupDecision) {
+        if let held = takeHeartbeat() { decision.answerHeartbeat(held.reply, error) }
+    }
+}
+
+extension Decision where Record == GroupRecord {
+    /// A successful heartbeat changes nothing for the member, so one from a deposed coordinator is no worse than one that the network
+    /// delayed. Confirming it would keep the Raft groups of idle consumer groups awake. REBALANCE_IN_PROGRESS only causes a JoinGroup,
+    /// which is confirmed or logged, and confirming it would add a round trip to every rebalance.
+    mutating func answerHeartbeat(_ reply: @escaping Reply<HeartbeatResponse>, _ error: ErrorCode) {
+        let response = HeartbeatResponse(error)
+        let isHarmless = error.isNone || error == .rebalanceInProgress
+        if isHarmless { answerUnconfirmed(reply, response) } else { answer(reply, response) }
+    }
+}
+
+extension LiveGroup {
+    /// The JoinGroup response for the current generation. Only the leader gets the list of members.
+    func joinResponse(to member: LiveMember) -> JoinGroupResponse {
+        var response = JoinGroupResponse()
+        response.generationId = generation
+        response.protocolType = protocolType
+        response.protocolName = protocolName
+        response.leader = leader ?? ""
+        response.memberId = member.id
+        if member.id == leader { response.members = joinedMembers }
+        return response
+    }
+
+    private var joinedMembers: [JoinGroupResponse.JoinGroupResponseMember] {
+        inOrder.map { member in
+            var entry = JoinGroupResponse.JoinGroupResponseMember()
+            entry.memberId = member.id
+            entry.groupInstanceId = member.info.instanceID
+            entry.metadata = ByteBuffer(bytes: member.metadata(for: protocolName ?? ""))
+            return entry
+        }
     }
 }
 

@@ -2,17 +2,29 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-extension ConsumerGroups {
+/// Decides whether a JoinGroup is valid, and whether its group has room for the member.
+final class JoinAdmission {
+    private let state: GroupShardState
+    private let table: ClassicGroupTable
+
+    init(state: GroupShardState, table: ClassicGroupTable) {
+        self.state = state
+        self.table = table
+    }
+
     /// What is wrong with a JoinGroup whatever the group does.
     func refusal(of request: JoinGroupRequest) -> ErrorCode? {
         if request.groupId.isEmpty { return .invalidGroupId }
-        if !settings.sessionTimeoutMilliseconds.contains(request.sessionTimeoutMs) { return .invalidSessionTimeout }
+        if !state.settings.sessionTimeoutMilliseconds.contains(request.sessionTimeoutMs) { return .invalidSessionTimeout }
         let bytes = request.protocols.reduce(0) { $0 + $1.name.utf8.count + $1.metadata.readableBytes }
-        if bytes > limits.memberMetadataBytesMax { return .invalidRequest }
-        guard live[request.groupId] == nil, image.groups[request.groupId] == nil else { return nil }
+        if bytes > state.limits.memberMetadataBytesMax { return .invalidRequest }
+        switch state.membership(of: request.groupId) {
+        case .classic: return nil
+        case nil: if table.live[request.groupId] != nil { return nil }
+        }
         // An id that we did not give makes no group.
         if !request.memberId.isEmpty { return .unknownMemberId }
-        return max(image.groups.count, live.count) < limits.groupsMax ? nil : .coordinatorNotAvailable
+        return max(state.image.groups.count, table.live.count) < state.limits.groupsMax ? nil : .coordinatorNotAvailable
     }
 
     /// Whether the group takes this member: there is room, and a protocol in common.
@@ -20,16 +32,16 @@ extension ConsumerGroups {
         let member = group.members[join.memberID]
         let isReplacement = join.memberID.isEmpty && join.request.groupInstanceId.flatMap { group.instances[$0] } != nil
         if member == nil, !isReplacement {
-            let room = min(Int(settings.membersMax), limits.parkedMax)
+            let room = min(Int(state.settings.membersMax), state.limits.parkedMax)
             if group.members.count >= room { return .groupMaxSizeReached }
-        } else if case .preparing = group.phase, member?.join == nil, group.joined >= Int(settings.membersMax) {
+        } else if case .preparing = group.phase, member?.join == nil, group.joined >= Int(state.settings.membersMax) {
             // The limit was lowered: the last to rejoin have no place.
             return .groupMaxSizeReached
         }
         let former = member?.info.protocols.reduce(0) { $0 + $1.metadata.count } ?? 0
-        if group.metadataBytes - former + join.metadataBytes > limits.groupMetadataBytesMax { return .groupMaxSizeReached }
+        if group.metadataBytes - former + join.metadataBytes > state.limits.groupMetadataBytesMax { return .groupMaxSizeReached }
         guard group.supports(type: join.request.protocolType, join.protocols) else { return .inconsistentGroupProtocol }
-        return memory.admits(growth(of: group, by: join), for: group.name, by: join.client) ? nil : .groupMaxSizeReached
+        return state.memory.admits(growth(of: group, by: join), for: group.name, by: join.client) ? nil : .groupMaxSizeReached
     }
 
     /// The memory that the join adds to the group. A known member that changes nothing adds none.
@@ -43,15 +55,5 @@ extension ConsumerGroups {
         let replaced = instance.flatMap { group.instances[$0] }.flatMap { group.members[$0]?.info.footprint }
         let type = group.members.isEmpty ? join.request.protocolType.utf8.count : 0
         return MemberImage.footprint(names: names, join.protocols) + type - (replaced ?? 0)
-    }
-
-    /// Whether the id (and instance) names a member: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, or nil.
-    func memberRefusal(_ id: String, instance: String?, in group: LiveGroup) -> ErrorCode? {
-        if let instance {
-            guard let owner = group.instances[instance] else { return .unknownMemberId }
-            return owner.hasSameBytes(as: id) || mutant == .staticNotFenced
-                ? (group.members[owner] == nil ? .unknownMemberId : nil) : .fencedInstanceId
-        }
-        return group.members[id] == nil ? .unknownMemberId : nil
     }
 }

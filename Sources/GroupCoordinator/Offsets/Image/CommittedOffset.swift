@@ -1,4 +1,20 @@
 public import Environment
+import KafkaProtocol
+
+/// A partition of a topic, by name.
+public struct GroupPartition: Hashable, Sendable {
+    public var topic: String
+    public var partition: Int32
+
+    public init(topic: String, partition: Int32) {
+        self.topic = topic
+        self.partition = partition
+    }
+
+    public static func == (one: GroupPartition, other: GroupPartition) -> Bool {
+        one.partition == other.partition && one.topic.hasSameBytes(as: other.topic)
+    }
+}
 
 /// What a group has committed for a partition. The order of its fields keeps it at 44 bytes: there are as many as groups times partitions.
 public struct CommittedOffset: Equatable, Sendable {

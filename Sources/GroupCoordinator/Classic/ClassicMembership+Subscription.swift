@@ -2,27 +2,7 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// Which topics a group's members consume, as far as it can be known: only consumers' metadata is read.
-enum GroupSubscription: Equatable {
-    /// No members.
-    case none
-    case topics(Set<String>)
-    /// Consumers, one of which told it in a form that cannot be read: any topic may be among theirs.
-    case unreadable
-    /// Members of another protocol type (`connect`, ...).
-    case opaque
-
-    /// Whether offsets of the topic may be in use.
-    func includes(_ topic: String) -> Bool {
-        switch self {
-        case .none: false
-        case .topics(let topics): topics.contains(topic)
-        case .unreadable, .opaque: true
-        }
-    }
-}
-
-extension GroupImage {
+extension ClassicMembership {
     /// Of the last generation, by the protocol it voted for. Reads every member's metadata.
     var subscription: GroupSubscription {
         if members.isEmpty { return .none }

@@ -1,0 +1,82 @@
+public import Environment
+
+/// The result of one operation of a coordinator: records to log, responses to send, and effects for the host to perform.
+public struct Decision<Record, Effect> {
+    /// The leader's clock, for deadlines.
+    public let now: Instant
+    /// The time of day, for what is logged.
+    public let wallTime: WallTime
+    /// The cluster's: what came with a later one must not be logged yet.
+    public let featureLevel: Int16
+    /// To be replicated, in order, as one entry.
+    @inlinable public var records: [Record] { logged }
+    @usableFromInline var logged: [Record] = []
+    /// To be given in order once all records proposed so far, these included, are committed.
+    @inlinable public var answers: [DecisionAnswer] { given }
+    @usableFromInline var given: [DecisionAnswer] = []
+    /// To be performed once all records proposed so far, these included, are committed.
+    @inlinable public var effects: [Effect] { emitted.map(\.effect) }
+    /// `position` is the number of answers that precede the effect.
+    @usableFromInline var emitted: [(position: Int, effect: Effect)] = []
+    /// To be performed without waiting for a commit.
+    @inlinable public var immediateEffects: [Effect] { emittedImmediately }
+    @usableFromInline var emittedImmediately: [Effect] = []
+    /// Whether the answers leave only after a quorum has confirmed that this node leads. A deposed leader may not know it yet, and would answer from
+    /// stale state. A decision with records needs no confirmation: their commit is one.
+    @inlinable public var confirmsLeadership: Bool { needsCurrentState && logged.isEmpty }
+    @usableFromInline var needsCurrentState = false
+
+    @inlinable
+    public init(now: Instant, wallTime: WallTime, featureLevel: Int16 = 1) {
+        self.now = now
+        self.wallTime = wallTime
+        self.featureLevel = featureLevel
+    }
+
+    @inlinable public mutating func log(_ record: Record) { logged.append(record) }
+
+    @inlinable
+    public mutating func answer<Value>(_ reply: @escaping Reply<Value>, _ value: Value) {
+        needsCurrentState = true
+        answerUnconfirmed(reply, value)
+    }
+
+    /// Answers without confirming leadership. Only for a frequent response that does no harm when it comes from a deposed leader.
+    @inlinable
+    public mutating func answerUnconfirmed<Value>(_ reply: @escaping Reply<Value>, _ value: Value) {
+        given.append(DecisionAnswer { error in reply(error.map { .failure($0) } ?? .success(value)) })
+    }
+
+    /// Adds an effect that is released like a response: after the commit, and in order with the responses. If this node loses leadership
+    /// first, the effect is dropped. The logic must therefore be able to derive it again from the image.
+    @inlinable
+    public mutating func emit(_ effect: Effect) {
+        needsCurrentState = true
+        emitted.append((given.count, effect))
+    }
+
+    /// Adds an effect that is harmless even if the decision is never committed, such as a query. It is performed before the records are
+    /// proposed, so its result must reach the shard later, and not from within the performer's call.
+    @inlinable public mutating func emitImmediately(_ effect: Effect) { emittedImmediately.append(effect) }
+
+    /// The answers and the effects in the order in which they were added, for the queue that waits for the commit.
+    @inlinable
+    func interleaveEffects(_ perform: @escaping (Effect) -> Void) -> [DecisionAnswer] {
+        var all = given
+        for (position, effect) in emitted.reversed() {
+            all.insert(DecisionAnswer { error in if error == nil { perform(effect) } }, at: position)
+        }
+        return all
+    }
+}
+
+/// An answer that waits for what it has seen to be committed. Called exactly once.
+public struct DecisionAnswer {
+    @usableFromInline let give: (CoordinatorError?) -> Void
+
+    @inlinable
+    init(_ give: @escaping (CoordinatorError?) -> Void) { self.give = give }
+
+    /// - Parameter error: why what was decided did not come to be, or may not have; nil: it is committed.
+    @inlinable public func callAsFunction(_ error: CoordinatorError? = nil) { give(error) }
+}

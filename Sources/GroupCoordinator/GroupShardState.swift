@@ -1,0 +1,72 @@
+import Coordination
+import Environment
+import KafkaProtocol
+
+/// What the offset manager and the group protocols of one shard share: the pending image, and everything that is counted from its records.
+final class GroupShardState {
+    private(set) var image = GroupsImage()
+    /// Of the groups that have changed since this node became the leader.
+    private(set) var tallies = NameTable<GroupTally>()
+    /// Nil if this node does not lead, or does not export offsets.
+    var uncopied: UncopiedGroups?
+    var settings: GroupSettings
+    var random: SeededRandom
+    let limits: GroupLimits
+    let memory: GroupMemory
+    let mutant: Mutant?
+    private let meter: RebalanceMeter
+
+    init(settings: GroupSettings, limits: GroupLimits, random: SeededRandom, mutant: Mutant?, meter: RebalanceMeter, memory: GroupMemory) {
+        self.settings = settings
+        self.limits = limits
+        self.random = random
+        self.mutant = mutant
+        self.meter = meter
+        self.memory = memory
+    }
+
+    /// Nil if the image does not have the group.
+    func membership(of group: String) -> Membership? { image.groups[group]?.membership }
+
+    /// Replays a record on the pending image and adds it to the decision. An operation has no other way to change the image.
+    func log(_ change: GroupRecord.Change, of group: String, in decision: inout GroupDecision) {
+        let record = GroupRecord(group: group, memory.fitted(change))
+        if uncopied != nil { noteUncopied(change, of: group) }
+        image.replay(record)
+        memory.replayed(change, of: group, in: image)
+        switch change {
+        case .deleted: tallies[group] = nil
+        // Names no group.
+        case .transactionEnded: break
+        default: tallies[group, default: GroupTally()].note(change)
+        }
+        meter.note(change, of: group)
+        if mutant == .deletedGroupResurrects, change == .deleted { return }
+        decision.log(record)
+    }
+
+    /// This node becomes the leader, with this image.
+    func load(_ image: GroupsImage) {
+        self.image = image
+        memory.count(image)
+        if mutant == .offsetsNotRebuilt { self.image.forgetOffsets() }
+    }
+
+    /// This node no longer leads.
+    func unload() {
+        image = GroupsImage()
+        memory.count(image)
+        uncopied = nil
+        tallies = [:]
+    }
+
+    /// Must run before the change is replayed, because the end of a transaction removes its list of groups.
+    private func noteUncopied(_ change: GroupRecord.Change, of group: String) {
+        switch change {
+        case .offsets, .offsetsRemoved, .deleted: uncopied?.note(group)
+        case .transactionEnded(let transaction, let commits, _):
+            if commits { for group in image.transactional.groups(of: transaction.producerID) { uncopied?.note(group) } }
+        case .generation, .assignment, .membersRemoved, .memberReplaced, .transactionalOffsets, .latestPendingOffsets: break
+        }
+    }
+}

@@ -1,0 +1,62 @@
+import Coordination
+import Environment
+import KafkaProtocol
+
+/// Serves the requests about the committed offsets of one shard's groups, with one file for each request.
+///
+/// It does not know which protocol a group uses. It learns about members only from ``Memberships`` and ``Membership``.
+public final class OffsetManager {
+    /// Removes the offsets that have expired or whose topic was deleted.
+    public let cleaner: OffsetCleaner
+    let state: GroupShardState
+    let memberships: Memberships
+    /// By producer id.
+    var earlyOffsets: [Int64: [EarlyOffsets]] = [:]
+    /// None of ``earlyOffsets`` times out before then.
+    var earlyOffsetsDue: Instant?
+    private let exports: Bool
+
+    /// - Parameter exports: whether to track which groups have offsets that are not yet copied to tiered storage.
+    init(state: GroupShardState, memberships: Memberships, exports: Bool) {
+        self.state = state
+        self.memberships = memberships
+        self.exports = exports
+        cleaner = OffsetCleaner(state: state, memberships: memberships)
+    }
+
+    func lead(at now: Instant) {
+        cleaner.start(at: now)
+        guard exports else { return }
+        var uncopied = UncopiedGroups()
+        uncopied.inherit(state.image.groups.inOrder.filter { !$0.value.offsets.isEmpty }.map(\.name))
+        state.uncopied = uncopied
+    }
+
+    func resign(_ error: CoordinatorError) {
+        failEarlyOffsets(error)
+        cleaner.stop()
+    }
+
+    var nextDeadline: Instant? { Instant.earliest(earlyOffsetsDue, cleaner.nextDeadline) }
+
+    func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
+        cleaner.timePassed(topics: topics, &decision)
+        failEarlyOffsets(.overloaded, dueBy: decision.now)
+    }
+
+    // MARK: - Export to tiered storage
+
+    /// Takes the next groups whose offsets have to be copied.
+    /// - Parameter committed: the shard's committed image. A group with uncommitted changes stays listed, to be copied again.
+    public func takeUncopied(atMost count: Int, _ committed: GroupsImage) -> [OffsetFile] {
+        let groups = state.uncopied?.take(atMost: count) ?? []
+        return groups.map { group in
+            let offsets = committed.groups[group]?.offsets ?? OffsetTable()
+            if offsets != offsetTable(of: group) { state.uncopied?.note(group) }
+            return OffsetFile(group: group, offsets: offsets)
+        }
+    }
+
+    /// Lists a group again after its copy has failed.
+    public func copyAgain(_ group: String) { state.uncopied?.note(group) }
+}

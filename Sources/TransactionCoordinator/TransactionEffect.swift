@@ -1,0 +1,34 @@
+public import Coordination
+public import Environment
+
+public typealias TransactionDecision = Decision<TransactionRecord, TransactionEffect>
+
+/// What the transaction coordinator asks its host to do. In a node, `TransactionMarkerSender` does it.
+public enum TransactionEffect: Equatable, Sendable {
+    /// Has each participant write its transaction marker. Report each success to ``Transactions/markersWritten(_:_:by:_:)``.
+    case sendMarkers([TransactionOutcome])
+    /// Asks each participant whether it has records of the transaction. Report each response to
+    /// ``Transactions/participantResponded(_:isOpen:in:_:)``.
+    case queryParticipants(DoubtfulTransaction)
+}
+
+/// A commit or an abort, as the participants need it for their markers. A participant writes the marker once, however often it is sent.
+public struct TransactionOutcome: Equatable, Sendable {
+    public var name: String
+    /// Numbers the commits and aborts of the transactional id, in ascending order.
+    public var serial: UInt64
+    public var commits: Bool
+    public var producer: ProducerIdentity
+    public var participants: [RaftGroupID]
+    /// Whether records with the epoch of ``producer`` belong to the next transaction, which may begin before all markers are written.
+    public var raisesEpoch: Bool
+}
+
+/// A transaction that may have begun under the previous coordinator. Its producer has sent no request since.
+public struct DoubtfulTransaction: Equatable, Sendable {
+    public var name: String
+    /// See ``OpenTransaction/number``.
+    public var number: UInt64
+    public var producerID: Int64
+    public var participants: [RaftGroupID]
+}
