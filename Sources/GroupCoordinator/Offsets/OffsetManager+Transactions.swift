@@ -2,6 +2,7 @@ public import Coordination
 import Environment
 public import KafkaMessages
 import KafkaProtocol
+import Replication
 
 /// Offsets that came before the outcome of their producer's last transaction.
 struct EarlyOffsets {
@@ -65,7 +66,7 @@ extension OffsetManager {
             state.log(.transactionalOffsets(changes, in: transaction, at: decision.wallTime), of: request.groupId, in: &decision)
             state.memory.addPendingOffsets(growth, to: request.groupId, by: transaction.producerID)
             let overlapping = state.image.transactional.overlapping(changes, in: request.groupId)
-            if !overlapping.isEmpty, decision.featureLevel >= GroupRecord.offsetOrderLevel, state.mutant != .offsetsAppliedInMarkerOrder {
+            if !overlapping.isEmpty, decision.featureLevel >= FeatureLevel.offsetOrder, state.mutant != .offsetsAppliedInMarkerOrder {
                 state.log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
             }
         }

@@ -118,21 +118,10 @@ final class CoordinatorHost: CoreService {
 
     // MARK: - Settings
 
-    private func transactionSettings(_ image: MetadataImage) -> TransactionSettings {
-        let configuration = node.configuration
-        func value(_ name: String) -> String? { image.brokerValue(name, node: configuration.id, staticConfigs: configuration.settings) }
-        var settings = TransactionSettings()
-        settings.firstEpoch = configuration.firstProducerEpoch
-        settings.timeoutMillisecondsMax = value("transaction.max.timeout.ms").flatMap { Int32($0) } ?? settings.timeoutMillisecondsMax
-        settings.expirationMilliseconds = value("transactional.id.expiration.ms").flatMap { Int64($0) } ?? settings.expirationMilliseconds
-        return settings
-    }
+    private func groupSettings(_ image: MetadataImage) -> GroupSettings { GroupSettings(node.configuration.brokerSettings(in: image)) }
 
-    private func groupSettings(_ image: MetadataImage) -> GroupSettings {
-        let configuration = node.configuration
-        return GroupSettings { name in
-            image.brokerValue(name, node: configuration.id, staticConfigs: configuration.settings)
-        }
+    private func transactionSettings(_ image: MetadataImage) -> TransactionSettings {
+        TransactionSettings(node.configuration.brokerSettings(in: image), firstEpoch: node.configuration.firstProducerEpoch)
     }
 }
 
@@ -168,19 +157,4 @@ private struct CoreProducerIDs: ProducerIDSource {
     weak var gateway: GatewayCore?
 
     func takeProducerID() -> Int64? { gateway?.takeProducerID() }
-}
-
-extension GroupSettings {
-    /// - Parameter value: the node's setting of that name.
-    init(_ value: (String) -> String?) {
-        self.init()
-        func number<T: FixedWidthInteger>(_ name: String, _ otherwise: T) -> T { value(name).flatMap { T($0) } ?? otherwise }
-        let least = number("group.min.session.timeout.ms", sessionTimeoutMilliseconds.lowerBound)
-        sessionTimeoutMilliseconds = least...max(least, number("group.max.session.timeout.ms", sessionTimeoutMilliseconds.upperBound))
-        membersMax = number("group.max.size", membersMax)
-        offsetMetadataMax = number("offset.metadata.max.bytes", offsetMetadataMax)
-        // At most Int32.max minutes: no overflow.
-        offsetsRetentionMilliseconds = Int64(number("offsets.retention.minutes", Int32(10080))) * 60_000
-        expiryInterval = .milliseconds(number("offsets.retention.check.interval.ms", Int64(600_000)))
-    }
 }
