@@ -13,7 +13,7 @@ public protocol CoordinatorLogic: AnyObject {
     var image: Image { get }
 
     /// This node leads from now on: it may serve. What the image holds gets full timeouts.
-    func lead(_ image: Image, at now: Instant, in cluster: any ClusterView)
+    func lead(_ image: Image, at now: Instant, in cluster: any ClusterContext)
 
     /// This node no longer leads, or what it decided could not be proposed: answers every parked request with `error` and forgets all that was
     /// not logged.
@@ -32,7 +32,7 @@ public protocol TopicView {
 }
 
 /// What a coordinator may read about the cluster outside its shard. The logic gets it as an argument and does not keep it.
-public protocol ClusterView: TopicView {
+public protocol ClusterContext: TopicView {
     /// Whether a node became unresponsive a moment ago. Clients may still be waiting for that node's responses.
     var hasSilentPeer: Bool { get }
 }

@@ -24,7 +24,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @inlinable public var image: Logic.Image { committed }
     @usableFromInline var committed: Logic.Image
     @usableFromInline let environment: any NodeEnvironment
-    @usableFromInline let cluster: any ClusterView
+    @usableFromInline let cluster: any ClusterContext
     @usableFromInline let performer: any EffectPerformer<Logic>
     @usableFromInline let mutant: Mutant?
     @usableFromInline var leadership: Leadership?
@@ -59,7 +59,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// - Parameter image: of the newest checkpoint; what was committed since is replayed.
     @inlinable
     public init(
-        group: RaftGroupID, logic: Logic, image: Logic.Image = Logic.Image(), cluster: any ClusterView,
+        group: RaftGroupID, logic: Logic, image: Logic.Image = Logic.Image(), cluster: any ClusterContext,
         performer: any EffectPerformer<Logic>, environment: any NodeEnvironment, mutant: Mutant? = nil
     ) {
         self.group = group

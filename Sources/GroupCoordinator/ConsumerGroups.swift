@@ -42,7 +42,7 @@ public final class ConsumerGroups: CoordinatorLogic {
         offsets = OffsetManager(state: state, memberships: Memberships(state: state, classic: classic.table), exports: exportsOffsets)
     }
 
-    public func lead(_ image: GroupsImage, at now: Instant, in cluster: any ClusterView) {
+    public func lead(_ image: GroupsImage, at now: Instant, in cluster: any ClusterContext) {
         state.load(image)
         classic.table.adoptMembers(at: now, afterSilence: cluster.hasSilentPeer)
         offsets.lead(at: now)

@@ -26,7 +26,7 @@ final class GroupShardState {
     }
 
     /// Nil if the image does not have the group.
-    func membership(of group: String) -> Membership? { image.groups[group]?.membership }
+    func membership(of group: String) -> GroupMembership? { image.groups[group]?.membership }
 
     /// Replays a record on the pending image and adds it to the decision. An operation has no other way to change the image.
     func log(_ change: GroupRecord.Change, of group: String, in decision: inout GroupDecision) {

@@ -95,7 +95,7 @@ public final class Transactions: CoordinatorLogic {
 
     // MARK: - CoordinatorLogic
 
-    public func lead(_ image: TransactionsImage, at now: Instant, in cluster: any ClusterView) {
+    public func lead(_ image: TransactionsImage, at now: Instant, in cluster: any ClusterContext) {
         resign(.outcomeUnknown)
         self.image = image
         expiryAt = now + settings.expiryInterval

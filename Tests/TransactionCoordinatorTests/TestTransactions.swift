@@ -116,7 +116,7 @@ final class TestTransactions {
         }
     }
 
-    private struct Cluster: ClusterView {
+    private struct Cluster: ClusterContext {
         let hasSilentPeer = false
 
         func hasTopic(_ name: String) -> Bool { true }

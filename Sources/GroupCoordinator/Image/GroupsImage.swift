@@ -18,6 +18,6 @@ public struct GroupsImage: CoordinatorImage, Equatable {
 
 /// The replicated state of one group.
 public struct GroupImage: Equatable, Sendable {
-    public internal(set) var membership = Membership.classic(ClassicMembership())
+    public internal(set) var membership = GroupMembership.classic(ClassicMembership())
     public internal(set) var offsets = OffsetTable()
 }

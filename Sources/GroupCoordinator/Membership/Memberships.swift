@@ -56,7 +56,7 @@ struct Memberships {
     }
 
     /// From when the retention time of the group's offsets counts.
-    func offsetExpiry(of group: String, _ membership: Membership) -> OffsetExpiry {
+    func offsetExpiry(of group: String, _ membership: GroupMembership) -> OffsetExpiry {
         switch membership {
         case .classic(let logged): classic.offsetExpiry(of: group, logged)
         }

@@ -44,7 +44,7 @@ extension PendingMember {
     func footprint(id: String) -> Int { 256 + id.utf8.count + clientID.utf8.count }
 }
 
-extension Membership {
+extension GroupMembership {
     var historyFootprint: Int {
         switch self {
         case .classic(let classic): classic.history.reduce(1 + (classic.protocolType?.utf8.count ?? 0)) { $0 + $1.detailBytes }

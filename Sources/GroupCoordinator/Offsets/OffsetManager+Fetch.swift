@@ -5,9 +5,8 @@ import KafkaProtocol
 extension OffsetManager {
     /// One group of OffsetFetch (v0-v7 as the group form). Topics nil: all that are committed, in order.
     ///
-    /// What is not committed is -1 without an error, in a group that does not exist too; a fetch makes no group. Member and epoch (v9) mean nothing
-    /// in a classic group, as in Kafka. Answered when this node is known to lead still: -1 from a deposed coordinator would send a consumer back
-    /// to where `auto.offset.reset` says.
+    /// A partition without a committed offset gets -1 and no error, even if the group does not exist. A fetch creates no group. The
+    /// response waits until leadership is confirmed: a -1 from a deposed coordinator would make the consumer apply `auto.offset.reset`.
     ///
     /// - Parameter requireStable: what an open transaction may change is answered with an error, and asked for again (v7, KIP-447).
     public func fetch(

@@ -4,7 +4,7 @@ import KafkaProtocol
 
 /// Serves the requests about the committed offsets of one shard's groups, with one file for each request.
 ///
-/// It does not know which protocol a group uses. It learns about members only from ``Memberships`` and ``Membership``.
+/// It does not know which protocol a group uses. It learns about members only from ``Memberships`` and ``GroupMembership``.
 public final class OffsetManager {
     /// Removes the offsets that have expired or whose topic was deleted.
     public let cleaner: OffsetCleaner

@@ -14,7 +14,7 @@ final class CoordinatorHost: CoreService {
     let rebalances: RebalanceMeter
     private let context: CoreContext
     private let opener: ReplicaOpener
-    private let cluster: CoreClusterView
+    private let cluster: CoreClusterContext
     private let deletedTopics: DeletedTopicFinder
 
     private var node: Node { context.node }
@@ -24,7 +24,7 @@ final class CoordinatorHost: CoreService {
         self.context = context
         self.opener = opener
         rebalances = RebalanceMeter { [environment = context.environment] in environment.log(.info, $0) }
-        cluster = CoreClusterView(context)
+        cluster = CoreClusterContext(context)
         deletedTopics = DeletedTopicFinder(context.gateway)
     }
 
@@ -126,7 +126,7 @@ final class CoordinatorHost: CoreService {
 }
 
 /// The cluster as the coordinators of one core see it.
-private final class CoreClusterView: ClusterView {
+private final class CoreClusterContext: ClusterContext {
     /// A node that has been unresponsive for longer has no clients that still wait for it.
     private static let silenceRemembered: Duration = .seconds(-30)
     /// Nodes send a heartbeat every 100 ms.

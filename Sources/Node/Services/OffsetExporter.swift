@@ -66,7 +66,9 @@ final class OffsetExporter: CoreService {
         let gateway = context.gateway
         for file in files {
             // If the shard has another leader by now, that leader copies all groups anyway.
-            if let group = gateway.metadata.shards?.group(for: file.group) { gateway.coordinators[group]?.logic.offsets.copyAgain(file.group) }
+            if let group = gateway.metadata.shards?.group(for: file.group) {
+                gateway.coordinators[group]?.logic.offsets.copyAgain(file.group)
+            }
         }
         if failures == 0 { context.environment.log(.warning, "committed offsets cannot be copied into the archive: \(failure)") }
         failures += 1

@@ -8,6 +8,14 @@ import Raft
 
 // Consumer groups: their clients, and what must be true of their coordinators.
 
+extension GroupImage {
+    fileprivate var classic: ClassicMembership {
+        switch membership {
+        case .classic(let classic): classic
+        }
+    }
+}
+
 extension GroupsImage {
     /// With everything that it has, whatever the cluster's feature level.
     var encoded: ByteBuffer {
@@ -90,11 +98,7 @@ extension SimulatedWorld {
                 guard let shard = shard(of: name, on: node) else {
                     return SimulationFailure(.liveness, "node \(node.index) has no coordinator of \(name)")
                 }
-                let group: ClassicMembership? =
-                    switch shard.image.groups[name]?.membership {
-                    case .classic(let membership): membership
-                    case nil: nil
-                    }
+                let group = shard.image.groups[name]?.classic
                 let members = group?.members.keys.sorted() ?? []
                 if let stranger = members.first(where: { !living.contains($0) }) {
                     return SimulationFailure(

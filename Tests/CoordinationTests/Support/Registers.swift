@@ -84,7 +84,7 @@ final class Registers: CoordinatorLogic {
     /// A register that time sets.
     var alarm: (at: Instant, name: String)?
 
-    func lead(_ image: Image, at now: Instant, in cluster: any ClusterView) {
+    func lead(_ image: Image, at now: Instant, in cluster: any ClusterContext) {
         self.image = image
         isLeading = true
     }
@@ -134,7 +134,7 @@ struct EffectRecorder: EffectPerformer {
     func perform(_ effect: String, of shard: CoordinatorShard<Registers>) { shard.logic.performed.append(effect) }
 }
 
-struct EmptyCluster: ClusterView {
+struct EmptyCluster: ClusterContext {
     let hasSilentPeer = false
 
     func hasTopic(_ name: String) -> Bool { false }

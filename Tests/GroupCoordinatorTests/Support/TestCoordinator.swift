@@ -99,7 +99,7 @@ final class TestCoordinator {
     func state(_ group: String) -> String { describe(group).groupState }
 }
 
-struct TestCluster: ClusterView {
+struct TestCluster: ClusterContext {
     /// Nil: every topic exists.
     var topics: Set<String>?
     var hasSilentPeer = false

@@ -4,7 +4,7 @@ public import Environment
 ///
 /// Code that is not specific to one protocol switches over it without a `default`. A new case, such as KIP-848's consumer groups, then
 /// fails to compile at every place that has to handle it.
-public enum Membership: Equatable, Sendable {
+public enum GroupMembership: Equatable, Sendable {
     /// JoinGroup, SyncGroup and Heartbeat. Also a group that has only ever had offsets.
     case classic(ClassicMembership)
 
