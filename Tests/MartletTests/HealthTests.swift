@@ -3,6 +3,7 @@ import Logging
 import Platform
 import Testing
 
+@testable import NodeConfig
 @testable import martlet
 
 struct HealthTests {

@@ -3,6 +3,7 @@ import Authorization
 import ClusterMetadata
 import KafkaClient
 import KafkaProtocol
+import NodeConfig
 
 struct ExplainAccess: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

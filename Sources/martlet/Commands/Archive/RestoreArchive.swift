@@ -1,6 +1,6 @@
 import ArgumentParser
-import struct ClusterMetadata.ArchiveOrigin
 import ClusterMetadata
+import ClusterTools
 import Environment
 import GroupCoordinator
 import KafkaClient

@@ -1,0 +1,127 @@
+extension OwnKey {
+    /// What people are told of a setting. Help, errors and docs/configuration.md come from here.
+    package struct About {
+        /// Stands for the value in help.
+        package var value: String
+        /// What it is if nobody says, as it would be written or in words. Nil: nothing.
+        package var standard: String?
+        var allowed: String
+        package var documentation: String
+
+        init(_ value: String, _ standard: String?, allowed: String, _ documentation: String) {
+            self.value = value
+            self.standard = standard
+            self.allowed = allowed
+            self.documentation = documentation
+        }
+    }
+
+    package var about: About {
+        switch self {
+        case .dataDir:
+            About("dir", "./martlet-data", allowed: "the path of a directory", "The directory for records, the journal and metadata.")
+        case .listen:
+            About(
+                "host:port", "127.0.0.1:9092",
+                allowed: "HOST:PORT, for instance 0.0.0.0:9092, or NAME://HOST:PORT for each of several listeners",
+                "The listeners for clients. If there are several, each needs a name. SSL://HOST:PORT uses TLS.")
+        case .advertised:
+            About(
+                "host[:port]", "the listener's address, or the machine's name if that is 0.0.0.0",
+                allowed: "HOST or HOST:PORT, for instance broker.example.com:9092, or NAME://HOST:PORT for each listener",
+                "The address that the node advertises to clients.")
+        case .adminListen:
+            About(
+                "host:port", "127.0.0.1:9095", allowed: "HOST:PORT, for instance 127.0.0.1:9095, or SSL://HOST:PORT for TLS",
+                "The admin HTTP port: health, metrics, status, and the web console, which shows records. An address that other machines can reach needs admin.token."
+            )
+        case .adminToken:
+            About(
+                "secret", nil, allowed: "one word of ASCII characters; `openssl rand -hex 32` generates one",
+                "The token that requests to the admin port must present, except for health checks: Authorization: Bearer SECRET.")
+        case .adminTokenFile:
+            About(
+                "file", nil, allowed: "the path of a file",
+                "The file that holds admin.token. Safer than the flag, whose value every user on the machine can see. The file may change while the node runs."
+            )
+        case .adminSecurity:
+            About(
+                "how", nil, allowed: "open, or unset",
+                "With `open`, other machines may use the admin port without a token or a certificate.")
+        case .consoleListener:
+            About(
+                "name", "a SASL listener, or else one that is no more restricted than the admin port",
+                allowed: "the name of a listener, or off",
+                "The listener through which the web console connects to the cluster as a client. "
+                    + "If you name a listener without SASL authentication, anyone who has `admin.token` can make changes in the console, as `User:ANONYMOUS`. "
+                    + "`off` disables the console.")
+        case .consoleCA:
+            About(
+                "file", "tls.ca, or else the system's trusted CAs", allowed: "the path of a PEM file",
+                "The CAs that issue the certificates of the web console's listener.")
+        case .peers:
+            About(
+                "id@host:port,...", "this node alone",
+                allowed: "NODE@HOST:PORT for every node, separated by commas, for instance 1@host1:9094,2@host2:9094,3@host3:9094",
+                "The nodes that form the cluster. Use the same list on every node.")
+        case .peerListen:
+            About(
+                "host:port", "this node's address in peers", allowed: "HOST:PORT, for instance 0.0.0.0:9094",
+                "The listener for connections from other nodes.")
+        case .peerAdvertised:
+            About(
+                "host:port", "this node's address in peers, or else peer-listen", allowed: "HOST:PORT, for instance node4.example.com:9094",
+                "The address that the node advertises to other nodes.")
+        case .peerSecurity:
+            About(
+                "how", "tls; plaintext if there is no certificate and all nodes are on one machine", allowed: "tls or plaintext",
+                "The security protocol between nodes. tls means mutual TLS.")
+        case .tlsCertificate:
+            About("file", nil, allowed: "the path of a PEM file", "This node's TLS certificate. It is reloaded when the file changes.")
+        case .tlsKey:
+            About("file", "in the same file", allowed: "the path of a PEM file", "The certificate's private key.")
+        case .tlsCA:
+            About(
+                "file", nil, allowed: "the path of a PEM file", "The CAs that are trusted for the certificates of clients and other nodes.")
+        case .tlsPrincipal:
+            About(
+                "name", "subject", allowed: TLSOptions.ClientName.allCases.map(\.rawValue).joined(separator: ", "),
+                "The name in a client's certificate that becomes its principal.")
+        case .firstUserName:
+            About(
+                "name", nil, allowed: "a user name of up to 1024 bytes, without the prefix User:",
+                "A SCRAM user that the node creates at its start if the cluster has no user yet. List it in super.users to make it the administrator."
+            )
+        case .firstUserPasswordFile:
+            About("file", nil, allowed: "the path of a file", "The file whose first line is the password of first-user.name.")
+        case .archive:
+            About(
+                "s3://...", nil, allowed: "s3://BUCKET or s3://BUCKET/PREFIX, the same on every node",
+                "The S3-compatible object store for tiered storage, used by topics with remote.storage.enable=true. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials."
+            )
+        case .archiveEndpoint:
+            About(
+                "url", "AWS_ENDPOINT_URL, or else Amazon S3", allowed: "https://HOST:PORT, for instance http://127.0.0.1:8333",
+                "The archive's S3 endpoint, for example that of SeaweedFS or MinIO.")
+        case .archiveRegion: About("name", "AWS_REGION, or else us-east-1", allowed: "a name like eu-central-1", "The archive's region.")
+        case .queueBroker:
+            About(
+                "host:port", nil, allowed: "HOST:PORT, for instance 127.0.0.1:17777",
+                "A SeaweedMQ broker. Topics that set seaweedmq.topic are also published to it.")
+        case .queueFiler:
+            About("host:port", nil, allowed: "HOST:PORT, for instance 127.0.0.1:8888", "The HTTP address of that broker's filer.")
+        case .cores:
+            About(
+                "number", "one for each processor that this process may use, at most 8", allowed: "1 to 256",
+                "The number of event loops, each with its own thread.")
+        case .featureLevelMax:
+            About(
+                "level", "the newest that this release supports", allowed: "a number, not below the cluster's current level",
+                "Keeps the cluster's feature level at or below this value, so that nodes can be downgraded to an older release.")
+        case .logLevel:
+            About("level", "info", allowed: "debug, info, warning or error", "The lowest severity that is logged.")
+        case .logFormat:
+            About("format", "text", allowed: "text or json", "The format of log lines.")
+        }
+    }
+}

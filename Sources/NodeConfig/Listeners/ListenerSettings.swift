@@ -1,0 +1,205 @@
+import ClusterMetadata
+
+/// Puts the listeners together from all settings that speak of them: `listen`, `advertised`, `listener.security.protocol.map`, and those of TLS, which
+/// a listener may have for itself: `listener.name.NAME.ssl.client.auth`.
+package struct ListenerSettings {
+    static let ownPrefix = "listener.name."
+    /// What a listener may have for itself.
+    static let ofTLS: Set<String> = [
+        "tls.certificate", "tls.key", "tls.ca", "tls.principal", BrokerConfigs.sslCipherSuites.name, BrokerConfigs.sslClientAuth.name,
+        BrokerConfigs.sslEnabledProtocols.name,
+        BrokerConfigs.sslKeyPassword.name, BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslPrincipalMappingRules.name,
+        BrokerConfigs.sslTruststoreType.name,
+    ]
+
+    /// By ``canonical(_:)`` key.
+    let settings: [String: Setting]
+    var warnings: [String] = []
+    /// Those that name files, the listeners' own among them.
+    var files: [Setting] {
+        let keys = [OwnKey.tlsCertificate, .tlsKey, .tlsCA].map(\.rawValue)
+        return settings.sorted { $0.key < $1.key }.filter { key, setting in
+            let name = Self.split(key)?.key ?? key
+            return keys.contains(name) || (name == Self.bearerTokenFile && !setting.value.isEmpty)
+        }.map(\.value)
+    }
+
+    /// Kafka's listeners for controllers: clients do not connect there, and nodes have an address of their own for each other.
+    private let ofControllers: Set<String>
+
+    init(_ settings: [String: Setting]) {
+        self.settings = settings
+        ofControllers = Set(ConfigKind.list(settings["controller.listener.names"]?.value ?? "").map { $0.uppercased() })
+    }
+
+    private func isForClients(_ entry: ListenAddress) -> Bool { entry.name.map { !ofControllers.contains($0) } ?? true }
+
+    /// One name for keys that mean the same.
+    package static func canonical(_ key: String) -> String {
+        guard let (listener, rest) = split(key) else {
+            return key == BrokerConfigs.brokerID.name ? BrokerConfigs.nodeID.name : OwnKey(kafka: key)?.rawValue ?? key
+        }
+        return "\(ownPrefix)\(listener).\(OwnKey(kafka: rest)?.rawValue ?? rest)"
+    }
+
+    /// Whether a key is one listener's own.
+    static func isOwn(_ key: String) -> Bool { key.hasPrefix(ownPrefix) }
+
+    /// `listener.name.NAME.KEY` as NAME in lower case, and KEY.
+    private static func split(_ key: String) -> (listener: String, key: String)? {
+        guard key.hasPrefix(ownPrefix) else { return nil }
+        let parts = key.dropFirst(ownPrefix.count).split(separator: ".", maxSplits: 1)
+        return parts.count == 2 ? (parts[0].lowercased(), String(parts[1])) : nil
+    }
+
+    // MARK: Listeners
+
+    mutating func listeners() throws(ConfigurationError) -> [ListenerOptions] {
+        var listeners = [ListenerOptions(name: "PLAINTEXT", address: HostPort(host: "127.0.0.1", port: 9092))]
+        if let listen = settings[OwnKey.listen.rawValue] {
+            listeners = try addresses(listen)
+            for index in listeners.indices {
+                let name = listeners[index].name
+                let (speaksTLS, asksForLogin) = try spoken(by: name, listen)
+                if speaksTLS { listeners[index].security = .tls(try options(of: name, listen)) }
+                if asksForLogin {
+                    let login = try login(of: name, listen)
+                    (listeners[index].login, listeners[index].tokenKeys) = (login.rules, login.tokenKeys)
+                }
+            }
+        }
+        if let advertised = settings[OwnKey.advertised.rawValue] { try advertise(advertised, &listeners) }
+        try checkOwn(listeners)
+        if let certificate = settings[OwnKey.tlsCertificate.rawValue], !listeners.contains(where: { $0.security != .plaintext }) {
+            warnings.append("\(certificate.key) is set, but no listener uses TLS: add one to listen, for instance SSL://0.0.0.0:9093")
+        }
+        return listeners
+    }
+
+    private func addresses(_ listen: Setting) throws(ConfigurationError) -> [ListenerOptions] {
+        var listeners: [ListenerOptions] = []
+        let found = try ListenAddress.list(listen, portNeeded: true)
+        for entry in found where isForClients(entry) {
+            guard found.count == 1 || entry.name != nil else {
+                throw ConfigurationError(
+                    listen, allowed: "one address, or several with names, for instance PLAINTEXT://127.0.0.1:9092,SSL://0.0.0.0:9093")
+            }
+            let name = entry.name ?? "PLAINTEXT"
+            if listeners.contains(where: { $0.name == name }) {
+                throw ConfigurationError(listen, "\(listen.key) has two listeners named \(name)")
+            }
+            if let other = listeners.first(where: { $0.address == entry.address }) {
+                throw ConfigurationError(listen, "\(listen.key) has \(other.name) and \(name) both at \(entry.address)")
+            }
+            listeners.append(ListenerOptions(name: name, address: entry.address))
+        }
+        guard !listeners.isEmpty else {
+            throw ConfigurationError(
+                listen,
+                "\(listen.key) has only controller listeners, but every node serves clients: add a client listener, for instance PLAINTEXT://0.0.0.0:9092"
+            )
+        }
+        return listeners
+    }
+
+    private func spoken(
+        by name: String, _ listen: Setting
+    ) throws(ConfigurationError) -> (speaksTLS: Bool, asksForLogin: Bool) {
+        var spoken = Dictionary(uniqueKeysWithValues: ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"].map { ($0, $0) })
+        if let map = settings[BrokerConfigs.listenerSecurityProtocolMap.name] {
+            for entry in ConfigKind.list(map.value) {
+                let parts = entry.split(separator: ":", omittingEmptySubsequences: false)
+                guard parts.count == 2, !parts[0].isEmpty else {
+                    throw ConfigurationError(map, allowed: "NAME:PROTOCOL, for instance CLIENTS:SSL,LOCAL:PLAINTEXT")
+                }
+                spoken[parts[0].uppercased()] = parts[1].uppercased()
+            }
+        }
+        switch spoken[name] {
+        case "PLAINTEXT": return (false, false)
+        case "SSL": return (true, false)
+        case "SASL_PLAINTEXT": return (false, true)
+        case "SASL_SSL": return (true, true)
+        case nil:
+            throw ConfigurationError(
+                listen,
+                "listener \(name) has no security protocol: name it PLAINTEXT or SSL, or add \(name):SSL to listener.security.protocol.map")
+        case let other?:
+            throw ConfigurationError(
+                listen, "listener \(name) has the unknown security protocol \(other): expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
+        }
+    }
+
+    private func advertise(_ setting: Setting, _ listeners: inout [ListenerOptions]) throws(ConfigurationError) {
+        let found = try ListenAddress.list(setting, portNeeded: false)
+        for entry in found where isForClients(entry) {
+            guard let name = entry.name else {
+                // One host for all, each with its own port.
+                guard found.count == 1, listeners.count == 1 || entry.address.port == 0 else {
+                    throw ConfigurationError(
+                        setting,
+                        allowed: "a host for all listeners, or NAME://HOST:PORT for each, for instance SSL://broker.example.com:9093")
+                }
+                for index in listeners.indices { listeners[index].advertised = entry.address }
+                return
+            }
+            guard let index = listeners.firstIndex(where: { $0.name == name }) else {
+                throw ConfigurationError(
+                    setting, "\(setting.key) names \(name), but the listeners are \(listeners.map(\.name).joined(separator: ", "))")
+            }
+            listeners[index].advertised = entry.address
+        }
+    }
+
+    /// A listener's own settings must be for one that there is, and mean something.
+    private mutating func checkOwn(_ listeners: [ListenerOptions]) throws(ConfigurationError) {
+        for (key, setting) in settings.sorted(by: { $0.key < $1.key }) where Self.isOwn(key) {
+            let (listener, rest) = Self.split(key) ?? ("", key)
+            if try !takesEffect(rest, of: listener, setting, listeners) { warnings.append("without effect in Martlet: \(setting.key)") }
+        }
+    }
+
+    /// - Throws: if ignoring the setting could leave a listener less protected than intended.
+    private func takesEffect(
+        _ key: String, of listener: String, _ setting: Setting, _ listeners: [ListenerOptions]
+    ) throws(ConfigurationError) -> Bool {
+        if ofControllers.contains(listener.uppercased()) { return false }
+        let served = listeners.first { $0.name.lowercased() == listener }
+        let exists = served != nil || ["peers", "admin"].contains(listener)
+        let missing = ConfigurationError(
+            setting,
+            "\(setting.key) is for a listener that does not exist; the listeners are \(listeners.map(\.name).joined(separator: ", "))")
+        if Self.ofTLS.contains(key) {
+            guard exists else { throw missing }
+            return true
+        }
+        let kafkaName = KafkaSecuritySettings.name(ofListenerKey: key)
+        guard Self.ofLogin.contains(key) || kafkaName != nil else {
+            let known = Self.ofTLS.union(Self.ofLogin).sorted()
+            let near = Spelling.suggestion(for: key, among: known)
+            let hint = near.isEmpty ? "; the listener settings are \(known.joined(separator: ", "))" : near
+            throw ConfigurationError(setting, "\(setting.key) is not a listener setting\(hint)")
+        }
+        if exists, let objection = kafkaName.flatMap({ KafkaSecuritySettings.objection(to: $0, setting.value) }) {
+            throw ConfigurationError(setting, "\(setting.key) is not supported: \(objection)")
+        }
+        // A file may configure listeners that only other nodes have. A name that is declared nowhere is a misspelling of one that authenticates.
+        let authenticates = listeners.contains { $0.login != nil || $0.security != .plaintext }
+        guard exists || !authenticates || isDeclared(listener) else { throw missing }
+        // Kafka's examples name a listener after its protocol. Here the listener with that protocol has another name.
+        if !exists,
+            listeners.contains(where: { $0.login != nil && listener == ($0.security == .plaintext ? "sasl_plaintext" : "sasl_ssl") })
+        {
+            throw missing
+        }
+        return Self.ofLogin.contains(key) && served?.login != nil
+    }
+
+    /// Whether a listener's name is that of a security protocol, or is mapped to one.
+    private func isDeclared(_ listener: String) -> Bool {
+        let mapped = ConfigKind.list(settings[BrokerConfigs.listenerSecurityProtocolMap.name]?.value ?? "").map {
+            $0.prefix { $0 != ":" }.lowercased()
+        }
+        return (mapped + ["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"]).contains(listener)
+    }
+}

@@ -1,0 +1,51 @@
+import ClusterMetadata
+
+/// Where a setting was read.
+package enum SettingSource: Hashable, CustomStringConvertible {
+    case file(String)
+    case environment(String)
+    case flag(String)
+
+    package var description: String {
+        switch self {
+        case .file(let path): path
+        case .environment(let name): "environment variable \(name)"
+        case .flag(let name): name
+        }
+    }
+}
+
+/// A key with its value, both as they were written, and where.
+package struct Setting: Hashable {
+    package var key: String
+    package var value: String
+    package var source: SettingSource
+
+    package init(key: String, value: String, source: SettingSource) { (self.key, self.value, self.source) = (key, value, source) }
+
+    /// The value as it may stand in a log.
+    package var shownValue: String {
+        // Nobody knows which settings of Kafka's plug-ins hold secrets, and their values have no effect here.
+        if isSecret || KafkaOnly.isOfPlugIn(key) { return "[hidden]" }
+        return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
+    }
+
+    var isSecret: Bool { BrokerConfigs.definition(key)?.isSensitive ?? false || Self.secretEndings.contains(where: key.hasSuffix) }
+
+    private static let secretEndings = [
+        "password", "passphrase", "token", "jaas.config", "secret", "secret.key", "master.key", "keystore.key",
+    ]
+}
+
+/// A setting that cannot be. Says where it stands, what it is, and what is allowed.
+package struct ConfigurationError: Error, Hashable, CustomStringConvertible {
+    package var description: String
+
+    package init(_ description: String) { self.description = description }
+
+    init(_ setting: Setting, allowed: String) {
+        description = "\(setting.source): \(setting.key)=\(setting.shownValue) is not valid: expected \(allowed)"
+    }
+
+    init(_ setting: Setting, _ why: String) { description = "\(setting.source): \(why)" }
+}

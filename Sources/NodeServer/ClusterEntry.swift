@@ -1,0 +1,116 @@
+import ClusterMetadata
+import Environment
+import Logging
+import Node
+import NodeConfig
+import PeerProtocol
+import Platform
+import Replication
+import TransportSecurity
+
+/// How a node comes to its cluster: alone, with the others that found it, or to one that exists.
+struct ClusterEntry {
+    /// The way to the other nodes; nil for a node that has nothing to do with any.
+    let mesh: PeerMesh?
+    let cluster: ClusterIdentity
+    private let router: PeerEventRouter?
+    /// Of the certificates; nil if nodes speak in plaintext.
+    let watcher: TLSWatcher?
+
+    /// How often is looked whether the others are there.
+    private static let retry: Duration = .milliseconds(20)
+
+    /// Returns when this node belongs to a cluster, which stands on its disk then. Waits for the others as long as it takes.
+    static func make(_ options: ServeOptions, disk: any Disk, environment: any NodeEnvironment, logger: Logger) async throws -> ClusterEntry
+    {
+        var random = environment.random(for: "cluster")
+        // From a generator of its own: SCRAM uses the directory id as a secret.
+        var secret = environment.random(for: "directory id")
+        let own = try DirectoryIdentity.establish(options.node.id, disk: disk, newDirectoryID: secret.next()).voter
+        let known = try ClusterIdentity.read(disk)
+        guard let address = try options.peerAddresses() else {
+            let cluster = known ?? ClusterIdentity(number: max(1, random.next()), founders: [own])
+            guard cluster.founders == [own] else {
+                let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
+                throw ConfigurationError(
+                    "\(options.dataDirectory) belongs to a cluster that was bootstrapped by nodes \(founders): give their addresses with --peers"
+                )
+            }
+            if known == nil { try cluster.write(to: disk) }
+            return ClusterEntry(mesh: nil, cluster: cluster, router: nil, watcher: nil)
+        }
+        let peers = options.peers.others(than: options.node.id)
+        var configuration = PeerMesh.Configuration(
+            host: address.listen.host, port: Int(address.listen.port),
+            peers: peers.map { PeerAddress(node: $0.node, host: $0.address.host, port: Int($0.address.port)) })
+        configuration.limits = options.node.limits.peers
+        configuration.features = PeerFeatures(known: options.node.features)
+        let watcher = try options.peerTLS.map { try secure(&configuration, $0, environment) }
+        let mesh = PeerMesh(configuration, log: { level, message in environment.log(level, message) })
+        let router = PeerEventRouter(Founding(own: own, peers: peers.map(\.node)))
+        try await mesh.start(as: PeerIntroduction(voter: own, cluster: known?.number ?? 0, founders: known?.founders ?? []), events: router)
+        if let known {
+            if known.founders == [own] { try await confirm(options, peers.map(\.node), router) }
+            return ClusterEntry(mesh: mesh, cluster: known, router: router, watcher: watcher)
+        }
+        let cluster = try await found(router, number: random.next(), logger)
+        try cluster.write(to: disk)
+        mesh.introduce(PeerIntroduction(voter: own, cluster: cluster.number, founders: cluster.founders))
+        let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
+        logger.info("this node \(cluster.founders.contains(own) ? "bootstraps" : "joins") the cluster of nodes \(founders)")
+        return ClusterEntry(mesh: mesh, cluster: cluster, router: router, watcher: watcher)
+    }
+
+    /// How long a node that founded its cluster alone looks for the others of its list.
+    private static let lookMax: Duration = .seconds(2)
+
+    /// Whoever founded a cluster alone may be a majority by itself: if its disk came here from elsewhere, only the others can tell. Clients would be served
+    /// by two clusters.
+    private static func confirm(_ options: ServeOptions, _ others: [NodeID], _ router: PeerEventRouter) async throws {
+        let deadline = ContinuousClock.now + lookMax
+        while !router.hasTried(others), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
+        let strangers = router.strangers
+        guard strangers.count * 2 > others.count + 1 else { return }
+        throw ConfigurationError(
+            """
+            \(options.dataDirectory) belongs to a different cluster than nodes \(strangers.map { "\($0)" }.joined(separator: ", ")): start this node \
+            with an empty data directory to join their cluster, or without \
+            --peers to keep its own
+            """)
+    }
+
+    private static func secure(
+        _ configuration: inout PeerMesh.Configuration, _ tls: TLSOptions, _ environment: any NodeEnvironment
+    ) throws -> TLSWatcher {
+        let contexts = try TLSContexts(tls.files, [tls.policy])
+        let peers = TLSPeers(contexts, policy: tls.policy, environment: environment)
+        let watcher = TLSWatcher([contexts], environment: environment, lane: ThreadLane(name: "peer-certs"))
+        configuration.secure = { channel, isServer, _ in try peers.secure(channel, isServer: isServer) }
+        configuration.objection = { node, channel in peers.objection(to: node, on: channel) }
+        configuration.started = { loop in watcher.start(on: loop) }
+        Signals.onHangUp { watcher.readAnew() }
+        return watcher
+    }
+
+    private static func found(_ router: PeerEventRouter, number: UInt64, _ logger: Logger) async throws -> ClusterIdentity {
+        var waited = 0
+        while true {
+            if let cluster = router.outcome(number: number) { return cluster }
+            try await Task.sleep(for: retry)
+            waited += 1
+            guard waited % 250 == 0 else { continue }
+            let missing = router.missing.map { "\($0)" }.joined(separator: ", ")
+            logger.warning("still waiting for \(missing.isEmpty ? "the node with the lowest id" : "nodes \(missing)") to form the cluster")
+        }
+    }
+
+    /// From here on the node hears the others.
+    func open(_ node: Node) { router?.open(node) }
+}
+
+extension ServeOptions {
+    /// Where other nodes reach this one, as the metadata shall have it.
+    func peerEndpoints() throws(ConfigurationError) -> [Endpoint] {
+        try peerAddresses().map { [Endpoint(listener: Endpoint.peers, host: $0.advertised.host, port: $0.advertised.port)] } ?? []
+    }
+}
