@@ -112,6 +112,12 @@ let package = Package(
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
                 "CPCRE2", logging, bytes, deque,
             ]),
+        module(
+            "AdminHandlers",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
+                "Replication", "ClusterMetadata", "Storage", "Gateway", bytes,
+            ]),
         module("NetworkErrors", [bytes, nioPosix]),
         module(
             "Platform",
@@ -131,7 +137,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "PeerProtocol", bytes,
+                "Gateway", "AdminHandlers", "PeerProtocol", bytes,
             ]),
         module(
             "AdminAPI",
@@ -236,7 +242,7 @@ let package = Package(
             [
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", bytes,
+                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
@@ -273,7 +279,7 @@ let package = Package(
 // Notes on a module's design are in a README.md beside its code.
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
-    "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "NodeConfig", "NodeServer", "martlet",
+    "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "NodeConfig", "NodeServer", "martlet", "AdminHandlers",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

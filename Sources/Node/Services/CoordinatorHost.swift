@@ -156,5 +156,5 @@ private struct CoreProducerIDs: ProducerIDSource {
     /// Weak, because the gateway owns the shards.
     weak var gateway: GatewayCore?
 
-    func takeProducerID() -> Int64? { gateway?.takeProducerID() }
+    func takeProducerID() -> Int64? { gateway?.producerIDs.take() }
 }

@@ -40,7 +40,7 @@ final class DeletedTopicFinder: EffectPerformer {
 
     /// - Parameter done: gets the time up to which offsets belong to each deleted topic; nil if the request failed.
     private func askController(about topics: Set<String>, at time: WallTime, done: @escaping ([String: WallTime]?) -> Void) {
-        gateway?.onController { image in
+        gateway?.controllerClient.perform { image in
             MetadataDecision([], image.ends(ofDeleted: topics, at: time))
         } done: { result in
             if case .success(let ends) = result { done(ends) } else { done(nil) }

@@ -62,14 +62,14 @@ final class TransactionMarkerSender: EffectPerformer {
     private func hasOpenTransaction(of producer: Int64, in participant: RaftGroupID, done: @escaping (Bool?) -> Void) {
         askLeader(
             of: participant, gone: false, OpenTransactionCoding.question(producer, in: participant), read: OpenTransactionCoding.isOpen,
-            here: { $0.hasOpenTransaction(of: producer, in: participant, done: $1) }, done: done)
+            here: { $0.transactionParticipants.hasOpenTransaction(of: producer, in: participant, done: $1) }, done: done)
     }
 
     private func sendMarker(_ end: TransactionEnd, to partition: RaftGroupID, done: @escaping (Bool) -> Void) {
         askLeader(
             of: partition, gone: true, TransactionEndCoding.question(end, in: partition),
             read: { answer throws(EntryCodingError) in try TransactionEndCoding.isWritten(answer) },
-            here: { gateway, done in gateway.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
+            here: { gateway, done in gateway.transactionParticipants.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
     }
 
     /// Asks whoever leads what takes part in a transaction.
@@ -88,7 +88,7 @@ final class TransactionMarkerSender: EffectPerformer {
         }
         guard leader != nodeID else { return here(gateway, done) }
         let question = question()
-        gateway.ask(for: Transactions.retryPause) { [questions = peers] answer in
+        gateway.runtime.ask(for: Transactions.retryPause) { [questions = peers] answer in
             let number = questions.ask(leader, question, read: read, done: { answer($0 ?? nil) })
             return { questions.close(number) }
         } done: { (told: Bool??) in
@@ -109,7 +109,7 @@ extension Node {
     func take(end question: ByteBuffer, number: UInt64, from peer: NodeID) {
         guard let (partition, end) = understood(question, from: peer, TransactionEndCoding.end) else { return }
         inboxes[gateway.owner(of: partition)].post { [questions] core in
-            core.gateway.endTransaction(end, in: partition) { isWritten in
+            core.gateway.transactionParticipants.endTransaction(end, in: partition) { isWritten in
                 questions.answer(number, of: peer, TransactionEndCoding.answer(isWritten))
             }
         }

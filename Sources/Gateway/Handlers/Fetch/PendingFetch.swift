@@ -26,7 +26,7 @@ final class PendingFetch {
 
     private let message: FetchRequest
     private let request: Request
-    private let core: GatewayCore
+    private let handler: FetchHandler
     private let reader: ReaderPlace
     private let responseBuilder: FetchResponseBuilder
     private var partitions: FetchedPartitions
@@ -36,30 +36,31 @@ final class PendingFetch {
     private var deadlineTimer: Timers.ID?
 
     init(
-        _ message: FetchRequest, _ targets: [FetchTarget], session: FetchSession?, isFull: Bool, _ request: Request, _ core: GatewayCore
+        _ message: FetchRequest, _ targets: [FetchTarget], session: FetchSession?, isFull: Bool, _ request: Request, _ handler: FetchHandler
     ) {
         self.message = message
         self.request = request
-        self.core = core
+        self.handler = handler
         reader = ReaderPlace(message, request)
-        responseBuilder = FetchResponseBuilder(session: session, isFull: isFull, sessions: core.shared.fetchSessions)
+        responseBuilder = FetchResponseBuilder(session: session, isFull: isFull, sessions: handler.shared.fetchSessions)
         partitions = FetchedPartitions(targets, isolationLevel: message.isolationLevel)
-        deadline = core.now + .milliseconds(Int64(max(0, message.maxWaitMs)))
+        deadline = handler.runtime.now + .milliseconds(Int64(max(0, message.maxWaitMs)))
     }
 
     /// Looks up the partitions and reads them. Metadata and ACLs may change during a wait, so this runs again after each one.
     func locateAndRead() {
         partitions.locate(
-            in: core.metadata, usesTopicIDs: request.version >= 13, session: responseBuilder.session, access: core.access(of: request)
+            in: handler.cluster.metadata, usesTopicIDs: request.version >= 13, session: responseBuilder.session,
+            access: handler.accessControl.access(of: request)
         ) { partition, metadata in
-            reader.mayFollow ? reader.nodes(near: partition, metadata, core.shared) : nil
+            reader.mayFollow ? reader.nodes(near: partition, metadata, handler.shared) : nil
         }
         readPartitions()
     }
 
     /// Responds with the records that there are: now if the fetch is waiting, or else when its current read ends.
     func endLongPoll() {
-        deadline = min(deadline, core.now)
+        deadline = min(deadline, handler.runtime.now)
         respondIfWaiting()
     }
 
@@ -71,7 +72,9 @@ final class PendingFetch {
     private var isDone: Bool { if case .done = state { true } else { false } }
 
     /// The limit for the records of the whole response: the client's, within the node's.
-    private var bytesMax: Int { min(Int(request.version >= 3 ? max(0, message.maxBytes) : .max), core.fetchBytesMax(for: request)) }
+    private var bytesMax: Int {
+        min(Int(request.version >= 3 ? max(0, message.maxBytes) : .max), handler.quotas.fetchBytesMax(for: request))
+    }
 
     // MARK: - Reading
 
@@ -85,7 +88,7 @@ final class PendingFetch {
             var read = makeRead(at: index, from: group, bytesMax: min(Int(target.bytesMax), bytesMax), atLeastOneBatch: true)
             read.request.lastFetchedEpoch = target.lastFetchedEpoch >= 0 ? target.lastFetchedEpoch : nil
             read.request.nearer = partitions.nearerReplicas[group] ?? []
-            readsByCore[core.shared.owner(of: group), default: []].append(read)
+            readsByCore[handler.shared.owner(of: group), default: []].append(read)
         }
         state = .reading(coresLeft: readsByCore.count)
         guard !readsByCore.isEmpty else { return finishReading(mayRefill: true) }
@@ -95,7 +98,7 @@ final class PendingFetch {
     private func refill(at index: Int, bytesMax: Int) {
         guard let group = partitions.readableGroup(at: index) else { violated("a partition that returned records must have a Raft group") }
         state = .refilling
-        send([makeRead(at: index, from: group, bytesMax: bytesMax, atLeastOneBatch: false)], to: core.shared.owner(of: group))
+        send([makeRead(at: index, from: group, bytesMax: bytesMax, atLeastOneBatch: false)], to: handler.shared.owner(of: group))
     }
 
     private func makeRead(at index: Int, from group: RaftGroupID, bytesMax: Int, atLeastOneBatch: Bool) -> PartitionRead {
@@ -105,15 +108,15 @@ final class PendingFetch {
             currentLeaderEpoch: epoch >= 0 ? epoch : nil)
         read.mayFollow = reader.mayFollow
         read.committedOnly = partitions.isCommittedOnly
-        read.sparesMemory = core.connections.answersAreFull
+        read.sparesMemory = request.connection.coreConnections.answersAreFull
         // With max_wait_ms = 0 an empty response reads as the end of the log, so wait for the download.
         read.waitsForArchive = message.maxWaitMs <= 0
         return PartitionRead(index: index, group: group, request: read)
     }
 
     private func send(_ reads: [PartitionRead], to owner: Int) {
-        core.on(owner, { owner, done in PartitionRead.perform(reads, with: owner.engine, done: done) }) { [self] results in
-            for (read, result) in zip(reads, results) { partitions.store(result, of: read, leaders: core.shared.leaders) }
+        handler.partitions.on(owner, { owner, done in PartitionRead.perform(reads, with: owner.engine, done: done) }) { [self] results in
+            for (read, result) in zip(reads, results) { partitions.store(result, of: read, leaders: handler.shared.leaders) }
             switch state {
             case .reading(coresLeft: 1): finishReading(mayRefill: true)
             case .reading(let coresLeft): state = .reading(coresLeft: coresLeft - 1)
@@ -142,7 +145,8 @@ final class PendingFetch {
     private func convertForOldClients() {
         guard request.version < 10 else { return respondOrWait() }
         for index in partitions.targets.indices where partitions.hasRecords(at: index) {
-            if let topic = core.metadata.topics[partitions.targets[index].key.topic], core.policy(of: topic).settings.compression == "zstd"
+            if let topic = handler.cluster.metadata.topics[partitions.targets[index].key.topic],
+                handler.cluster.policy(of: topic).settings.compression == "zstd"
             {
                 partitions.fail(at: index, with: .unsupportedCompressionType)
             }
@@ -171,7 +175,7 @@ final class PendingFetch {
         done: @escaping (Result<FetchConversion.Outcome, FetchConversionError>) -> Void
     ) {
         let limit = isLarge ? FetchConversion.decompressedMax : WorkerValidation.jobWork
-        (isLarge ? core.shared.largeBatchWorker : core.shared.validationWorkers).run(for: request, on: core) {
+        handler.workers.run(for: request, isLarge: isLarge) {
             FetchConversion.convert(records, to: format, from: offset, limit: limit)
         } done: { [self] (result: Result<FetchConversion.Outcome, FetchConversionError>, _: Duration) in
             guard case .failure(let error) = result, error.exceedsLimit, !isLarge, !isDone else { return done(result) }
@@ -183,22 +187,23 @@ final class PendingFetch {
 
     private func respondOrWait() {
         let mustRespond =
-            message.maxWaitMs <= 0 || partitions.isSufficient(bytesMin: min(Int(message.minBytes), bytesMax)) || core.now >= deadline
+            message.maxWaitMs <= 0 || partitions.isSufficient(bytesMin: min(Int(message.minBytes), bytesMax))
+            || handler.runtime.now >= deadline
             || request.connection.fetches.hasOtherRequest(after: request.slot) || request.connection.fetches.isMetadataRefreshDue
         if mustRespond { loadAndRespond(expiredWait: nil) } else { waitForRecordsOrDownloads() }
     }
 
     private func waitForRecordsOrDownloads() {
         if deadlineTimer == nil {
-            deadlineTimer = core.setTimer(at: deadline) { [weak self] in self?.respondIfWaiting() }
-            core.fetchWaits.addLongPoll(self, on: request.connection.id)
+            deadlineTimer = handler.runtime.setTimer(at: deadline) { [weak self] in self?.respondIfWaiting() }
+            handler.fetchWaits.addLongPoll(self, on: request.connection.id)
         }
         var positionsByCore: [Int: [PartitionWait.Position]] = [:]
         for index in partitions.targets.indices {
             guard let position = partitions.waitPosition(at: index) else { continue }
-            positionsByCore[core.shared.owner(of: position.group), default: []].append(position)
+            positionsByCore[handler.shared.owner(of: position.group), default: []].append(position)
         }
-        let wait = PartitionWait(for: self, on: core)
+        let wait = PartitionWait(for: self, partitions: handler.partitions, fetchWaits: handler.fetchWaits)
         state = .waiting(wait)
         wait.start(at: positionsByCore, mayFollow: reader.mayFollow, committedOnly: partitions.isCommittedOnly)
     }
@@ -216,7 +221,7 @@ final class PendingFetch {
         guard !indices.isEmpty else { return respond() }
         let records = indices.map { partitions.records(at: $0) }
         state = .loading(expiredWait: expiredWait)
-        core.offCore { environment in
+        handler.runtime.runOnLane { environment in
             records.map { $0.isLoaded(environment) }
         } done: { [self] loaded in
             guard case .loading = state else { return }
@@ -227,16 +232,18 @@ final class PendingFetch {
 
     private func respond() {
         finish()
-        guard core.takeFetched(partitions.data, for: request) else { return request.respond(responseBuilder.makeThrottledResponse()) }
-        request.respond(responseBuilder.makeResponse(from: partitions, to: request, metadata: core.metadata))
+        guard handler.quotas.takeFetched(partitions.data, for: request) else {
+            return request.respond(responseBuilder.makeThrottledResponse())
+        }
+        request.respond(responseBuilder.makeResponse(from: partitions, to: request, metadata: handler.cluster.metadata))
     }
 
     private func finish() {
         let previous = state
         state = .done
         if let deadlineTimer {
-            core.cancelTimer(deadlineTimer)
-            core.fetchWaits.removeLongPoll(self, on: request.connection.id)
+            handler.runtime.cancelTimer(deadlineTimer)
+            handler.fetchWaits.removeLongPoll(self, on: request.connection.id)
         }
         switch previous {
         case .waiting(let wait), .loading(expiredWait: let wait?): wait.cancel()

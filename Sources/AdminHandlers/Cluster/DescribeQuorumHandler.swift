@@ -1,0 +1,109 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import Raft
+import Replication
+import Storage
+
+/// DescribeQuorum, v0-v2: how far the members of the metadata's group have come. Kafka's tools ask for it as partition 0 of `__cluster_metadata`.
+///
+/// - v1: when each was heard from (KIP-836). v2: data directories, addresses and error texts (KIP-853).
+///
+/// Any node answers, whether it leads or not: it asks every node that lives.
+struct DescribeQuorumHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...2
+
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+
+    private typealias Partition = DescribeQuorumResponse.PartitionData
+    private static let topic = LostMajority.metadataTopic
+
+    static func admit(_ message: inout DescribeQuorumRequest, for access: Access) -> Admission<DescribeQuorumResponse> {
+        access.toCluster(.describe) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
+    }
+
+    func handle(_ message: DescribeQuorumRequest, _ request: Request) {
+        guard request.context.take(work: message.topics.reduce(0) { $0 + 1 + $1.partitions.count }) else {
+            return request.respond(DescribeQuorumResponse.with { $0.errorCode = .policyViolation })
+        }
+        guard message.topics.count == 1, message.topics[0].topicName == Self.topic,
+            message.topics[0].partitions.map(\.partitionIndex) == [0]
+        else {
+            return Self.refuse(message, request)
+        }
+        if shared.leaders.leader(of: .metadata) == nil, let lost = shared.recovery.lostMajority {
+            return request.respond(lost.quorumResponse(for: request))
+        }
+        QuorumSurvey(runtime: runtime, shared: shared, cluster: cluster) { reports in
+            var response = DescribeQuorumResponse()
+            let partition = describe(reports)
+            response.topics = [
+                .with {
+                    $0.topicName = Self.topic
+                    $0.partitions = [partition]
+                }
+            ]
+            let members = Set((partition.currentVoters + partition.observers).map(\.replicaId))
+            response.nodes = cluster.nodes(listedFor: request, withAbsent: true).filter { members.contains($0.record.id.rawValue) }.map {
+                node in
+                .with {
+                    $0.nodeId = node.record.id.rawValue
+                    $0.listeners = [
+                        .with { ($0.name, $0.host, $0.port) = (node.endpoint.listener, node.endpoint.host, node.endpoint.port) }
+                    ]
+                }
+            }
+            request.respond(response)
+        }.survey([.metadata])
+    }
+
+    /// Whatever else is asked for has no quorum.
+    private static func refuse(_ message: DescribeQuorumRequest, _ request: Request) {
+        let code = ErrorCode.unknownTopicOrPartition
+        let topics = message.topics.map { topic in
+            DescribeQuorumResponse.TopicData.with {
+                $0.topicName = topic.topicName
+                $0.partitions = topic.partitions.map { partition in
+                    .with { ($0.partitionIndex, $0.errorCode, $0.errorMessage) = (partition.partitionIndex, code, code.message) }
+                }
+            }
+        }
+        request.respond(DescribeQuorumResponse.with { $0.topics = topics })
+    }
+
+    private func describe(_ reports: [MemberReport]) -> Partition {
+        var partition = Partition()
+        guard let leader = shared.leaders.leader(of: .metadata) else {
+            (partition.errorCode, partition.leaderId) = (.leaderNotAvailable, -1)
+            partition.errorMessage = "the metadata quorum has no leader: a majority of nodes is needed"
+            return partition
+        }
+        (partition.leaderId, partition.leaderEpoch) = (leader.node.rawValue, leader.term.leaderEpoch)
+        let own = reports.first { $0.member.node == leader.node }
+        let voters = (own ?? reports.first)?.voters ?? []
+        let now = runtime.environment.clock.wallTime.milliseconds
+
+        func state(_ member: VoterID) -> DescribeQuorumResponse.ReplicaState {
+            .with {
+                $0.replicaId = member.node.rawValue
+                $0.replicaDirectoryId = KafkaUUID(high: 0, low: member.directory)
+                $0.logEndOffset = -1
+                guard let report = reports.first(where: { $0.member == member }) else { return }
+                // Entries count from 1, offsets from 0: the last one is where the log ends.
+                $0.logEndOffset = Int64(clamping: report.last.index.rawValue)
+                $0.lastFetchTimestamp = now
+                if let own, report.last.index >= own.last.index { $0.lastCaughtUpTimestamp = now }
+            }
+        }
+        partition.currentVoters = voters.map(state)
+        partition.observers = reports.map(\.member).filter { !voters.contains($0) }.sorted().map(state)
+        // What a majority has.
+        let ends = partition.currentVoters.map(\.logEndOffset).sorted(by: >)
+        if !ends.isEmpty { partition.highWatermark = ends[ends.count / 2] }
+        return partition
+    }
+}

@@ -1,0 +1,129 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+
+/// ElectLeaders, v0-v2: waits until partitions are led by their preferred replica (KIP-460).
+///
+/// - v1: the kind of election. v2: flexible.
+///
+/// Leaders go there by themselves within a second or two, so there is nothing to begin. An unclean election is another matter: ``UncleanElection``.
+struct ElectLeadersHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...2
+
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let leaderWaits: LeaderWaits
+
+    private typealias Place = UncleanElection.Place
+
+    private static let retry: Duration = .milliseconds(50)
+
+    static func admit(_ message: inout ElectLeadersRequest, for access: Access) -> Admission<ElectLeadersResponse> {
+        let asked = message.topicPartitions ?? []
+        return access.toCluster(.alter) { refusal(of: asked, $0, $0.message) }
+    }
+
+    func handle(_ message: ElectLeadersRequest, _ request: Request) {
+        guard (0...1).contains(message.electionType) else { return Self.refuse(message, request) }
+        guard let places = Self.places(message, cluster.metadata, request.context) else {
+            return request.respond(ElectLeadersResponse.with { $0.errorCode = .policyViolation })
+        }
+        let listsAll = message.topicPartitions != nil
+        let wait = leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)
+        if message.electionType == 0 {
+            finish(places, places.map { state(of: $0) }, listsAll: listsAll, until: runtime.now + wait, request)
+        } else {
+            UncleanElection(places, within: wait, runtime: runtime, shared: shared, cluster: cluster) { outcomes in
+                Self.respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)
+            }.start()
+        }
+    }
+
+    /// The partitions named, each once; nil if they are more than the request may cost.
+    private static func places(_ message: ElectLeadersRequest, _ image: MetadataImage, _ context: RequestContext) -> [Place]? {
+        guard let asked = message.topicPartitions else { return image.topicNamesInOrder.flatMap { UncleanElection.places($0, nil, image) } }
+        var seen: Set<NamedPartition> = []
+        var places: [Place] = []
+        for topic in asked {
+            let named = UncleanElection.places(topic.topic, topic.partitions, image)
+            guard context.take(work: 1 + named.count) else { return nil }
+            for place in named where seen.insert(NamedPartition(place.topic, place.index)).inserted { places.append(place) }
+        }
+        return places
+    }
+
+    private static func refuse(_ message: ElectLeadersRequest, _ request: Request) {
+        request.respond(refusal(of: message.topicPartitions ?? [], .invalidRequest, "Unknown election type \(message.electionType)"))
+    }
+
+    private static func refusal(
+        of asked: [ElectLeadersRequest.TopicPartitions], _ code: ErrorCode, _ text: String
+    ) -> ElectLeadersResponse {
+        .with {
+            $0.errorCode = code
+            $0.replicaElectionResults = asked.map { topic in
+                .with {
+                    $0.topic = topic.topic
+                    $0.partitionResult = topic.partitions.map { index in
+                        .with { ($0.partitionId, $0.errorCode, $0.errorMessage) = (index, code, text) }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Nobody leads but who shall: not needed. Else whether it still may come to that.
+    private func state(of place: Place) -> ErrorCode {
+        guard let partition = cluster.metadata.partition(place.topic, place.index) else { return .unknownTopicOrPartition }
+        guard let wanted = cluster.metadata.leader(among: partition.replicas), !shared.nodes.isLost(wanted) else {
+            return .preferredLeaderNotAvailable
+        }
+        return shared.leaders.leader(of: partition.group)?.node == wanted ? .electionNotNeeded : .none
+    }
+
+    /// - Parameter listsAll: whether those are named too that needed no election.
+    private func finish(
+        _ places: [Place], _ before: [ErrorCode], listsAll: Bool, until deadline: Instant, _ request: Request
+    ) {
+        let now = zip(places, before).map { place, code in code == .none ? state(of: place) : code }
+        let isOpen = zip(before, now).contains { $0 == .none && $1 == .none }
+        guard !isOpen || runtime.now >= deadline else {
+            _ = runtime.setTimer(at: runtime.now + Self.retry) {
+                finish(places, before, listsAll: listsAll, until: deadline, request)
+            }
+            return
+        }
+        let outcomes = zip(places, zip(before, now)).map { place, states -> UncleanElection.Outcome in
+            let (old, new) = states
+            // Elected while we waited: success.
+            let code: ErrorCode = old == .none ? (new == .electionNotNeeded ? .none : .preferredLeaderNotAvailable) : old
+            let message = code == .unknownTopicOrPartition ? place.unknown(in: cluster.metadata) : code.message
+            return UncleanElection.Outcome(topic: place.topic, index: place.index, code: code, message: code == .none ? nil : message)
+        }
+        Self.respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)
+    }
+
+    private static func respond(_ outcomes: [UncleanElection.Outcome], _ request: Request) {
+        var response = ElectLeadersResponse()
+        for outcome in outcomes {
+            let result = ElectLeadersResponse.PartitionResult.with {
+                $0.partitionId = outcome.index
+                $0.errorCode = outcome.code
+                $0.errorMessage = outcome.message
+            }
+            if response.replicaElectionResults.last?.topic == outcome.topic {
+                response.replicaElectionResults[response.replicaElectionResults.count - 1].partitionResult.append(result)
+            } else {
+                response.replicaElectionResults.append(
+                    .with {
+                        $0.topic = outcome.topic
+                        $0.partitionResult = [result]
+                    })
+            }
+        }
+        request.respond(response)
+    }
+}

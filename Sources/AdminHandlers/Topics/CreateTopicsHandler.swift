@@ -1,0 +1,125 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+
+/// CreateTopics, v0-v7.
+///
+/// - v1: validate only; error messages.
+/// - v2: throttle time.
+/// - v4: -1 for the default number of partitions and replication factor (KIP-464).
+/// - v5: flexible; the answer tells the partitions, the replication factor and the settings (KIP-525).
+/// - v7: topic ids.
+///
+/// Answers when the partitions have leaders, so that a client may produce at once; at the latest after the request's timeout.
+struct CreateTopicsHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...7
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let quotas: QuotaEnforcer
+    let leaderWaits: LeaderWaits
+    let topicCreator: TopicCreator
+
+    static func admit(_ message: inout CreateTopicsRequest, for access: Access) -> Admission<CreateTopicsResponse> {
+        let withheld = access.hasOnCluster(.create) ? [] : access.withhold(from: &message.topics, .create, on: .topic, name: \.name)
+        var denied = withheld.map { failure($0.name, .topicAuthorizationFailed, nil) }
+        let targets = PublishingTargets(access: access)
+        message.topics.removeAll { topic in
+            guard let denial = targets.denial(of: topic.configs.lazy.map { (name: $0.name, value: $0.value) }) else { return false }
+            denied.append(failure(topic.name, .topicAuthorizationFailed, denial))
+            return true
+        }
+        return .without(denied) { answer, denied in answer.topics += denied }
+    }
+
+    func handle(_ message: CreateTopicsRequest, _ request: Request) {
+        let names = message.topics.map(\.name)
+        // Each is as much work as ten that are only looked up.
+        guard request.context.take(work: 10 * names.count) else {
+            return request.respond(CreateTopicsResponse.with { $0.topics = names.map { Self.failure($0, .policyViolation, nil) } })
+        }
+        let counts = Dictionary(names.map { ($0, 1) }, uniquingKeysWith: +)
+        var wanted = message.topics.filter { counts[$0.name] == 1 }.map { TopicCreation($0, id: topicCreator.newTopicID()) }
+        let repeated = Set(names.filter { counts[$0] != 1 }).sorted()
+        let (validateOnly, access) = (message.validateOnly, accessControl.access(of: request))
+        let charge = MutationCharge(request, quotas: quotas, strictSince: 6, validateOnly: validateOnly)
+        let defaults = topicCreator.topicDefaults
+        let throttled = charge.reserve(&wanted) {
+            cluster.metadata.partitionsCreated(by: $0, defaults: defaults, limits: shared.limits.metadata)
+        }
+        topicCreator.createTopics(wanted, validateOnly: validateOnly) { [wanted] result in
+            charge.settle(result) { $0.partitions.count }
+            var response = CreateTopicsResponse()
+            var groups: [RaftGroupID] = []
+            switch result {
+            case .failure(let error):
+                response.topics = wanted.map { Self.failure($0.name, ErrorCode(error), nil) }
+            case .success(let outcomes):
+                for (topic, outcome) in zip(wanted, outcomes) {
+                    switch outcome {
+                    case .success(let record):
+                        response.topics.append(success(record, for: access))
+                        groups += record.partitions.map(\.group)
+                    case .failure(let error):
+                        response.topics.append(Self.failure(topic.name, ErrorCode(error.kind), error.message))
+                    }
+                }
+            }
+            response.topics += repeated.map {
+                Self.failure($0, .invalidRequest, "Duplicate topic name: the request names '\($0)' more than once")
+            }
+            response.topics += throttled.map { Self.failure($0.name, .throttlingQuotaExceeded, nil) }
+            guard !validateOnly else { return request.respond(response) }
+            leaderWaits.whenLed(groups, within: leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)) { request.respond(response) }
+        }
+    }
+
+    private func success(
+        _ record: TopicRecord, for access: Access
+    ) -> CreateTopicsResponse.CreatableTopicResult {
+        .with {
+            $0.name = record.name
+            $0.topicId = record.id
+            $0.errorMessage = nil
+            guard access.shows(.topic, record.name, for: .describeConfigs) else {
+                $0.topicConfigErrorCode = .topicAuthorizationFailed
+                return
+            }
+            $0.numPartitions = Int32(record.partitions.count)
+            $0.replicationFactor = Int16(record.partitions.first?.replicas.count ?? 0)
+            $0.configs = cluster.metadata.describe(
+                topicConfigs: record.configs, node: shared.node, staticConfigs: shared.staticConfigs
+            ).map { config in
+                .with {
+                    $0.name = config.definition.name
+                    $0.value = config.value
+                    $0.configSource = config.source.rawValue
+                }
+            }
+        }
+    }
+
+    private static func failure(
+        _ name: String, _ code: ErrorCode, _ message: String?
+    ) -> CreateTopicsResponse.CreatableTopicResult {
+        .with {
+            $0.name = name
+            $0.errorCode = code
+            $0.errorMessage = message ?? code.message
+        }
+    }
+}
+
+extension TopicCreation {
+    init(_ topic: CreateTopicsRequest.CreatableTopic, id: KafkaUUID) {
+        self.init(
+            name: topic.name, id: id, partitions: topic.numPartitions, replicationFactor: topic.replicationFactor,
+            assignments: topic.assignments.map {
+                ManualAssignment(partition: $0.partitionIndex, replicas: $0.brokerIds.map { NodeID($0) })
+            },
+            configs: topic.configs.map { ConfigUpdate(name: $0.name, value: $0.value) })
+    }
+}

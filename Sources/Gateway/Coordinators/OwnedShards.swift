@@ -1,0 +1,61 @@
+public import Coordination
+public import Environment
+public import GroupCoordinator
+public import TransactionCoordinator
+
+/// A coordinator shard of consumer groups.
+public typealias GroupShard = CoordinatorShard<ConsumerGroups>
+/// One of transactions.
+public typealias TransactionShard = CoordinatorShard<Transactions>
+
+/// The shards of one kind of coordinator that a core owns. Confined to the core.
+public final class OwnedShards<Logic: CoordinatorLogic> {
+    public typealias Shard = CoordinatorShard<Logic>
+
+    /// In order of group.
+    public private(set) var all: [Shard] = []
+    /// By number of the group: asked for with every request.
+    @usableFromInline var byNumber: [Shard?] = []
+    @usableFromInline let first: RaftGroupID
+    @usableFromInline let deadlines = DeadlineChanges()
+
+    /// - Parameter first: the lowest number that one can have.
+    public init(first: RaftGroupID = RaftGroupID(1)) { self.first = first }
+
+    @inlinable
+    public subscript(_ group: RaftGroupID) -> Shard? {
+        guard group >= first, group.rawValue - first.rawValue < UInt64(byNumber.count) else { return nil }
+        return byNumber[Int(group.rawValue - first.rawValue)]
+    }
+
+    public func insert(_ shard: Shard) {
+        let number = Int(shard.group.rawValue - first.rawValue)
+        if byNumber.count <= number { byNumber += Array(repeating: nil, count: number + 1 - byNumber.count) }
+        byNumber[number] = shard
+        shard.deadlines = deadlines
+        deadlines.areThere = true
+        all.append(shard)
+        all.sort { $0.group < $1.group }
+    }
+
+    public func remove(_ group: RaftGroupID) {
+        guard self[group] != nil else { return }
+        byNumber[Int(group.rawValue - first.rawValue)] = nil
+        all.removeAll { $0.group == group }
+    }
+
+    /// Lets every shard do what is due.
+    /// - Returns: when there is more to be done; nil: never.
+    @inlinable
+    public func timePassed(at now: Instant) -> Instant? {
+        if !deadlines.areThere, deadlines.earliest.map({ now < $0 }) ?? true { return deadlines.earliest }
+        deadlines.areThere = false
+        var next: Instant?
+        for shard in all {
+            guard let due = shard.timePassed(at: now) else { continue }
+            next = next.map { min($0, due) } ?? due
+        }
+        deadlines.earliest = next
+        return next
+    }
+}

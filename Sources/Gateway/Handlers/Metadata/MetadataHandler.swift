@@ -1,0 +1,189 @@
+import ClusterMetadata
+import Environment
+import KafkaMessages
+import KafkaProtocol
+
+/// Metadata, v0-v13: nodes, topics, partitions and their leaders, in the words of the listener that the client came through.
+///
+/// - v0: an empty list asks for all topics. v1: no list does, an empty one asks for none; racks, controller.
+/// - v2: cluster id. v3: throttle time.
+/// - v4: the client says whether topics may be made by asking for them.
+/// - v5: offline replicas. v7: leader epochs.
+/// - v8-v10: authorized operations of the cluster; of topics from v8 on.
+/// - v9: flexible.
+/// - v10: topic ids in answers. v12: topics may be asked for by id.
+/// - v13: an error code for the whole answer.
+///
+/// Asking for an unknown topic makes it, if client and node allow, and the answer has it already (Kafka answers first and makes it then).
+struct MetadataHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...13
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let leaderWaits: LeaderWaits
+    let topicCreator: TopicCreator
+
+    static func admit(_ message: inout MetadataRequest, for access: Access) -> Admission<MetadataResponse> {
+        // An empty list is not the same as none: the topics are looked at below.
+        .served
+    }
+
+    func handle(_ message: MetadataRequest, _ request: Request) {
+        guard let named = message.topics, !(named.isEmpty && request.version == 0) else { return respondAll(message, request) }
+        guard named.allSatisfy({ $0.topicId.isZero ? $0.name != nil : request.version >= 12 }) else {
+            return Self.refuse(named, .invalidRequest, request)
+        }
+        guard request.context.take(work: named.count) else { return Self.refuse(named, .policyViolation, request) }
+        var seen: Set<TopicKey> = []
+        var asked = named.filter { seen.insert(TopicKey(id: $0.topicId, name: $0.name.map(Name.init))).inserted }
+        let (access, names) = (accessControl.access(of: request), cluster.metadata.topicNames)
+        var withheld = access.withhold(from: &asked, .describe, on: .topic) { $0.topicId.isZero ? $0.name : names[$0.topicId] }
+        var missing = missingTopics(asked)
+        let makesTopics = !missing.isEmpty && message.allowAutoTopicCreation && topicCreator.autoCreatesTopics
+        if makesTopics, !access.hasOnCluster(.create) {
+            let refused = Set(access.withhold(from: &missing, .create, on: .topic, name: \.self))
+            withheld += asked.filter { $0.topicId.isZero && refused.contains($0.name ?? "") }
+            asked.removeAll { $0.topicId.isZero && refused.contains($0.name ?? "") }
+        }
+        if !withheld.isEmpty { request.context.additions.append(AdditionToAnswer { Self.add(withheld, to: &$0) }) }
+        let shown = asked
+        guard makesTopics, !missing.isEmpty else {
+            // Others may be making them just now, or electing.
+            return leaderWaits.whenLed(groups(shown), within: shared.limits.metadata.electionWaitMax) {
+                respond(shown, failures: [:], message, request)
+            }
+        }
+        topicCreator.autoCreate(missing, for: request) { failures in respond(shown, failures: failures, message, request) }
+    }
+
+    private static func add(_ withheld: [MetadataRequest.MetadataRequestTopic], to response: inout MetadataResponse) {
+        response.topics += withheld.map { topic in
+            .with {
+                ($0.name, $0.topicId, $0.errorCode) = (topic.topicId.isZero ? topic.name : nil, topic.topicId, .topicAuthorizationFailed)
+            }
+        }
+    }
+
+    /// Names asked for that could be made, each once, in the order asked.
+    private func missingTopics(_ asked: [MetadataRequest.MetadataRequestTopic]) -> [String] {
+        let image = cluster.metadata
+        var seen: Set<String> = []
+        let missing = asked.compactMap { topic -> String? in
+            guard topic.topicId.isZero, let name = topic.name, image.topics[name] == nil, topicCreator.mayAutoCreate(name) else {
+                return nil
+            }
+            return seen.insert(name).inserted ? name : nil
+        }
+        return Array(missing.prefix(shared.limits.metadata.autoCreatedPerRequestMax))
+    }
+
+    /// The partitions asked for that have a leader, or may get one.
+    private func groups(_ asked: [MetadataRequest.MetadataRequestTopic]) -> [RaftGroupID] {
+        let presence = cluster.presence
+        return asked.flatMap { Self.record(of: $0, cluster.metadata)?.partitions ?? [] }
+            .filter { !presence.isOrphaned($0.replicas) }.map(\.group)
+    }
+
+    private static func record(of topic: MetadataRequest.MetadataRequestTopic, _ image: MetadataImage) -> TopicRecord? {
+        topic.topicId.isZero ? topic.name.flatMap { image.topics[$0] } : image.topic(id: topic.topicId)
+    }
+
+    // MARK: - Answers
+
+    private func respondAll(_ message: MetadataRequest, _ request: Request) {
+        let describer = makeDescriber(message, request)
+        var response = describeCluster(message, request)
+        let image = cluster.metadata
+        let access = accessControl.access(of: request)
+        response.topics = image.topicNamesInOrder.filter { access.shows(.topic, $0) }.compactMap { image.topics[$0] }.map(
+            describer.describe)
+        request.respond(response)
+    }
+
+    private func respond(
+        _ asked: [MetadataRequest.MetadataRequestTopic], failures: [String: OperationError], _ message: MetadataRequest, _ request: Request
+    ) {
+        let describer = makeDescriber(message, request)
+        let image = cluster.metadata
+        var response = describeCluster(message, request)
+        var seen: Set<TopicKey> = []
+        for topic in asked {
+            let record = Self.record(of: topic, image)
+            let name = record?.name ?? topic.name
+            guard seen.insert(TopicKey(id: record?.id ?? topic.topicId, name: name.map(Name.init))).inserted else { continue }
+            response.topics.append(record.map(describer.describe) ?? Self.unknown(topic, failures))
+        }
+        let leaderless = response.topics.flatMap {
+            $0.partitions.lazy.filter { $0.leaderId < 0 }.map { $0.replicaNodes.map { NodeID($0) } }
+        }
+        if !leaderless.isEmpty, cluster.isCutOff(from: leaderless) { return request.turnAway() }
+        request.respond(response)
+    }
+
+    private func makeDescriber(_ message: MetadataRequest, _ request: Request) -> TopicDescriber {
+        let access = message.includeTopicAuthorizedOperations ? accessControl.access(of: request) : nil
+        return TopicDescriber(request, access: access, shared: shared, cluster: cluster)
+    }
+
+    private struct TopicKey: Hashable {
+        var id: KafkaUUID
+        var name: Name?
+    }
+
+    private static func unknown(
+        _ topic: MetadataRequest.MetadataRequestTopic, _ failures: [String: OperationError]
+    ) -> MetadataResponse.MetadataResponseTopic {
+        .with {
+            guard topic.topicId.isZero else {
+                $0.topicId = topic.topicId
+                $0.name = nil
+                $0.errorCode = .unknownTopicId
+                return
+            }
+            let name = topic.name ?? ""
+            $0.name = name
+            if TopicName.problem(name) != nil {
+                $0.errorCode = .invalidTopic
+            } else if failures[name]?.kind == .invalidReplicationFactor {
+                $0.errorCode = .invalidReplicationFactor
+            } else {
+                $0.errorCode = .unknownTopicOrPartition
+            }
+        }
+    }
+
+    /// Topics named in no way that the version has, or too many: nothing is told but that. Before v12 topics have no ids in requests, whatever the form
+    /// has room for (KIP-516).
+    private static func refuse(_ asked: [MetadataRequest.MetadataRequestTopic], _ code: ErrorCode, _ request: Request) {
+        request.respond(
+            MetadataResponse.with {
+                $0.errorCode = code
+                $0.topics = asked.map { topic in
+                    .with {
+                        $0.name = topic.name ?? ""
+                        $0.topicId = topic.topicId
+                        $0.errorCode = code
+                    }
+                }
+            })
+    }
+
+    private func describeCluster(_ message: MetadataRequest, _ request: Request) -> MetadataResponse {
+        .with {
+            $0.clusterId = "\(cluster.metadata.clusterID)"
+            $0.controllerId = cluster.listedController
+            $0.brokers = cluster.nodes(listedFor: request).map { node in
+                .with {
+                    $0.nodeId = node.record.id.rawValue
+                    $0.host = node.endpoint.host
+                    $0.port = Int32(node.endpoint.port)
+                    $0.rack = node.record.rack
+                }
+            }
+            if message.includeClusterAuthorizedOperations {
+                $0.clusterAuthorizedOperations = accessControl.access(of: request).operationsOnCluster
+            }
+        }
+    }
+}

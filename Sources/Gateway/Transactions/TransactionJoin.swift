@@ -1,0 +1,96 @@
+import Coordination
+public import Environment
+public import KafkaProtocol
+public import TransactionCoordinator
+
+/// A producer that has records for partitions, or offsets for coordinators of groups: its transaction must know of them, or they would never hear its outcome.
+public struct TransactionJoin: Sendable {
+    /// The transactional id.
+    public var name: String
+    public var producer: ProducerIdentity
+    public var participants: [RaftGroupID]
+    /// They are added (KIP-890); else the client has done that before.
+    public var adds: Bool
+
+    public init(_ name: String, _ producer: ProducerIdentity, _ participants: [RaftGroupID], adds: Bool) {
+        (self.name, self.producer, self.participants, self.adds) = (name, producer, participants, adds)
+    }
+}
+
+/// Which transaction under its transactional id it is (see `OpenTransaction`), or why they do not take part in it.
+public typealias TransactionNumber = Result<UInt64, ErrorCode>
+
+/// Adds participants to a transaction, or verifies that they were added, at its coordinator on any node. Confined to its core.
+package final class TransactionJoiner {
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let cluster: ClusterState
+    private let leaderWaits: LeaderWaits
+    private let coordinatorClient: CoordinatorClient
+
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, leaderWaits: LeaderWaits, coordinatorClient: CoordinatorClient)
+    {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+        self.leaderWaits = leaderWaits
+        self.coordinatorClient = coordinatorClient
+    }
+
+    /// How long to wait for a coordinator on another node. That coordinator itself waits for the markers of the previous transaction.
+    private static let joinTimeout: Duration = .seconds(2)
+
+    /// Sends the join to the coordinator on any node. During an election it is retried for `GroupLimits.electionWaitMax`.
+    func enter(_ join: TransactionJoin, until deadline: Instant? = nil, done: @escaping (TransactionNumber) -> Void) {
+        guard let shard = cluster.metadata.transactionShards?.group(for: join.name) else { return done(.failure(.coordinatorNotAvailable)) }
+        let deadline = deadline ?? runtime.now + shared.limits.groups.electionWaitMax
+        leaderWaits.whenLed([shard], within: max(.zero, deadline - runtime.now)) { [unowned self] in
+            let answered: (TransactionNumber?) -> Void = { [unowned self] answer in
+                if let answer { return done(answer) }
+                guard runtime.now < deadline else { return done(.failure(.coordinatorNotAvailable)) }
+                _ = runtime.setTimer(at: runtime.now + CoordinatorClient.electionRetry) { [weak self] in
+                    self?.enter(join, until: deadline, done: done)
+                }
+            }
+            guard let leader = shared.leaders.leader(of: shard)?.node else { return answered(nil) }
+            guard leader != shared.node else { return enterLocally(join, done: answered) }
+            runtime.ask(for: Self.joinTimeout) {
+                shared.members.join(join, on: leader, $0)
+            } done: {
+                answered($0 ?? nil)
+            }
+        }
+    }
+
+    /// Passes the join to this node's coordinator.
+    /// - Parameter done: gets nil if this node does not coordinate the transaction.
+    package func enterLocally(_ join: TransactionJoin, done: @escaping (TransactionNumber?) -> Void) {
+        let participants = Set(join.participants)
+        coordinatorClient.onTransaction(join.name, for: nil, onFullDisk: false) { transactions, reply, decision in
+            if join.adds {
+                transactions.join(join.name, join.producer, participants, reply: reply, &decision)
+            } else {
+                transactions.participants(join.name, join.producer, reply: reply, &decision)
+            }
+        } done: { (result: Result<TransactionAnswer, CoordinatorError>) in
+            switch result {
+            case .failure: done(nil)
+            case .success(.failure(let error)): done(.failure(error))
+            case .success(.success(let open)):
+                done(open.participants.isSuperset(of: participants) ? .success(open.number) : .failure(.invalidTxnState))
+            }
+        }
+    }
+
+    /// Passes a client's join to this node's coordinator. `done` gets the error code for the response.
+    func enterLocally(_ join: TransactionJoin, for request: Request, _ done: @escaping (ErrorCode) -> Void) {
+        guard cluster.metadata.transactionShards != nil else { return done(.notCoordinator) }
+        enterLocally(join) { answer in
+            switch answer {
+            case nil: done(.notCoordinator)
+            case .success: done(.none)
+            case .failure(let error): done(error.told(in: request.version, fencedSince: 2))
+            }
+        }
+    }
+}

@@ -1,0 +1,152 @@
+import Environment
+import KafkaProtocol
+import Storage
+import TransactionCoordinator
+
+/// Why a batch of a transaction was not appended.
+enum TransactionalAppendError: Error {
+    case storage(StorageError)
+    /// Its coordinator says so.
+    case transaction(ErrorCode)
+}
+
+/// Appends the batches of transactional producers to the partitions of one core. Confined to its core.
+///
+/// Before the first batch of a transaction is appended, its coordinator is asked, once for all partitions of a turn. Later batches wait, so
+/// that they stay in order.
+final class TransactionalAppends: CorePart {
+    typealias Outcome = Result<AppendOutcome, TransactionalAppendError>
+
+    private struct Place: Hashable {
+        var producer: Int64
+        var partition: RaftGroupID
+    }
+
+    private struct Waiting {
+        var batch: AppendBatch
+        var name: String
+        var adds: Bool
+        var done: (Outcome) -> Void
+    }
+
+    let runtime: CoreRuntime
+    private let engine: any StorageEngine
+    private let transactionJoiner: TransactionJoiner
+    /// Batches that wait for a coordinator's response, or for a marker.
+    private var waiting: [Place: [Waiting]] = [:]
+    /// For batches that arrived before the marker of their producer's previous transaction: the number of their own transaction.
+    private var early: [Place: UInt64] = [:]
+    /// Sent to the coordinators after all requests of this turn.
+    private var joins: [TransactionJoin] = []
+
+    init(runtime: CoreRuntime, engine: any StorageEngine, transactionJoiner: TransactionJoiner) {
+        self.runtime = runtime
+        self.engine = engine
+        self.transactionJoiner = transactionJoiner
+    }
+
+    static func part(of core: GatewayCore) -> TransactionalAppends { core.transactionalAppends }
+
+    /// A turn has few joins, so a linear search is enough.
+    private func addJoin(_ name: String, _ producer: ProducerIdentity, _ partition: RaftGroupID, adds: Bool) {
+        if let place = joins.lastIndex(where: { $0.producer == producer && $0.adds == adds && $0.name.hasSameBytes(as: name) }) {
+            joins[place].participants.append(partition)
+        } else {
+            joins.append(TransactionJoin(name, producer, [partition], adds: adds))
+        }
+    }
+
+    /// Appends a batch of a transaction to a partition that this core owns.
+    ///
+    /// - Parameters:
+    ///   - name: the transactional id.
+    ///   - adds: see ``TransactionJoin/adds``.
+    func append(
+        _ batch: AppendBatch, of name: String, to partition: RaftGroupID, adds: Bool, done: @escaping (Outcome) -> Void
+    ) {
+        let place = Place(producer: batch.producerID, partition: partition)
+        let next = Waiting(batch: batch, name: name, adds: adds, done: done)
+        guard waiting[place] == nil else {
+            waiting[place]?.append(next)
+            return
+        }
+        engine.append(batch, to: partition) { [unowned self] outcome in
+            // Refused at once, before anything else can come.
+            guard case .failure(.transactionUnknown) = outcome else { return done(outcome.mapError { .storage($0) }) }
+            waiting[place] = [next]
+            if joins.isEmpty { _ = runtime.setTimer(at: .origin) { [weak self] in self?.enterTransactions() } }
+            addJoin(name, ProducerIdentity(id: batch.producerID, epoch: batch.producerEpoch), partition, adds: adds)
+        }
+    }
+
+    private func enterTransactions() {
+        let joins = joins
+        self.joins = []
+        for join in joins { enterForBatches(join) }
+    }
+
+    private func enterForBatches(_ join: TransactionJoin) {
+        transactionJoiner.enter(join) { [unowned self] answer in
+            // Some of them may take part in it all the same.
+            if case .failure(.invalidTxnState) = answer, join.participants.count > 1 {
+                for partition in join.participants {
+                    enterForBatches(TransactionJoin(join.name, join.producer, [partition], adds: join.adds))
+                }
+                return
+            }
+            for partition in join.participants {
+                let place = Place(producer: join.producer.id, partition: partition)
+                append(waiting.removeValue(forKey: place) ?? [], at: place, answer, since: join.producer.epoch)
+            }
+        }
+    }
+
+    /// How long batches wait for the marker of their producer's previous transaction. The coordinator sends it when it responds to EndTxn.
+    private static let markerWaitMax: Duration = .seconds(1)
+
+    /// - Parameter answer: what the coordinator says of those with this epoch.
+    private func append(
+        _ all: [Waiting], at place: Place, _ answer: TransactionNumber, since epoch: Int16
+    ) {
+        for (position, next) in all.enumerated() {
+            guard next.batch.producerEpoch == epoch else {
+                // Its producer has begun anew: it is of another transaction.
+                append(next.batch, of: next.name, to: place.partition, adds: next.adds, done: next.done)
+                continue
+            }
+            switch answer {
+            case .failure(let error): next.done(.failure(.transaction(error)))
+            case .success(let number):
+                var batch = next.batch
+                batch.transaction = number
+                var isEarly = false
+                engine.append(batch, to: place.partition) { outcome in
+                    // Refused at once, before anything else can come.
+                    if case .failure(.outcomeAwaited) = outcome { isEarly = true } else { next.done(outcome.mapError { .storage($0) }) }
+                }
+                if isEarly { return keep(Array(all[position...]), at: place, in: number) }
+            }
+        }
+    }
+
+    private func keep(_ all: [Waiting], at place: Place, in number: UInt64) {
+        waiting[place] = all + (waiting[place] ?? [])
+        early[place] = number
+        _ = runtime.setTimer(at: runtime.now + Self.markerWaitMax) { [weak self] in
+            guard let self, early[place] == number else { return }
+            early[place] = nil
+            for late in waiting.removeValue(forKey: place) ?? [] {
+                late.done(.failure(.transaction(.concurrentTransactions)))
+            }
+        }
+    }
+
+    /// A producer's marker is in the partition's log: appends the batches that have waited for it.
+    func markerWritten(of producer: Int64, in partition: RaftGroupID) {
+        let place = Place(producer: producer, partition: partition)
+        guard let number = early.removeValue(forKey: place),
+            let all = waiting.removeValue(forKey: place), let first = all.first
+        else { return }
+        append(all, at: place, .success(number), since: first.batch.producerEpoch)
+    }
+}
