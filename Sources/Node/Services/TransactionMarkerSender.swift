@@ -69,7 +69,8 @@ final class TransactionMarkerSender: EffectPerformer {
         askLeader(
             of: partition, gone: true, TransactionEndCoding.question(end, in: partition),
             read: { answer throws(EntryCodingError) in try TransactionEndCoding.isWritten(answer) },
-            here: { gateway, done in gateway.transactionParticipants.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
+            here: { gateway, done in gateway.transactionParticipants.endTransaction(end, in: partition) { done($0) } },
+            done: { done($0 ?? false) })
     }
 
     /// Asks whoever leads what takes part in a transaction.

@@ -1,0 +1,119 @@
+public import Environment
+import RecordLog
+import Replication
+
+/// Compacts a partition's archive on its leader, as if the archive were one more replica.
+///
+/// Every record that a copy has lost has a newer record after it, and tombstones stay until all copies are compacted. A consumer can therefore begin
+/// in one copy and continue in another.
+public final class ArchiveCompactor {
+    private let partition: PartitionState
+    private var cleaning: ArchiveCleaning?
+    private(set) var backoff = StoreBackoff()
+    /// Transactions with records below this offset have their markers in the archive. A restore aborts the others, so their records may not replace any.
+    private var stableOffset: Int64 = 0
+    /// The next ``stableOffset``, and how far the archive must reach for it.
+    private var pending: (stableOffset: Int64, end: Int64) = (0, 0)
+
+    init(_ partition: PartitionState) { self.partition = partition }
+
+    public var isRunning: Bool { cleaning != nil }
+
+    /// How urgent it is to compact the archive; nil if that is not due.
+    public func urgency(at now: WallTime) -> Double? {
+        guard let compaction = partition.settings.compaction, partition.settings.archive != nil, partition.environment.archive != nil,
+            partition.isLeading, partition.replica.featureLevel >= FeatureLevel.compactedArchive,
+            partition.environment.clock.now >= backoff.pausedUntil
+        else { return nil }
+        if partition.archiveEnd >= pending.end {
+            stableOffset = pending.stableOffset
+            pending = (partition.lastStableOffset, partition.highWatermark)
+        }
+        var dirt = PartitionLog.Dirt()
+        for segment in cleanableSegments(compaction, at: now) {
+            if segment.endOffset <= partition.image.archive.cleanedUpTo {
+                dirt.cleanBytes += segment.size
+            } else {
+                dirt.dirtyBytes += segment.size
+                if dirt.since < 0 { dirt.since = segment.maxTimestamp }
+            }
+        }
+        return compaction.urgency(dirt, at: now)
+    }
+
+    private func cleanableSegments(_ compaction: CompactionSettings, at now: WallTime) -> ArraySlice<ArchivedSegment> {
+        let (youngest, archive, arrivals) = (compaction.youngest(at: now), partition.image.archive, partition.image.arrivals)
+        return archive.segments.prefix { segment in
+            let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : arrivals.time(below: segment.endOffset) ?? -1
+            return segment.endOffset <= archive.cleanedUpTo || newest < youngest && segment.endOffset <= stableOffset
+        }
+    }
+
+    /// Begins a compaction. ``PartitionArchiver`` runs its steps whenever no upload is due.
+    public func begin(at now: WallTime, _ budget: CompactionBudget) {
+        guard let compaction = partition.settings.compaction, let epoch = partition.leadership?.epoch else { return }
+        var rules = CleaningRules(for: partition, compaction, aborted: partition.image.transactions.aborted, at: now, budget)
+        rules.segmentBytes = Int64(partition.limits.archive.objectBytesMax)
+        cleaning = ArchiveCleaning(
+            cleanableSegments(compaction, at: now), of: partition.settings.place, cleanedUpTo: partition.image.archive.cleanedUpTo, rules,
+            epoch: epoch, mutant: partition.mutant)
+    }
+
+    /// Abandons a running compaction, and forgets all progress.
+    func cancel() {
+        if isRunning { end() }
+        (backoff, stableOffset, pending) = (StoreBackoff(), 0, (0, 0))
+    }
+
+    /// Runs the next step of the compaction on a worker thread, and logs its result.
+    func runStep(in store: any ObjectStore, epoch: Int32, generation: UInt32, done: @escaping () -> Void) {
+        guard let cleaning else { return done() }
+        let (topic, logStart) = (partition.settings.archive?.topic ?? ArchivedTopic(), partition.logStart)
+        partition.replica.offCore(on: partition.environment.archivingLane) {
+            Result { try cleaning.step(in: store, topic, logStart: logStart, generation: generation) }.mapError(
+                StorageError.init(ofArchive:))
+        } done: { [self] step in
+            guard partition.leadership?.epoch == epoch, self.cleaning === cleaning else { return done() }
+            switch step {
+            case .success(let step): proposeResult(of: step, done)
+            case .failure(let error):
+                noteFailure(error)
+                done()
+            }
+        }
+    }
+
+    private func proposeResult(of step: ArchiveCleaning.Step, _ done: @escaping () -> Void) {
+        backoff.succeeded()
+        switch step {
+        case .goesOn: done()
+        case .replaces(let segment):
+            partition.proposeQuietly(ArchivingCommand.replaceArchived(segment)) { [self] in
+                // If the entry was not logged, the old objects still count, and this compaction must not be logged as complete.
+                if !partition.image.archive.has(segment), segment.endOffset > partition.logStart { end() }
+                done()
+            }
+        case .ended(let offset):
+            end()
+            partition.proposeQuietly(ArchivingCommand.noteArchiveCleaned(upTo: offset)) { [self] in
+                CompactionAgreement(partition: partition).proposeCleanedOffset()
+                done()
+            }
+        }
+    }
+
+    private func noteFailure(_ error: StorageError) {
+        let (why, environment) = ("cannot compact the archived segments: \(error.cause)", partition.environment)
+        if backoff.trouble != why { environment.log(.warning, "Raft group \(partition.group): \(why)") }
+        backoff.failed(why, at: environment.clock.now)
+        if case .archiveUnavailable = error, !backoff.isAtLongest { return }
+        // Give up for a while: other partitions wait for their turn, and the next attempt reads everything again.
+        backoff.pausedUntil = environment.clock.now + partition.limits.archive.delayMax
+        end()
+    }
+
+    private func end() {
+        cleaning = nil
+        partition.leadership?.mustTidyArchive = true
+    }
+}

@@ -1,0 +1,138 @@
+public import Environment
+public import NIOCore
+public import Raft
+import RecordLog
+public import Replication
+
+extension Partition: StateMachine {
+    public var isDamaged: Bool { state.log.isDamaged }
+
+    // MARK: - Replay
+
+    public func replay(_ entries: [LogEntry], at now: Instant) -> Int {
+        state.recentAppends.note(state.log.endOffset, at: now)
+        var batches = CommittedBatches()
+        var applied = 0
+        for (position, entry) in entries.enumerated() {
+            guard entry.kind == .normal else {
+                // A leader's first entry: every replica begins the epoch at the same offset.
+                guard entry.kind == .empty else { continue }
+                guard flush(&batches, upTo: position, &applied) else { return applied }
+                state.log.beginEpoch(entry.term.leaderEpoch)
+                // The entry counts as applied even if the batches after it find the disk full.
+                if state.mutant != .epochEntryNotCounted { applied = position + 1 }
+                continue
+            }
+            guard let content = PartitionEntry(decoding: entry.payload) else {
+                state.environment.crash(
+                    "partition's Raft group \(group): entry \(entry.index) is of a kind that this version of Martlet does not know; upgrade this node"
+                )
+                return applied
+            }
+            switch content {
+            case .batch(let bytes): batches.append(bytes, of: entry)
+            case .marker(let marker): batches.append(marker.batch, of: entry, markerSerial: marker.serial)
+            default:
+                guard flush(&batches, upTo: position, &applied), replayCommand(content, of: entry) else { return applied }
+                state.completeCommand(at: entry.index)
+                applied = position + 1
+            }
+        }
+        guard flush(&batches, upTo: entries.count, &applied) else { return applied }
+        state.waiters.wake(below: state.highWatermark, stable: state.lastStableOffset)
+        if state.isLeading {
+            retention.proposeRollIfDue()
+            if AbortIndexer.isDue(in: state) { abortIndexer.proposeIndexing() }
+        }
+        return applied
+    }
+
+    /// Applies the batches collected so far.
+    /// - Returns: false if the disk is full. Only the first `applied` entries are applied then.
+    private func flush(_ batches: inout CommittedBatches, upTo position: Int, _ applied: inout Int) -> Bool {
+        if !batches.isEmpty {
+            guard appender.apply(batches) else { return false }
+            batches = CommittedBatches()
+        }
+        applied = position
+        return true
+    }
+
+    /// Passes an entry to the part that owns it.
+    /// - Returns: false if the disk is full. The entry is offered again later.
+    private func replayCommand(_ content: PartitionEntry, of entry: LogEntry) -> Bool {
+        switch content {
+        case .batch, .marker: violated("batches must be appended together, not entry by entry")
+        case .producers(let command): state.image.producers.replay(command)
+        case .abortIndex: AbortIndexer.replayIndexing(in: state)
+        case .retention(let command): retention.replay(command)
+        case .compaction(let command): if command.replay(on: &state.image) { snapshotOnlyThrough = entry.index }
+        case .archive(let command): return command.replay(entry, in: state, compactor: activeArchiver?.compactor)
+        case .publishing(let command): command.replay(on: &state.image)
+        }
+        return true
+    }
+
+    // MARK: - Role and members
+
+    public func roleChanged(_ role: GroupRole, at now: Instant) {
+        guard !state.isRemoved else { return }
+        state.changeRole(to: .follower(leaderlessSince: nil))
+        activeArchiver = nil
+        switch role {
+        case .leader(let term): state.changeRole(to: .leader(beginLeadership(in: term, at: now)))
+        case .caretaker(let term): state.changeRole(to: .readOnly(lastTerm: term))
+        case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
+        }
+        state.waiters.wakeAll()
+    }
+
+    private func beginLeadership(in term: Term, at now: Instant) -> PartitionLeadership {
+        // Each leader logs an empty entry before it accepts records, so the first leader has applied exactly one.
+        let hadLeader = state.mutant == .emptyPartitionAcceptsAnySequence ? state.log.endOffset > 0 : replica.applied > LogIndex(1)
+        let hasPredecessor = hadLeader && replica.configuration.voters.count > 1
+        let leadership = PartitionLeadership(term: term, tookOver: hasPredecessor ? now : nil, nextOffset: state.log.endOffset, at: now)
+        leadership.mustTidyArchive = hasArchive
+        return leadership
+    }
+
+    public func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }
+
+    public func remove(at now: Instant) {
+        state.log.stopCleaning()
+        state.changeRole(to: .removed)
+        state.waiters.wakeAll()
+    }
+
+    public func removeFiles(then: @escaping @Sendable () -> Void) {
+        if state.mutant == .deletedFilesKept { return then() }
+        let (directory, environment) = (state.directory, state.environment)
+        guard state.log.isCleaning else { return Self.removeFiles(directory, environment, then: then) }
+        // Wait for the compaction to stop, because it may still create files.
+        environment.cleaningLane.run { Self.removeFiles(directory, environment, then: then) }
+    }
+
+    // MARK: - Checkpoints and snapshots
+
+    public func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? { snapshotter.beginCheckpoint(mark) }
+
+    public func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
+        guard let result = outcome.detail as? CheckpointResult else { violated("a partition's checkpoint must carry the log's result") }
+        state.log.finishCheckpoint(result)
+        compactionAgreement.proposeCleanedOffset()
+        // An idle partition keeps no file open.
+        if outcome.isDurable, state.log.uncheckpointedBytes == 0 { state.log.releaseIdle() }
+    }
+
+    public func snapshot(at mark: SnapshotMark) -> ByteBuffer { snapshotter.encodeHead() }
+
+    public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords {
+        snapshotter.records(in: range, bytesMax: bytesMax)
+    }
+
+    public func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)? {
+        snapshotter.beginIntake(mark, head, after: previous as? PartitionIntake)
+    }
+
+    public func resumeSnapshot() -> (any SnapshotIntake)? { snapshotter.resumeIntake() }
+}
