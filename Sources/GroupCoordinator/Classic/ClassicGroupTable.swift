@@ -1,0 +1,131 @@
+import Coordination
+import Environment
+import KafkaProtocol
+
+/// The classic groups of one shard as only the leader knows them, with their deadlines.
+final class ClassicGroupTable {
+    /// The groups that have members, joins in progress or pending member ids. The image describes all other groups.
+    private(set) var live = NameTable<LiveGroup>()
+    var deadlines = Deadlines()
+    let state: GroupShardState
+
+    init(state: GroupShardState) { self.state = state }
+
+    /// The group's last logged generation; nil if the image has no classic group of that name.
+    func logged(_ name: String) -> ClassicMembership? {
+        switch state.membership(of: name) {
+        case .classic(let membership): membership
+        case nil: nil
+        }
+    }
+
+    /// Adds the group if it is not in the table yet.
+    func keep(_ group: LiveGroup) {
+        guard live[group.name] == nil else { return }
+        group.generation = logged(group.name)?.generation ?? 0
+        live[group.name] = group
+        state.memory.watch(group)
+    }
+
+    /// Removes the group if it has neither members nor pending member ids.
+    func forgetIfIdle(_ group: LiveGroup) {
+        guard group.isIdle else { return }
+        group.isGone = true
+        deadlines.forget(group.armedAt)
+        live[group.name] = nil
+    }
+
+    /// Withdraws the member ids that were handed out and not used yet.
+    func forgetPendingMembers(of group: LiveGroup) {
+        for id in group.pending.names {
+            group.removePending(id)
+            deadlines.forgetPending()
+        }
+        forgetIfIdle(group)
+    }
+
+    /// The error for a member's request to a group that is not in this table.
+    func refusal(forAbsent name: String) -> ErrorCode {
+        switch state.membership(of: name) {
+        case .classic, nil: .unknownMemberId
+        }
+    }
+
+    /// Checks that the member id and the instance id name a member.
+    /// - Returns: UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID if they do not.
+    func memberRefusal(_ id: String, instance: String?, in group: LiveGroup) -> ErrorCode? {
+        if let instance {
+            guard let owner = group.instances[instance] else { return .unknownMemberId }
+            return owner.hasSameBytes(as: id) || state.mutant == .staticNotFenced
+                ? (group.members[owner] == nil ? .unknownMemberId : nil) : .fencedInstanceId
+        }
+        return group.members[id] == nil ? .unknownMemberId : nil
+    }
+
+    // MARK: - Leadership
+
+    /// Rebuilds the table from the image when this node becomes the leader. Every member gets a full session, a stable group stays stable,
+    /// and the timeout of a rebalance in progress restarts.
+    /// - Parameter afterSilence: the previous leader may be unresponsive. Members then get the time that their clients need to notice.
+    func adoptMembers(at now: Instant, afterSilence: Bool) {
+        live = [:]
+        deadlines.removeAll()
+        let sessionMin = afterSilence ? state.limits.unheardMin : .zero
+        // Sorted, because equal deadlines fire in the order in which they were armed.
+        for (name, group) in state.image.groups.inOrder {
+            switch group.membership {
+            case .classic(let logged):
+                if !logged.members.isEmpty { adopt(logged, name, sessionMin: logged.phase == .stable ? sessionMin : .zero, at: now) }
+            }
+        }
+    }
+
+    private func adopt(_ group: ClassicMembership, _ name: String, sessionMin: Duration, at now: Instant) {
+        let adopted = LiveGroup(name)
+        adopted.generation = group.generation
+        adopted.protocolType = group.protocolType
+        adopted.protocolName = group.protocolName
+        adopted.leader = group.leader
+        for info in group.members.values.sorted(by: { $0.id < $1.id }) {
+            var bare = info
+            bare.assignment = []
+            let member = LiveMember(bare, imageID: info.id, order: adopted.makeOrder(), idIsUnknownToClient: false, at: now)
+            member.sessionDeadline = now + max(member.sessionTimeout, sessionMin)
+            adopted.add(member)
+            if state.mutant != .sessionNotRebuilt { deadlines.armSession(of: member, in: adopted) }
+        }
+        let deadline = now + adopted.rebalanceTimeout
+        switch group.phase {
+        case .empty: break
+        case .preparing:
+            // The time of day is known when a decision is made; the next one that notes anything fills it in.
+            var draft = RebalanceDraft(begunAt: nil, begun: now)
+            draft.note(RebalanceCause(.coordinatorMoved))
+            adopted.phase = .preparing(LivePhase.Preparing(deadline: deadline, gathering: nil, draft: draft))
+        case .completing:
+            for member in adopted.inOrder { adopted.setAwaitsSync(true, of: member) }
+            adopted.phase = .completing(LivePhase.Syncing(since: now, deadline: deadline))
+        case .stable:
+            // Who has fetched the assignment is not known: sessions tell who lives.
+            adopted.phase = .stable(LivePhase.Syncing(since: now, deadline: deadline))
+        }
+        live[name] = adopted
+        state.memory.watch(adopted)
+        deadlines.armPhase(of: adopted)
+    }
+
+    /// Every parked request gets the error; all that was not logged is forgotten.
+    func failParked(_ error: CoordinatorError) {
+        for group in live.inOrder.map(\.value) {
+            group.isGone = true
+            for member in group.inOrder {
+                member.isGone = true
+                group.takeJoin(of: member)?.reply(.failure(error))
+                member.takeSync()?.reply(.failure(error))
+                member.takeHeartbeat()?.reply(.failure(error))
+            }
+        }
+        live = [:]
+        deadlines.removeAll()
+    }
+}

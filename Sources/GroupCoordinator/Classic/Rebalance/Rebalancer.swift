@@ -1,0 +1,132 @@
+import Coordination
+import Environment
+import KafkaMessages
+import KafkaProtocol
+
+/// Moves a classic group through a rebalance: starts it, waits until the members have rejoined, and logs the new generation.
+final class Rebalancer {
+    let state: GroupShardState
+    let table: ClassicGroupTable
+
+    init(state: GroupShardState, table: ClassicGroupTable) {
+        self.state = state
+        self.table = table
+    }
+
+    /// Members must join anew. Whoever waits for an assignment or holds a heartbeat open is told; the caller has parked its join, if that is the
+    /// cause.
+    func beginRebalance(of group: LiveGroup, _ cause: RebalanceCause, _ decision: inout GroupDecision) {
+        let now = decision.now
+        var gathering: LivePhase.Gathering?
+        switch group.phase {
+        case .empty:
+            gathering = LivePhase.Gathering(quietUntil: now + state.limits.joinQuiet, until: now + state.limits.joinWaitMax)
+        case .preparing: violated("a rebalance must not start while one is being prepared")
+        case .completing: group.formerAssignments = [:]
+        case .stable: break
+        }
+        for member in group.inOrder {
+            group.setAwaitsSync(false, of: member)
+            if let sync = member.takeSync() { decision.answer(sync.reply, .failed(.rebalanceInProgress)) }
+            member.answerHeartbeat(.rebalanceInProgress, &decision)
+            endPatience(with: member, in: group, at: now)
+        }
+        var draft = RebalanceDraft(begunAt: decision.wallTime, begun: now)
+        draft.note(cause)
+        let deadline = now + group.rebalanceTimeout
+        group.phase = .preparing(LivePhase.Preparing(deadline: deadline, gathering: gathering, draft: draft))
+        table.deadlines.armPhase(of: group)
+    }
+
+    /// A member that was never heard since this node leads may have died with the former coordinator. While the others work, that costs only what it had; now
+    /// all would wait for it, and it has no more than its session.
+    private func endPatience(with member: LiveMember, in group: LiveGroup, at now: Instant) {
+        guard member.connection == nil, member.lastSeen + member.sessionTimeout < member.sessionDeadline else { return }
+        member.sessionDeadline = max(now, member.lastSeen + member.sessionTimeout)
+        table.deadlines.armSession(of: member, in: group)
+    }
+
+    /// Forms the generation when nobody is waited for any more.
+    func completeIfReady(_ group: LiveGroup, _ decision: inout GroupDecision) {
+        guard case .preparing(let preparing) = group.phase, group.joined > 0 else { return }
+        if let gathering = preparing.gathering {
+            let isQuiet = group.awaited.isEmpty && gathering.quietUntil <= decision.now
+            guard isQuiet || gathering.until <= decision.now else {
+                table.deadlines.armPhase(of: group)
+                return
+            }
+        } else if !group.hasAllJoined {
+            return
+        }
+        complete(group, preparing.draft, &decision)
+    }
+
+    /// The rebalance timeout has passed: dynamic members that have not joined are dropped. Static ones stay members for as long as their session lasts
+    /// (KIP-345), but nobody waits for them.
+    func dropUnjoined(from group: LiveGroup, _ preparing: LivePhase.Preparing, _ decision: inout GroupDecision) {
+        var preparing = preparing
+        let waited = (decision.now - preparing.draft.begun).milliseconds
+        let dropped = group.inOrder.filter { $0.join == nil && !$0.isStatic }
+        for member in dropped {
+            preparing.draft.note(RebalanceCause(.notRejoined, of: member, milliseconds: waited))
+            discard(member, from: group, answering: .unknownMemberId, &decision)
+        }
+        group.awaited = []
+        if group.joined > 0 {
+            complete(group, preparing.draft, &decision)
+            return
+        }
+        if group.members.isEmpty {
+            becomeEmpty(group, preparing.draft, &decision)
+        } else {
+            logRemoval(of: dropped, from: group, &decision)
+            // Only static members, all away: their sessions decide.
+            preparing.deadline = decision.now + group.rebalanceTimeout
+            group.phase = .preparing(preparing)
+            table.deadlines.armPhase(of: group)
+        }
+    }
+
+    private func complete(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
+        let now = decision.now
+        let members = group.inOrder
+        if let leader = group.leader, group.members[leader]?.join != nil {
+            // It goes on leading.
+        } else {
+            group.leader = members.first { $0.join != nil }?.id
+        }
+        guard let leader = group.leader else { violated("a generation must have a member that joined") }
+        let former = table.logged(group.name)
+        let generation = Self.next(former?.generation ?? 0)
+        let protocolName = group.chooseProtocol()
+        group.formerAssignments = [:]
+        for member in members {
+            guard let imageID = member.imageID, let bytes = former?.members[imageID]?.assignment, !bytes.isEmpty else { continue }
+            group.formerAssignments[member.id] = bytes
+        }
+        state.log(
+            .generation(
+                GroupRecord.Generation(
+                    number: generation, protocolType: group.protocolType ?? "", protocolName: protocolName, leader: leader,
+                    members: members.map(\.info), fact: draft.fact(generation: generation, members: members.count, at: decision))),
+            of: group.name, in: &decision)
+        group.generation = generation
+        group.protocolName = protocolName
+        for member in members {
+            member.imageID = member.id
+            group.setAwaitsSync(true, of: member)
+            guard let join = group.takeJoin(of: member) else { continue }
+            member.idIsUnknownToClient = false
+            if member.absence == nil {
+                member.heard(at: now)
+                table.deadlines.armSession(of: member, in: group)
+            }
+            decision.answer(join.reply, group.joinResponse(to: member))
+        }
+        group.phase = .completing(LivePhase.Syncing(since: now, deadline: now + group.rebalanceTimeout))
+        table.deadlines.armPhase(of: group)
+    }
+
+    /// Numbers begin again after 2^31 - 1.
+    static func next(_ generation: Int32) -> Int32 { generation == .max ? 1 : generation + 1 }
+}

@@ -1,0 +1,73 @@
+public import Coordination
+public import KafkaMessages
+import KafkaProtocol
+
+extension OffsetManager {
+    /// One group of OffsetFetch (v0-v7 as the group form). Topics nil: all that are committed, in order.
+    ///
+    /// A partition without a committed offset gets -1 and no error, even if the group does not exist. A fetch creates no group. The
+    /// response waits until leadership is confirmed: a -1 from a deposed coordinator would make the consumer apply `auto.offset.reset`.
+    ///
+    /// - Parameter requireStable: what an open transaction may change is answered with an error, and asked for again (v7, KIP-447).
+    public func fetch(
+        _ request: OffsetFetchRequest.OffsetFetchRequestGroup, version: Int16, requireStable: Bool,
+        reply: @escaping Reply<OffsetFetchResponse.OffsetFetchResponseGroup>, _ decision: inout GroupDecision
+    ) {
+        var response = OffsetFetchResponse.OffsetFetchResponseGroup()
+        response.groupId = request.groupId
+        if let error = memberships.validateFetch(from: request.groupId, member: request.memberId, epoch: request.memberEpoch) {
+            response.errorCode = error
+            return decision.answer(reply, response)
+        }
+        let offsets = offsetTable(of: request.groupId)
+        if let topics = request.topics {
+            response.topics = topics.map { Self.answer($0, offsets[$0.name]) }
+        } else {
+            response.topics = offsets.topics.map(Self.answer)
+        }
+        if requireStable { refuseUnstable(&response) }
+        decision.answer(reply, response)
+    }
+
+    private func refuseUnstable(_ response: inout OffsetFetchResponse.OffsetFetchResponseGroup) {
+        let (group, open) = (response.groupId, state.image.transactional)
+        guard open.has(group) else { return }
+        for topic in response.topics.indices {
+            let name = response.topics[topic].name
+            for place in response.topics[topic].partitions.indices {
+                let index = response.topics[topic].partitions[place].partitionIndex
+                guard open.has(group, name, index) else { continue }
+                response.topics[topic].partitions[place] = Self.answer(index, nil)
+                response.topics[topic].partitions[place].errorCode = .unstableOffsetCommit
+            }
+        }
+    }
+
+    private static func answer(
+        _ asked: OffsetFetchRequest.OffsetFetchRequestTopics, _ topic: OffsetTable.Topic?
+    ) -> OffsetFetchResponse.OffsetFetchResponseTopics {
+        var answer = OffsetFetchResponse.OffsetFetchResponseTopics()
+        answer.name = asked.name
+        answer.topicId = asked.topicId
+        answer.partitions = asked.partitionIndexes.map { partition in
+            Self.answer(partition, topic?.index(of: partition).flatMap { topic?.partitions[$0].offset })
+        }
+        return answer
+    }
+
+    private static func answer(_ topic: OffsetTable.Topic) -> OffsetFetchResponse.OffsetFetchResponseTopics {
+        var answer = OffsetFetchResponse.OffsetFetchResponseTopics()
+        answer.name = topic.name
+        answer.partitions = topic.partitions.map { Self.answer($0.partition, $0.offset) }
+        return answer
+    }
+
+    private static func answer(_ partition: Int32, _ offset: CommittedOffset?) -> OffsetFetchResponse.OffsetFetchResponsePartitions {
+        var answer = OffsetFetchResponse.OffsetFetchResponsePartitions()
+        answer.partitionIndex = partition
+        answer.committedOffset = offset?.offset ?? -1
+        answer.committedLeaderEpoch = offset?.leaderEpoch ?? -1
+        answer.metadata = offset?.metadata ?? ""
+        return answer
+    }
+}
