@@ -1,33 +1,33 @@
 public import Environment
 
-/// Why a proposal was not taken. Nothing of it is in the log.
+/// Why a proposal was rejected. Nothing was appended to the log.
 public enum ProposeError: Error, Hashable, Sendable {
-    /// Ask the hint, if there is one.
+    /// Retry at `hint`, if it is set.
     case notLeader(hint: VoterID?)
-    /// Leadership is being handed over; try there shortly.
+    /// A leadership transfer is in progress. Retry at the target shortly.
     case transferring(to: VoterID)
     /// `RaftLimits.uncommittedBytesMax` is reached. Retriable.
     case uncommittedBytesLimit
 }
 
-/// Why a membership change was not begun, or not cancelled.
+/// Why a membership change could not be started or cancelled.
 public enum MembershipChangeError: Error, Hashable, Sendable {
     case notLeader(hint: VoterID?)
     case transferring(to: VoterID)
-    /// One change at a time: the one before is not committed, or joint and not finished. Retriable.
+    /// The previous change is uncommitted, or is still in its joint configuration. Retriable.
     case changeInProgress
     /// The leader has not committed an entry of its own term yet (Ongaro, raft-dev 2015: without this rule two one-step changes can lose
     /// entries). Retriable.
     case termNotCommitted
-    /// No voter, too many members, or equal to what is in force.
+    /// The configuration has no voter, has too many members, or equals the current one.
     case invalid
-    /// There is nothing that could still be cancelled.
+    /// No change can be cancelled.
     case nothingToCancel
 }
 
 public enum TransferError: Error, Hashable, Sendable {
     case notLeader(hint: VoterID?)
-    /// The target is no voter of the configuration in force.
+    /// The target is not a voter in the current configuration.
     case notVoter
     case transferring(to: VoterID)
 }
@@ -36,8 +36,8 @@ public enum ReadError: Error, Hashable, Sendable {
     case notLeader(hint: VoterID?)
 }
 
-/// A law of Raft was broken around us: a peer asked us to overwrite what is committed, two leaders claim one term, or the like. The group does
-/// nothing any more; the host stops it loudly.
+/// A violation of Raft's safety properties, such as a request to overwrite committed entries or two leaders in one term. The group halts,
+/// and the host must stop it and report the error.
 public enum Violation: Error, Hashable, Sendable {
     case committedOverwritten(at: LogIndex)
     case twoLeaders(Term, VoterID, VoterID)

@@ -1,30 +1,30 @@
 import Environment
 
-/// What only a leader has. Made anew with each term it leads; empty elsewhere.
+/// State that only a leader has. It is reset for each term, and is empty in other roles.
 struct Leading: Sendable {
-    /// A read that waits.
+    /// A read that waits for a quorum to confirm the leadership.
     struct PendingRead: Sendable {
         var token: UInt64
-        /// 0: not in a round yet.
+        /// 0 until the read is assigned to a round.
         var round: UInt64
         var index: LogIndex
     }
 
-    /// The leader's first entry. Once it is committed, so is all before it.
+    /// The index of the leader's first entry in this term. Committing it commits all earlier entries.
     var termStart: LogIndex = .zero
     /// Every other member, in the order of the configuration.
     var progress: [Progress] = []
     /// Cost of the entries after the commit index.
     var uncommittedBytes = 0
-    /// A configuration entry this leader appended itself in this term and may still cancel; nil when there is none.
+    /// The configuration entry that this leader appended in this term and may still cancel, if any.
     var ownChange: LogIndex?
-    /// In the order asked; those with a round first.
+    /// In request order, so reads that have a round come first.
     var reads: [PendingRead] = []
     var readRound: UInt64 = 0
     var transferTarget: VoterID?
     var transferElapsed: Int32 = 0
     var heartbeatElapsed: Int32 = 0
-    /// Something may have to be sent to somebody.
+    /// Whether there may be appends to send.
     var wantsFlush = false
 
     func progressIndex(_ id: VoterID) -> Int? { progress.firstIndex { $0.id == id } }

@@ -2,9 +2,9 @@ import Environment
 
 /// Votes and campaigns.
 extension RaftGroup {
-    /// Campaigns now, unless this member leads or has no vote.
-    /// - Parameter prompt: the host has reason to think that it will win (the leader's node is gone and this one is first in line): a round lost or
-    ///   not answered is repeated after a tick or two instead of an election timeout, three times.
+    /// Starts a campaign, unless this member is the leader or may not campaign.
+    /// - Parameter prompt: the host expects this member to win (the leader's node is down and this one is first in line). A lost or
+    ///   unanswered round is retried after one or two ticks instead of an election timeout, for up to three rounds.
     public mutating func campaign(prompt: Bool = false) {
         guard violation == nil, role != .leader, mayCampaign else { return }
         isQuiescent = false
@@ -13,9 +13,9 @@ extension RaftGroup {
         startCampaign()
     }
 
-    /// The leader's node is known to be gone: its lease no longer keeps this member from voting for another, and election timeouts run.
-    /// - Parameter campaignAfter: ticks after which this member campaigns promptly if nobody else has won by then; nil leaves it the rest of its
-    ///   election timeout.
+    /// Call when the leader's node is down. Drops its lease, so that this member can vote for another, and resumes election timeouts.
+    /// - Parameter campaignAfter: ticks after which this member starts a prompt campaign if there is still no leader. With nil, the current
+    ///   election timeout keeps running.
     public mutating func forgetLeader(campaignAfter ticks: Int? = nil) {
         guard violation == nil, role == .follower else { return }
         leader = nil
@@ -27,8 +27,8 @@ extension RaftGroup {
         electionTimeout = Int32(clamping: max(1, ticks))
     }
 
-    /// A voter, or one that is being removed: until that is committed, its log may be the only one that can win (thesis §4.2.2). It then leads
-    /// without counting itself, commits its removal and goes.
+    /// True for a voter, and for one whose removal is uncommitted: its log may be the only one that can win (thesis §4.2.2). Such a member
+    /// leads without counting itself, commits its removal and steps down.
     var mayCampaign: Bool {
         if isInstalling || arrival.isPresent { return false }
         if membership.current.isVoter(id) { return true }
@@ -40,30 +40,30 @@ extension RaftGroup {
         if membership.current.isSingleVoter(id) { becomeCandidate() } else { becomePreCandidate() }
     }
 
-    /// A leader was heard of within the shortest election timeout: a candidate is then more likely cut off than right (Raft §6, thesis §4.2.3).
+    /// The leader was heard from within the minimum election timeout, so a candidate is probably partitioned (Raft §6, thesis §4.2.3).
     private var hasLeaderLease: Bool { leader != nil && electionElapsed < Int32(clamping: limits.electionTicks) }
 
     mutating func receivePreVote(_ message: RaftMessage, last: LogPosition) {
-        // A member does not hear its leader. (Who was removed may ask for ever; it wakes nobody.)
+        // The sender has lost contact with the leader. A removed member may keep sending pre-votes, and must not wake the group.
         if isQuiescent && membership.current.isMember(message.from) { wake() }
         let grant = message.term > term && !hasLeaderLease && last.isAtLeastAsUpToDate(as: votingPosition)
         belated =
             !grant && message.term > term && hasLeaderLease
             ? Rare(Belated(candidate: message.from, term: message.term, last: last)) : .missing
-        // A refusal carries our term, so that a candidate left behind learns it.
+        // A rejection carries our term, so that a stale candidate learns it.
         send(to: message.from, term: grant ? message.term : term, .preVoteResponse(granted: grant))
         guard !defersToOthers else { return }
-        // It was first in line, and lacks something: the next need not wait for its turn.
+        // The sender was first in line, but its log is behind ours. Campaign now instead of waiting for our turn.
         if promptCampaigns > 0, role == .follower, leader == nil, mayCampaign, !last.isAtLeastAsUpToDate(as: log.last) { startCampaign() }
     }
 
-    /// Lets a leader know that this member, which may not campaign, does not hear of it: it may sleep, and its last message was lost. In our own term nobody
-    /// grants a vote.
+    /// Lets a member that may not campaign wake a quiescent leader whose last message was lost. The pre-vote carries our current term, so
+    /// no voter grants it.
     mutating func askForLeader() {
         for voter in otherVoters() { send(to: voter, .preVote(last: log.last)) }
     }
 
-    /// A candidate that was refused only for our leader's sake had heard of its loss before us: it need not ask again.
+    /// Grants a pre-vote that was rejected because of the lease: the candidate noticed the leader's failure first, and need not retry.
     private mutating func grantBelated() {
         guard let asked = belated.value else { return }
         belated = .missing
@@ -71,13 +71,13 @@ extension RaftGroup {
         send(to: asked.candidate, term: asked.term, .preVoteResponse(granted: true))
     }
 
-    /// - Returns: whether the message is to be ignored altogether, its term included.
+    /// - Returns: whether to ignore the message, including its term.
     func leaseRefuses(_ message: RaftMessage) -> Bool {
         guard case .vote(_, let transfer) = message.kind, message.term > term else { return false }
         return hasLeaderLease && !transfer
     }
 
-    /// Our term is the message's by now.
+    /// The caller has already adopted the message's term.
     mutating func receiveVote(_ message: RaftMessage, last: LogPosition) {
         let isFree = vote == message.from || (vote == nil && leader == nil) || (mutant == .doubleVote && role != .leader)
         guard isFree, last.isAtLeastAsUpToDate(as: votingPosition) else {
@@ -94,7 +94,7 @@ extension RaftGroup {
 
     mutating func receiveBallot(from voter: VoterID, granted: Bool) {
         if let known = ballots.firstIndex(where: { $0.voter == voter }) {
-            // Only a pre-vote can change, and only to yes.
+            // Only a pre-vote can change, and only from rejected to granted.
             guard role == .preCandidate, granted, !ballots[known].isGranted else { return }
             ballots[known].isGranted = true
         } else {
@@ -103,7 +103,7 @@ extension RaftGroup {
         decideElection()
     }
 
-    /// The leader hands over to us: no pre-vote, since it agrees, and no lease, since it has ended it.
+    /// Accepts a leadership transfer. The leader has agreed to it, so the pre-vote is skipped and voters ignore the lease.
     mutating func receiveTimeoutNow() {
         guard role != .leader, mayCampaign, !defersToOthers else { return }
         isQuiescent = false

@@ -1,12 +1,12 @@
 import Environment
 
-/// What a follower does with its leader's messages.
+/// How a follower handles the leader's messages.
 extension RaftGroup {
     mutating func receiveAppend(_ append: Append, from sender: VoterID) {
         if arrival.isPresent { noteArrival(append) }
         let match = append.entries.last?.index ?? append.previous.index
         if match <= commit {
-            // Late or repeated. All through `commit` is the leader's too.
+            // A late or duplicate append. The log matches the leader's through `commit`.
             return sendBound(to: sender, .appendResponse(.accepted(match: commit)))
         }
         guard append.previous.index < commit || log.term(at: append.previous.index) == append.previous.term else {
@@ -22,9 +22,9 @@ extension RaftGroup {
         sendBound(to: sender, .appendResponse(.accepted(match: match)))
     }
 
-    /// Appends what is new, after removing what conflicts (Raft §5.3). An entry that is there already is left alone, and so is what follows it: the
-    /// message may be an old one.
-    /// - Returns: false if that would remove committed entries.
+    /// Removes conflicting entries and appends the new ones (Raft §5.3). A matching entry does not truncate what follows it, because the
+    /// message may be stale.
+    /// - Returns: false if committed entries would have to be removed.
     private mutating func adopt(_ entries: [LogEntry]) -> Bool {
         for entry in entries where entry.index > log.start.index {
             if let existing = log.term(at: entry.index) {
@@ -57,10 +57,10 @@ extension RaftGroup {
     }
 
     mutating func receiveHeartbeat(_ heartbeat: Heartbeat, from sender: VoterID) {
-        // The leader knows that we had this much on disk.
+        // The leader only sends a commit index that this member has acknowledged as durable.
         if heartbeat.commit > log.last.index {
             if arrival.isPresent {
-                // In an earlier life.
+                // A previous incarnation of this replica acknowledged it.
                 return send(to: sender, .appendResponse(.rejected(previous: heartbeat.commit, hint: log.last)))
             }
             violation = .commitBeyondLog(commit: heartbeat.commit, last: log.last.index)
@@ -76,8 +76,8 @@ extension RaftGroup {
         }
     }
 
-    /// Another member knows that the entry at `position` is committed. If this log has it, the entries up to it are the same here (Raft §5.3), and can be
-    /// applied without a leader.
+    /// Learns from another member that the entry at `position` is committed. If this log has that entry, the logs match up to it (Raft
+    /// §5.3), so the entries can be applied without a leader.
     public mutating func noteCommitted(_ position: LogPosition) {
         if role != .leader, log.term(at: position.index) == position.term { advanceFollowerCommit(to: position.index) }
     }
@@ -91,7 +91,7 @@ extension RaftGroup {
             return sendBound(to: sender, .appendResponse(.accepted(match: commit)))
         }
         if log.term(at: mark.index) == mark.term {
-            // Only the leader did not know how far we are.
+            // The log already has the mark's entry, so no snapshot is needed.
             advanceFollowerCommit(to: mark.index)
             return sendBound(to: sender, .appendResponse(.accepted(match: mark.index)))
         }

@@ -3,14 +3,14 @@ import NIOCore
 
 /// Membership changes.
 ///
-/// A change of one voter is one entry; a larger one goes through a joint configuration (Raft §6), which the leader completes by itself. A
-/// configuration is in force as soon as it is in the log. A leader begins a change only after it has committed an entry of its own term, and only
-/// when the configuration in force is committed and not joint.
+/// Changing one voter takes one entry. A larger change goes through a joint configuration (Raft §6), which the leader completes
+/// automatically. A configuration takes effect as soon as it is in the log. A leader starts a change only after it has committed an entry
+/// of its own term, and only if the current configuration is committed and not joint.
 extension RaftGroup {
-    /// Changes the members to these. Learners cost nothing: let a newcomer learn first, and make it a voter when its
-    /// ``ReplicaStatus/match`` is close.
-    /// - Returns: the index of the first entry of the change. It is done when ``configuration`` is not joint and ``commit`` has reached
-    ///   ``configurationIndex``.
+    /// Proposes a new set of members. Learners do not affect the quorum, so add a new member as a learner, and promote it when its
+    /// ``ReplicaStatus/match`` is close to the end of the log.
+    /// - Returns: the index of the change's first entry. The change is complete when ``configuration`` is not joint and ``commit`` has
+    ///   reached ``configurationIndex``.
     public mutating func proposeConfiguration(voters: [VoterID], learners: [VoterID]) throws(MembershipChangeError) -> LogIndex {
         try admitChange()
         let current = membership.current
@@ -27,10 +27,10 @@ extension RaftGroup {
         return index
     }
 
-    /// Turns a change back that does not get committed, for instance because the newcomers are dead: the old voters rule again at once.
+    /// Reverts a change that fails to commit, for example because the new voters are down. The old voters form the quorum again at once.
     ///
-    /// Only the leader that began the change, in the term it began it, may: it knows that nobody has completed it, so every possible candidate still
-    /// needs a majority of the old voters. A change that another leader took over is completed.
+    /// Only the leader that started the change may cancel it, and only in the same term. That leader knows that the change is incomplete,
+    /// so every candidate still needs a majority of the old voters. A change inherited from another leader must be completed.
     /// - Returns: the index of the entry that restores the old voters.
     public mutating func cancelConfigurationChange() throws(MembershipChangeError) -> LogIndex {
         try admitChange()
@@ -52,12 +52,12 @@ extension RaftGroup {
         configuration.encode(into: &payload)
         let index = appendOwn(.configuration, payload)
         updateProgress()
-        // With fewer voters more may be committed than before.
+        // A smaller quorum may commit more entries.
         advanceLeaderCommit()
         return index
     }
 
-    /// Everybody in the configuration in force has a progress. Who left keeps it until the change is committed, and can so learn of it.
+    /// Gives every other member a `Progress`. A removed member keeps its own until the change commits, so that it learns of its removal.
     mutating func updateProgress() {
         let members = membership.current.members
         for member in members where member != id && leading.progressIndex(member) == nil {
@@ -69,7 +69,7 @@ extension RaftGroup {
         leading.wantsFlush = true
     }
 
-    /// The commit index moved: a committed joint configuration is completed; a leader that is no voter any more goes.
+    /// Called when the commit index advances. Leaves a committed joint configuration, or steps down if this leader is no longer a voter.
     mutating func continueChange() {
         guard commit >= configurationIndex, isEstablished else { return }
         let current = membership.current
@@ -81,7 +81,7 @@ extension RaftGroup {
         }
     }
 
-    /// The others are told first, and the most complete of them is asked to take over, so that nobody waits for an election timeout.
+    /// Sends the commit index, then asks the most up-to-date voter to campaign, so that the group does not wait for an election timeout.
     private mutating func stepDownAfterRemoval() {
         var outbox: [RaftMessage] = []
         flushAppends(into: &outbox)

@@ -1,24 +1,24 @@
 import Environment
 
-/// A member that has come to a group which lives on others already (``Recovered/isNewcomer``).
+/// Rules for a member that joins an existing group (``Recovered/isNewcomer``).
 ///
-/// It may have been there before, have voted and left, and have forgotten all of it. The configurations that it meets on its way through the log still count
-/// on that earlier vote, and so does a member that was cut off since. So until it has what was committed when it was first spoken to (its earlier removal stands
-/// before that), it does not campaign, and votes as one who has all of that: for nobody who lacks any.
+/// The member may have been removed earlier, and have forgotten its vote. Older configurations in the log still count on that vote, and so
+/// does a member that has been partitioned since. So the newcomer first needs every entry that was committed at its first append, which
+/// includes its earlier removal. Until then it does not campaign, and it rejects candidates that lack any of those entries.
 extension RaftGroup {
-    /// Before its leader has spoken: nobody has as much.
+    /// The voting position before the first append. No candidate's log reaches it.
     static let unheard = LogPosition(index: .limit, term: .limit)
 
-    /// What a candidate must have to get this member's vote (Raft §5.4.1).
+    /// A candidate's log must be at least this up to date to get this member's vote (Raft §5.4.1).
     var votingPosition: LogPosition { arrival.value ?? log.last }
 
-    /// The leader tells what is committed.
+    /// Records the commit index of the first append as the position that the newcomer must reach.
     mutating func noteArrival(_ append: Append) {
         guard arrival.value == Self.unheard else { return }
         arrival = Rare(LogPosition(index: append.commit, term: term))
     }
 
-    /// The log has grown.
+    /// Lifts the restrictions once the log has reached that position.
     mutating func endArrival() {
         if let place = arrival.value, log.last.isAtLeastAsUpToDate(as: place) { arrival = .missing }
     }

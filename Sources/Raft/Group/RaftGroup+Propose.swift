@@ -5,16 +5,16 @@ public import NIOCore
 extension RaftGroup {
     static let noPayload = ByteBuffer()
 
-    /// Appends an entry. Whether it gets committed is known when it comes back in ``Ready/committed`` with the term it was proposed in; if
-    /// leadership is lost before, its outcome is unknown.
-    /// - Returns: its index.
+    /// Appends an entry. It is committed when it appears in ``Ready/committed`` with the term in which it was proposed. If leadership is
+    /// lost before that, the outcome is unknown.
+    /// - Returns: the entry's index.
     public mutating func propose(_ payload: ByteBuffer) throws(ProposeError) -> LogIndex {
         try admit(cost: payload.readableBytes + 32)
         return appendOwn(.normal, payload)
     }
 
     /// Appends several entries, all or none.
-    /// - Returns: the index of the first; the others follow it. Of no payloads: the index the next entry will have.
+    /// - Returns: the index of the first entry. If `payloads` is empty, the index that the next entry will get.
     public mutating func propose(_ payloads: [ByteBuffer]) throws(ProposeError) -> LogIndex {
         try admit(cost: payloads.reduce(0) { $0 + $1.readableBytes + 32 })
         let first = log.last.index.next
@@ -22,10 +22,10 @@ extension RaftGroup {
         return first
     }
 
-    /// Whether ``propose(_:)`` would take an entry of this size now. Changes nothing; mutating, so that asking one that lies in an object does not copy it.
+    /// Throws if ``propose(_:)`` would reject an entry of this size. It is `mutating` only to avoid copying a group stored in a class.
     public mutating func canPropose(bytes: Int) throws(ProposeError) { try admit(cost: bytes + 32) }
 
-    /// A single proposal is let in whatever its size when nothing else waits; otherwise it could never be.
+    /// With no uncommitted entries, a proposal of any size is admitted. Otherwise an oversized one could never succeed.
     private mutating func admit(cost: Int) throws(ProposeError) {
         guard role == .leader, violation == nil else { throw .notLeader(hint: leader) }
         if let target = leading.transferTarget { throw .transferring(to: target) }

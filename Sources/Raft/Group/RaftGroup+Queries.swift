@@ -2,29 +2,29 @@ public import Environment
 
 extension RaftGroup {
     public var hardState: HardState { HardState(term: term, vote: vote) }
-    /// Who leads, as seen from here.
+    /// This member's view of the leadership.
     public var leadership: Leadership { Leadership(term: term, role: role, leader: leader) }
     /// The last entry of the log, durable or not.
     public var last: LogPosition { log.last }
-    /// The log in memory begins after this mark: a replica that needs more gets a snapshot.
+    /// The in-memory log starts after this mark. A replica that needs earlier entries gets a snapshot.
     public var logStart: SnapshotMark {
         SnapshotMark(index: log.start.index, term: log.start.term, configuration: membership.configuration(at: log.start.index))
     }
-    /// In force: the newest in the log, committed or not.
+    /// The current configuration: the newest in the log, committed or not.
     public var configuration: Configuration { membership.current }
-    /// Of the entry that holds ``configuration``, or of the log's start if it is older.
+    /// The index of the entry that holds ``configuration``, or the log's start if that entry was compacted.
     public var configurationIndex: LogIndex { membership.currentIndex ?? log.start.index }
-    /// Leads, and has committed an entry of its term: it knows all that was ever committed, and may serve.
+    /// Whether this member leads and has committed an entry of its term. It then knows every committed entry, and may serve requests.
     public var isEstablished: Bool { role == .leader && commit >= leading.termStart }
-    /// Whether ``tick()`` has anything to do. False for a quiescent group, and for a leader that is alone.
+    /// Whether ``tick()`` has anything to do. False for a quiescent group, and for a leader without other members.
     public var needsTicks: Bool { !isQuiescent && !(role == .leader && leading.progress.isEmpty) && violation == nil }
 
-    /// What a host looks at with every step. Changes nothing; mutating, so that asking a group that lies in an object does not copy it.
+    /// The state that the host checks after every step. It is `mutating` only to avoid copying a group stored in a class.
     public mutating func look() -> Look {
         Look(hasReady: hasReady, isEstablished: isEstablished, needsTicks: needsTicks, term: term, role: role, leader: leader)
     }
 
-    /// What ``look()`` sees.
+    /// The result of ``look()``.
     public struct Look: Sendable {
         public var hasReady: Bool
         public var isEstablished: Bool
@@ -34,14 +34,14 @@ extension RaftGroup {
         public var leader: VoterID?
     }
 
-    /// The other members as the leader sees them; empty elsewhere.
+    /// The leader's view of the other members. Empty in other roles.
     public var replicas: [ReplicaStatus] { leading.progress.map(status) }
-    /// Another member as the leader sees it; nil elsewhere, and for who is no member.
+    /// The leader's view of another member. Nil in other roles, and if `id` is not a member.
     public func replica(_ id: VoterID) -> ReplicaStatus? { leading.progressIndex(id).map { status(leading.progress[$0]) } }
 
-    /// Whether this leader is handing its leadership to another member.
+    /// Whether a leadership transfer is in progress.
     public var isTransferring: Bool { leading.transferTarget != nil }
-    /// Whether the journal has not yet confirmed everything that it was given.
+    /// Whether any journal write is still unconfirmed.
     public var hasPendingWrites: Bool { !writes.isEmpty }
     /// Whether the journal has all applied entries.
     public var isAppliedDurable: Bool { applied <= stable || mutant == .answerBeforeSync }
@@ -53,8 +53,8 @@ extension RaftGroup {
     /// Whether applied entries are in memory.
     public var keepsApplied: Bool { log.start.index < applied }
 
-    /// What every other member has, as far as the leader knows, and what every one of those has that are `here`; nil elsewhere, and for a leader that
-    /// is alone.
+    /// The lowest match index among all other members, and among those for which `isHere` is true. Nil unless this member is a leader with
+    /// other members.
     public func matched(_ isHere: (NodeID) -> Bool) -> (byAll: LogIndex, byThoseHere: LogIndex)? {
         guard role == .leader, !leading.progress.isEmpty else { return nil }
         var matched = (byAll: log.last.index, byThoseHere: log.last.index)
@@ -65,16 +65,16 @@ extension RaftGroup {
         return matched
     }
 
-    /// The last entry to be dropped so that the applied ones that stay are at most so many and so large.
+    /// The index through which to compact so that at most `count` applied entries remain, with at most `bytesMax` bytes.
     public func cut(keepingApplied count: Int, bytesMax: Int) -> LogIndex {
         let floor = LogIndex(applied.rawValue - min(applied.rawValue, UInt64(count)))
         return log.cut(keeping: bytesMax, through: applied, notBefore: floor)
     }
 
-    /// An entry in memory.
+    /// Nil if the entry is not in memory.
     public func entry(at index: LogIndex) -> LogEntry? { log.entry(at: index) }
 
-    /// Where a snapshot of a state that has applied exactly the entries through `index` stands; nil if the log in memory does not know that.
+    /// The mark for a snapshot that includes exactly the entries through `index`. Nil if `index` is outside the in-memory log.
     public func mark(at index: LogIndex) -> SnapshotMark? {
         log.term(at: index).map { SnapshotMark(index: index, term: $0, configuration: membership.configuration(at: index)) }
     }

@@ -1,10 +1,10 @@
 import Environment
 
-/// Sleep. A node hosts thousands of groups, most of them idle: those neither tick nor send. The host watches the nodes instead, and wakes the
-/// groups of a node that is gone (``forgetLeader()``, ``campaign(prompt:)``).
+/// Quiescence. A node hosts thousands of groups, and the idle ones sleep: they neither tick nor send. The host monitors the nodes instead,
+/// and wakes the affected groups when a node fails (``forgetLeader()``, ``campaign(prompt:)``).
 extension RaftGroup {
-    /// Leads, every voter and every learner that answers holds everything, all is committed and applied, and nothing waits: nothing is lost if
-    /// heartbeats stop.
+    /// Whether this leader can safely stop sending heartbeats: every voter and every active learner has the entire log, all entries are
+    /// committed and applied, and nothing is pending.
     public var canQuiesce: Bool {
         guard isEstablished, !isQuiescent, violation == nil, !membership.current.isJoint, leading.transferTarget == nil,
             leading.reads.isEmpty
@@ -17,8 +17,8 @@ extension RaftGroup {
         }
     }
 
-    /// A leader that ``canQuiesce`` goes to sleep, and tells its followers to; a group of one voter too gives memory back by it. One that misses the message asks the
-    /// others later and so wakes the leader; nothing else happens.
+    /// Puts the leader and its followers to sleep if ``canQuiesce``. This also frees memory, even in a group of one voter. A follower that
+    /// misses the message later sends a pre-vote, which only wakes the leader.
     public mutating func quiesce() {
         guard canQuiesce else { return }
         broadcastHeartbeat(quiesce: true)
@@ -26,13 +26,13 @@ extension RaftGroup {
         shrink()
     }
 
-    /// Heartbeats and election timeouts run again. A proposal or read at a sleeping leader does this by itself.
+    /// Resumes heartbeats and election timeouts. A proposal or a read wakes a sleeping leader automatically.
     public mutating func wake() {
         guard isQuiescent else { return }
         isQuiescent = false
         electionElapsed = 0
         guard role == .leader else { return }
-        // Nobody was asked while we slept: nobody is late.
+        // No heartbeats were sent during the sleep, so silence must not fail the quorum check.
         for i in leading.progress.indices { leading.progress[i].isActive = true }
         broadcastHeartbeat()
     }
@@ -41,7 +41,7 @@ extension RaftGroup {
         if isQuiescent { wake() }
     }
 
-    /// Gives back memory an idle group does not need.
+    /// Frees memory that an idle group does not need.
     mutating func shrink() {
         log.shrink()
         writes.shrink()

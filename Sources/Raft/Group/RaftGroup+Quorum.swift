@@ -1,24 +1,24 @@
 import Environment
 
 extension RaftGroup {
-    /// What is compared among voters. No closures here: this runs on every acknowledgement.
+    /// The value to compare among voters. An enum instead of a closure, because this runs on every acknowledgement.
     enum Measure {
         /// How much of the log is durable.
         case durable
-        /// The newest read round answered; our own leadership we need not ask.
+        /// The newest read round that the voter has confirmed. The leader counts as confirming every round.
         case readRound
-        /// 1 if it was heard from.
+        /// 1 if the voter was heard from since the last quorum check, otherwise 0.
         case activity
     }
 
-    /// The largest value that a majority reaches, of the voters and, in a joint configuration, of the outgoing ones too.
+    /// The largest value that a majority of the voters has reached. A joint configuration needs a majority of the outgoing voters too.
     func quorumValue(_ measure: Measure) -> UInt64 {
         let configuration = membership.current
         let incoming = majorityValue(configuration.voters, measure)
         return configuration.isJoint ? min(incoming, majorityValue(configuration.outgoing, measure)) : incoming
     }
 
-    /// Voters are few (at most 7 or so), so comparing each with each is quicker than sorting, and allocates nothing.
+    /// There are few voters (about 7 at most), so comparing all pairs is faster than sorting, and does not allocate.
     private func majorityValue(_ voters: [VoterID], _ measure: Measure) -> UInt64 {
         if voters.count == 1 { return value(of: voters[0], measure) }
         let quorum = voters.count / 2 + 1
@@ -51,7 +51,7 @@ extension RaftGroup {
 
     enum Outcome { case won, lost, open }
 
-    /// What the ballots cast so far decide.
+    /// The outcome according to the votes received so far.
     func electionOutcome() -> Outcome {
         let configuration = membership.current
         let incoming = outcome(among: configuration.voters)

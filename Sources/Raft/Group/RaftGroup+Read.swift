@@ -1,9 +1,9 @@
 import Environment
 
-/// Reads that see everything committed before they began (thesis §6.4), without a log entry and without trusting clocks.
+/// Linearizable reads with ReadIndex (thesis §6.4). They need no log entry and do not rely on clocks.
 extension RaftGroup {
-    /// Asks for an index that is at least everything committed when it was asked. The answer comes in ``Ready/reads`` under the token: at once in a
-    /// group of one voter, after a round of heartbeats otherwise. All reads asked in one turn share a round.
+    /// Requests an index that covers every entry committed before this call. The result appears in ``Ready/reads`` with `token`: at once in
+    /// a group of one voter, otherwise after a round of heartbeats. All reads of one turn share a round.
     public mutating func readIndex(token: UInt64) throws(ReadError) {
         guard role == .leader, violation == nil else { throw .notLeader(hint: leader) }
         if mutant == .readUnconfirmed {
@@ -14,8 +14,8 @@ extension RaftGroup {
         leading.reads.append(Leading.PendingRead(token: token, round: 0, index: .zero))
     }
 
-    /// Reads that came in since the last round wait for a new one: an answer to an older heartbeat may have been given before they were asked.
-    /// A leader that has not committed in its term does not know what is committed, so its reads wait.
+    /// Starts a round for the new reads. They cannot join an older round, whose responses may predate them. A leader that has not committed
+    /// an entry of its term does not know the commit index, so its reads wait.
     mutating func startReadRound() {
         guard let newest = leading.reads.last, newest.round == 0, isEstablished else { return }
         leading.readRound += 1
@@ -28,7 +28,7 @@ extension RaftGroup {
         if !leading.reads.isEmpty { broadcastHeartbeat() }
     }
 
-    /// Answers the reads whose round a majority has confirmed.
+    /// Completes the reads whose round a majority has confirmed.
     mutating func finishReads() {
         guard !leading.reads.isEmpty else { return }
         let confirmed = quorumValue(.readRound)

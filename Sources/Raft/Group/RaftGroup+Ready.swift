@@ -1,8 +1,8 @@
 import Environment
 
-/// What a group hands to its host.
+/// The group's output to its host.
 extension RaftGroup {
-    /// Whether ``takeReady(into:)`` would give anything.
+    /// Whether ``takeReady(into:)`` would return any work.
     public var hasReady: Bool {
         if violation != nil || leadership != reported || offerIsNew { return true }
         if !messages.isEmpty || !boundMessages.isEmpty || !reads.isEmpty { return true }
@@ -11,7 +11,7 @@ extension RaftGroup {
         return leading.wantsFlush || (leading.reads.last?.round == 0 && isEstablished)
     }
 
-    /// Empties `ready` and fills it with what is to be done now. Each thing is given once.
+    /// Clears `ready` and fills it with the pending work. Each item is returned once.
     public mutating func takeReady(into ready: inout Ready) {
         ready.clear()
         if let violation {
@@ -41,7 +41,7 @@ extension RaftGroup {
         }
     }
 
-    /// What was handed over under this token, and all before it, is durable. A token known already, or never given, changes nothing.
+    /// Reports that the write with this token, and all earlier writes, are durable. A repeated or unknown token is ignored.
     public mutating func persisted(_ token: PersistToken) {
         guard violation == nil, let last = writes.finish(token) else { return }
         stable = max(stable, last)
@@ -52,14 +52,14 @@ extension RaftGroup {
         }
     }
 
-    /// Committed, and durable here: state never runs ahead of the journal it would be rebuilt from.
+    /// The last entry to apply. Unless `appliesBeforeSync` is set, the state never runs ahead of the journal from which it is rebuilt.
     private var applicable: LogIndex { appliesBeforeSync || mutant == .answerBeforeSync ? commit : min(commit, stable) }
 
     private var hasUnjournaled: Bool { hardStateDirty || installed.isPresent || handedToJournal < log.last.index }
 
     private mutating func takeWrite(into ready: inout Ready) {
         guard hasUnjournaled || (!boundMessages.isEmpty && !writes.isEmpty) else {
-            // All that these promise is durable.
+            // Everything that these messages depend on is already durable.
             return Self.move(&boundMessages, to: &ready.messages, keepsBuffer: !isQuiescent)
         }
         let last = log.last.index
@@ -80,7 +80,7 @@ extension RaftGroup {
         Self.move(&boundMessages, to: &ready.messagesAfterPersist, keepsBuffer: !isQuiescent)
     }
 
-    /// Moves all, and keeps a small buffer for the next time unless the group sleeps.
+    /// Moves all messages. With `keepsBuffer`, a small source array keeps its capacity for reuse.
     private static func move(_ from: inout [RaftMessage], to: inout [RaftMessage], keepsBuffer: Bool) {
         if from.isEmpty { return }
         to.append(contentsOf: from)

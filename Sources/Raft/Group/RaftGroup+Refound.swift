@@ -1,18 +1,18 @@
 import Environment
 import NIOCore
 
-/// The last resort of a group whose majority is lost for good.
+/// Unclean recovery of a group whose majority is permanently lost.
 extension RaftGroup {
-    /// Makes this member the only voter, with the log that it has. What only the lost members had is gone, and with it the promise that nothing committed ever is:
-    /// only for an operator who knows that too few of the others' disks are left to elect anybody.
+    /// Makes this member the only voter, with its current log. Entries that only the lost members had are gone, even if they were
+    /// committed. Only for an operator who knows that too few disks remain to elect a leader.
     ///
-    /// Nothing of it leaves or counts before it is durable. After a crash before that, the group is as it was.
-    /// - Parameter term: the group goes on later than that, whatever this member has heard of.
+    /// The change has no effect until it is durable. A crash before that leaves the group unchanged.
+    /// - Parameter term: the new term is higher than both this one and the member's current term.
     public mutating func refound(after term: Term) {
         guard violation == nil, role != .leader, !isInstalling, term < .limit else { return }
         becomeFollower(max(term, self.term).next, leader: nil)
         isQuiescent = false
-        // A newcomer that has not caught up may not campaign, and no leader is left from which it could.
+        // A newcomer may not campaign until it has caught up, and no leader is left to catch up from.
         arrival = .missing
         var payload = ByteBuffer()
         Configuration(voters: [id]).encode(into: &payload)

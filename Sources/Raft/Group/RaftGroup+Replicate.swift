@@ -1,14 +1,14 @@
 public import Environment
 
-/// How a leader gets its log to the others, and learns what is committed.
+/// How the leader replicates its log and advances the commit index.
 extension RaftGroup {
     // MARK: Sending
 
-    /// Sends to each member what it may be sent now.
+    /// Sends each member the appends that flow control allows.
     mutating func flushAppends(into outbox: inout [RaftMessage]) {
         guard role == .leader, leading.wantsFlush else { return }
         leading.wantsFlush = false
-        // Members that stand at the same place share one copy of the entries.
+        // Members with the same next index share one copy of the entries.
         var shared = SharedSlice()
         for i in leading.progress.indices { flush(i, &shared, into: &outbox) }
         if commit >= configurationIndex, leading.progress.contains(where: \.isLeaving) { leading.progress.removeAll(where: \.isLeaving) }
@@ -58,7 +58,7 @@ extension RaftGroup {
         }
     }
 
-    /// What the member needs is compacted away.
+    /// Offers a snapshot, because the entries that the member needs were compacted.
     private mutating func sendOffer(_ i: Int, into outbox: inout [RaftMessage]) {
         leading.progress[i].becomeSnapshot()
         outbox.append(RaftMessage(from: id, to: leading.progress[i].id, term: term, kind: .snapshotOffer(logStart)))
@@ -73,26 +73,26 @@ extension RaftGroup {
         }
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
     mutating func receiveAppendResponse(_ response: AppendResponse, from sender: VoterID) {
         guard let i = leading.progressIndex(sender) else { return }
         leading.progress[i].isActive = true
         switch response {
         case .accepted(let match):
-            // Nobody can hold more than we ever sent.
+            // A member cannot have more entries than the leader.
             guard match <= log.last.index else { return }
             receiveAccepted(i, match)
         case .rejected(let previous, let hint):
             if hint.index < leading.progress[i].match, !membership.current.isVoter(sender) {
-                // It has come again without its log, or the answer is an old one: no vote counts on what it had.
+                // A learner rejoined without its log, or the response is stale. Resetting is safe: no quorum counts a learner's entries.
                 leading.progress[i].match = .zero
                 leading.progress[i].becomeProbe()
                 leading.progress[i].next = hint.index.next
                 leading.wantsFlush = true
                 return wakeIfAsleep()
             }
-            // Our last place at or before theirs, of a term not above theirs: all between conflicts.
+            // Find our last entry at or before the hint whose term is not above the hint's. All entries in between conflict.
             let resume = log.lastPosition(notAfter: hint.index, termAtMost: hint.term)?.index ?? min(hint.index, log.start.index.previous)
             if leading.progress[i].reject(previous: previous, resume: resume) {
                 leading.wantsFlush = true
@@ -105,10 +105,10 @@ extension RaftGroup {
         let isNews = leading.progress[i].accept(match)
         switch leading.progress[i].state {
         case .probe:
-            // Also when it is no news: it agrees at `next - 1`, which is all a probe asks.
+            // Even if `match` did not advance: the logs agree at `next - 1`, which is all that a probe checks.
             if match.next >= leading.progress[i].next { leading.progress[i].becomeReplicate() }
         case .snapshot:
-            // Whether by our snapshot, an older one or entries that were still under way: the log reaches it again.
+            // The member can continue from the log again, whether through this snapshot, an older one or appends that were in flight.
             if match >= log.start.index { leading.progress[i].becomeReplicate() }
         case .replicate: break
         }
@@ -130,8 +130,8 @@ extension RaftGroup {
         let match = leading.progress[i].match
         if match < log.last.index || leading.progress[i].state == .probe { leading.wantsFlush = true }
         if leading.progress[i].state == .replicate, match < log.last.index, match == leading.progress[i].matchAtHeartbeat {
-            // It has not moved since the last heartbeat: perhaps nothing is under way any more. Free one place, and show it where we think it is:
-            // it will refuse if it lacks something.
+            // No progress since the last heartbeat, so the appends in flight may be lost. Free one slot and send an append, even an empty
+            // one. The member rejects it if it lacks entries.
             if leading.progress[i].inFlight.count >= max(1, limits.inFlightAppendsMax) { leading.progress[i].inFlight.removeFirst() }
             leading.progress[i].isPoked = true
         }
@@ -145,13 +145,13 @@ extension RaftGroup {
         switch progress {
         case .fetching: leading.progress[i].offerElapsed = 0
         case .failed:
-            // The next heartbeat's answer sends the probe that turns into a new offer.
+            // The next heartbeat response triggers a probe, which leads to a new offer.
             leading.progress[i].becomeProbe()
             leading.progress[i].isPaused = true
         }
     }
 
-    /// Messages to a node were surely not delivered: what was sent optimistically is sent again, once a member there answers.
+    /// Reports that messages to `node` were lost. The pipelined appends are sent again once the member on that node responds.
     public mutating func reportUnreachable(_ node: NodeID) {
         guard role == .leader else { return }
         for i in leading.progress.indices where leading.progress[i].id.node == node && leading.progress[i].state == .replicate {
@@ -161,7 +161,7 @@ extension RaftGroup {
 
     // MARK: Committing
 
-    /// Counts who holds what. Only an entry of our own term is committed by counting; it takes all before it along (Raft §5.4.2, figure 8).
+    /// Only an entry of the current term is committed by counting replicas. That commits all earlier entries (Raft §5.4.2, figure 8).
     mutating func advanceLeaderCommit() {
         guard role == .leader else { return }
         let reached = LogIndex(quorumValue(.durable))

@@ -1,6 +1,6 @@
 import Environment
 
-/// How a member moves from role to role.
+/// Role transitions.
 extension RaftGroup {
     mutating func restartElectionTimer() {
         electionElapsed = 0
@@ -9,7 +9,7 @@ extension RaftGroup {
             promptCampaigns > 0 ? 1 + Int32.random(in: 0...1, using: &random) : ticks + Int32.random(in: 0..<ticks, using: &random)
     }
 
-    /// Follows `leader`, or nobody yet, in `term`, which is not below ours.
+    /// Becomes a follower in `term`, which must not be below the current term. `leader` is nil if it is unknown.
     mutating func becomeFollower(_ term: Term, leader: VoterID?) {
         if term != self.term {
             self.term = term
@@ -19,28 +19,27 @@ extension RaftGroup {
         if role == .leader { resign() }
         role = .follower
         self.leader = leader
-        // Nobody would ever wake it.
+        // Without a leader, nothing would wake a sleeping follower.
         if leader == nil { isQuiescent = false }
         ballots = []
         if leader != nil { promptCampaigns = 0 }
         restartElectionTimer()
     }
 
-    /// Ceases to lead: the host knows that a majority is gone, before an election timeout has shown it.
+    /// Steps down without waiting for the quorum check. The host calls this when it knows that a majority is down.
     public mutating func abdicate() {
         guard role == .leader else { return }
         isQuiescent = false
         becomeFollower(term, leader: nil)
     }
 
-    /// Leaves leadership: who waited for it is told.
+    /// Fails the pending reads and clears the leader state.
     private mutating func resign() {
         for read in leading.reads { reads.append(ReadResult(token: read.token, index: nil)) }
         leading = Leading()
     }
 
-    /// Asks around whether a campaign would be won. Neither term nor vote changes, so a member cut off from the others cannot depose a leader when
-    /// it comes back.
+    /// Starts a pre-vote. Neither the term nor the vote changes, so a partitioned member cannot depose the leader when it reconnects.
     mutating func becomePreCandidate() {
         role = .preCandidate
         leader = nil
@@ -50,8 +49,8 @@ extension RaftGroup {
         decideElection()
     }
 
-    /// Campaigns in the next term. The requests leave when the journal has the term, our vote and our whole log: were they sent earlier, a crash
-    /// could bring us back in the same term with a shorter log, and grants given for the longer one would elect us.
+    /// Campaigns in the next term. The vote requests are sent once the term, our vote and the entire log are durable. Otherwise this member
+    /// could restart in the same term with a shorter log, and win with votes that were granted for the longer one.
     mutating func becomeCandidate(transfer: Bool = false) {
         role = .candidate
         term = term.next
@@ -65,7 +64,7 @@ extension RaftGroup {
         if mutant == .voteNotSynced { castOwnBallot() }
     }
 
-    /// Our own vote counts like any other: when it is on disk.
+    /// Counts this member's own vote. Like any other vote, it must be durable first.
     mutating func castOwnBallot() {
         guard role == .candidate, !ballots.contains(where: { $0.voter == id }) else { return }
         ballots.append(Ballot(voter: id, isGranted: true))
@@ -92,7 +91,7 @@ extension RaftGroup {
         leading.termStart = log.last.index.next
         leading.uncommittedBytes = log.cost(from: commit.next, through: log.last.index)
         updateProgress()
-        // Lets us commit what older terms left (Raft §5.4.2), and know what is committed (§8).
+        // The empty entry lets the leader commit entries of older terms (Raft §5.4.2) and learn the commit index (§8).
         appendOwn(.empty, Self.noPayload)
     }
 

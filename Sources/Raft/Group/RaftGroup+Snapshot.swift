@@ -1,11 +1,11 @@
 import Environment
 
-/// Snapshots and compaction. The host carries the data; the group only knows where it stands.
+/// Snapshots and compaction. The host transfers the data, and the group only tracks the snapshot's mark.
 extension RaftGroup {
-    /// The host is about to replace its state by a snapshot that stands at `mark`, which takes a while and cannot be taken back half way. Until
-    /// ``installSnapshot(_:)`` or ``abandonInstall()`` this member does not campaign, and the host applies nothing.
-    /// - Returns: false if it cannot be now: this member is as far, does not follow, or its term is not on disk yet (a group of which the journal knows
-    ///   nothing must not have a snapshot).
+    /// Announces that the host will replace its state with the snapshot at `mark`, which takes time and cannot be undone halfway. Until
+    /// ``installSnapshot(_:)`` or ``abandonInstall()``, this member does not campaign, and the host must not apply entries.
+    /// - Returns: false if this member has already applied `mark`, is not a follower, is already installing, or its term is not durable
+    ///   yet. A group that the journal does not know must not have a snapshot.
     public mutating func beginInstall(_ mark: SnapshotMark) -> Bool {
         guard violation == nil, role == .follower, !isInstalling, mark.index > applied, !hardStateDirty,
             writes.durableSequence >= hardStateSequence
@@ -14,11 +14,11 @@ extension RaftGroup {
         return true
     }
 
-    /// What ``beginInstall(_:)`` announced does not come; the state is what it was.
+    /// Cancels ``beginInstall(_:)``. The host's state must be unchanged.
     public mutating func abandonInstall() { isInstalling = false }
 
-    /// The host's state now stands at `mark`, which it got from another member (``Ready/offer``). The mark is journaled by the next ``Ready``.
-    /// - Returns: false if this member is already as far, or leads; nothing happened then.
+    /// Reports that the host has installed the snapshot at `mark` (see ``Ready/offer``). The next ``Ready`` journals the mark.
+    /// - Returns: false if the snapshot was ignored, for example because this member has already applied `mark` or is the leader.
     public mutating func installSnapshot(_ mark: SnapshotMark) -> Bool {
         guard violation == nil, role != .leader, mark.index > applied, mark.index < .limit, mark.term < .limit else {
             offer = .missing
@@ -26,8 +26,8 @@ extension RaftGroup {
             return false
         }
         isInstalling = false
-        // Whether the journal's part before the mark is the snapshot's too. If the mark's entry has not been handed to it, what it has instead may
-        // conflict, and must not stand behind the mark when it is read again.
+        // Whether the journal matches the snapshot up to the mark. If the mark's entry was never submitted, the journal may hold
+        // conflicting entries, which recovery must not find after the mark.
         let journalAgrees = log.term(at: mark.index) == mark.term && handedToJournal >= mark.index
         if log.term(at: mark.index) == mark.term {
             log.compact(to: mark.index)
@@ -38,8 +38,8 @@ extension RaftGroup {
                 violation = .committedOverwritten(at: mark.index)
                 return false
             }
-            // What we have there conflicts, or ends before: none of it is worth keeping, even beyond the mark. A suffix kept after a mark
-            // that conflicts with it would be offered forever as a log that nobody can extend.
+            // The log conflicts with the mark or ends before it. Discard all of it, including entries after the mark: no leader could ever
+            // extend a suffix that conflicts with the mark.
             log.reset(to: mark.position)
             membership.reset(to: mark.configuration)
             stable = min(stable, mark.index.previous)
@@ -50,7 +50,7 @@ extension RaftGroup {
         applied = mark.index
         handedToApply = max(handedToApply, mark.index)
         if mark.term > term {
-            // Committed by a leader we never heard of.
+            // The snapshot is from a term that this member has not seen.
             becomeFollower(mark.term, leader: nil)
         }
         endArrival()
@@ -61,20 +61,20 @@ extension RaftGroup {
         return true
     }
 
-    /// What ``Ready/offer`` asked for could not be fetched or installed: the leader is asked to offer again.
+    /// Reports that the snapshot in ``Ready/offer`` could not be fetched or installed. Asks the leader for a new offer.
     public mutating func reportSnapshotFailed() {
         offer = .missing
         offerIsNew = false
         if let leader, role == .follower { send(to: leader, .snapshotResponse(.failed)) }
     }
 
-    /// The host's state holds everything through `index`. Beyond what was given out, it is taken as what was given out.
+    /// Reports that the host has applied the entries through `index`. The index is capped at the last entry handed out for applying.
     public mutating func applied(through index: LogIndex) {
         applied = max(applied, min(index, handedToApply))
     }
 
-    /// Forgets entries through `index`, or through what is applied if that is less. Members that still need them get a snapshot offer, so a
-    /// host keeps a stretch for those a little behind.
+    /// Drops the entries through `index`, but only those that are applied and durable. Members that still need them get a snapshot offer,
+    /// so the host should keep some entries for followers that lag slightly.
     public mutating func compact(to index: LogIndex) {
         let through = min(index, applied, stable)
         guard through > log.start.index else { return }

@@ -1,8 +1,8 @@
 import Environment
 
-/// The door for messages.
+/// The entry point for incoming messages.
 extension RaftGroup {
-    /// A message arrived. Whatever it is, it cannot trap; what is not for us or not well formed is dropped.
+    /// Handles a message. No input can cause a trap: a misaddressed or malformed message is dropped.
     /// - Parameter resends: false if the sender cannot store entries now. Its heartbeat response then shows only that it is alive.
     public mutating func step(_ message: RaftMessage, resends: Bool = true) {
         guard violation == nil, message.to == id, message.from != id, message.term < .limit else { return }
@@ -11,7 +11,7 @@ extension RaftGroup {
         case .preVote(let last):
             return receivePreVote(message, last: last)
         case .preVoteResponse(true):
-            // Carries the term we would campaign in; an answer to an earlier question no longer matters.
+            // A grant carries the term of the planned campaign. Ignore grants from earlier pre-votes.
             if role == .preCandidate && message.term == term.next { receiveBallot(from: message.from, granted: true) }
             return
         default: break
@@ -53,8 +53,8 @@ extension RaftGroup {
         }
     }
 
-    /// Takes the sender of an append, heartbeat or offer of our term as the leader it must be.
-    /// - Returns: false if there is another one: the law of one leader a term is broken, and this group stops.
+    /// Accepts the sender of an append, heartbeat or snapshot offer in the current term as the leader.
+    /// - Returns: false if the term already has a different leader. That is a safety violation, and the group halts.
     private mutating func follow(_ sender: VoterID) -> Bool {
         if let leader, leader != sender {
             violation = .twoLeaders(term, leader, sender)
@@ -68,8 +68,8 @@ extension RaftGroup {
         return true
     }
 
-    /// Tells a leader or candidate of an older term about ours. Without that, a member that came back with a higher term could neither follow
-    /// (the term is too low) nor win (the others hear from their leader): nobody would ever move.
+    /// Sends our term to a leader or candidate of an older term. Otherwise a member that returns with a higher term would be stuck: it
+    /// cannot follow the leader's lower term, and cannot win while the others hear from that leader.
     private mutating func refuseOldTerm(_ message: RaftMessage) {
         switch message.kind {
         case .append, .heartbeat, .snapshotOffer:
@@ -90,7 +90,7 @@ extension RaftGroup {
         messages.append(RaftMessage(from: id, to: receiver, term: term ?? self.term, kind: kind))
     }
 
-    /// For what may leave only when all that is in memory now is on disk.
+    /// Queues a message that is sent only after the current hard state and log are durable.
     mutating func sendBound(to receiver: VoterID, _ kind: RaftMessage.Kind) {
         boundMessages.append(RaftMessage(from: id, to: receiver, term: term, kind: kind))
     }

@@ -1,8 +1,8 @@
 import Environment
 
-/// Time, as the host counts it.
+/// Timeouts, counted in the host's ticks.
 extension RaftGroup {
-    /// About 50 ms went by. Not needed while ``needsTicks`` is false.
+    /// Advances time by one tick, about 50 ms. Not needed while ``needsTicks`` is false.
     public mutating func tick() {
         guard needsTicks else { return }
         if role == .leader { return tickLeader() }
@@ -23,13 +23,13 @@ extension RaftGroup {
         }
         if leading.transferTarget != nil {
             leading.transferElapsed += 1
-            // It did not take over: serve on.
+            // The transfer timed out: accept proposals again.
             if leading.transferElapsed >= Int32(clamping: limits.electionTicks) { leading.transferTarget = nil }
         }
         for i in leading.progress.indices where leading.progress[i].state == .snapshot {
             leading.progress[i].offerElapsed += 1
             if leading.progress[i].offerElapsed >= Int32(clamping: limits.electionTicks) {
-                // The offer or its answer may be lost: ask again where it stands.
+                // The offer or its response may be lost: probe again.
                 leading.progress[i].becomeProbe()
                 leading.wantsFlush = true
             }
@@ -38,7 +38,7 @@ extension RaftGroup {
         if leading.heartbeatElapsed >= Int32(clamping: limits.heartbeatTicks) { broadcastHeartbeat() }
     }
 
-    /// Check-quorum (thesis §6.2): a leader that a majority did not answer for an election timeout steps down, so that clients go elsewhere.
+    /// Check-quorum (thesis §6.2): a leader steps down if no majority responds within an election timeout, so that clients go elsewhere.
     private mutating func hearsQuorum() -> Bool {
         let hears = quorumValue(.activity)
         for i in leading.progress.indices { leading.progress[i].isActive = false }

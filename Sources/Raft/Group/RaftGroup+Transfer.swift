@@ -1,9 +1,9 @@
 public import Environment
 
-/// Handing leadership over (thesis §3.10).
+/// Leadership transfer (thesis §3.10).
 extension RaftGroup {
-    /// Stops proposals, brings the target up to date and tells it to campaign. If it has not taken over within an election timeout, proposals are
-    /// taken again. To itself: ends a transfer under way.
+    /// Rejects proposals, brings the target up to date and tells it to campaign. Proposals resume if the target has not taken over within
+    /// an election timeout. A transfer to this member itself cancels the transfer in progress.
     public mutating func transferLeadership(to target: VoterID) throws(TransferError) {
         guard role == .leader, violation == nil else { throw .notLeader(hint: leader) }
         if target == id {
@@ -19,7 +19,7 @@ extension RaftGroup {
         continueTransfer(target)
     }
 
-    /// The member may have all by now.
+    /// Sends `timeoutNow` if `member` is the transfer's target and has caught up.
     mutating func continueTransfer(_ member: VoterID) {
         guard leading.transferTarget == member, let i = leading.progressIndex(member) else { return }
         if leading.progress[i].match == log.last.index { send(to: member, .timeoutNow) }

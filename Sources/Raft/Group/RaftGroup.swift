@@ -1,21 +1,21 @@
 public import Environment
 
-/// One member of one Raft group, as a plain value: no I/O, no clock, no chance but the generator it is given.
+/// One member of one Raft group, as a plain value. It does no I/O, has no clock, and takes all randomness from the given generator.
 ///
-/// The host tells it what happened (``step(_:)``, ``tick()``, ``propose(_:)-(ByteBuffer)``, ``persisted(_:)`` ...), then, once per turn, calls
-/// ``takeReady(into:)`` and does what stands there. Appends, commit indexes and read rounds are gathered until then, so a turn sends at
-/// most a few messages per member, however much was proposed in it.
+/// The host reports events (``step(_:)``, ``tick()``, ``propose(_:)-(ByteBuffer)``, ``persisted(_:)`` ...). Once per turn, it calls
+/// ``takeReady(into:)`` and does the work returned. Appends, commit indexes and read rounds are batched until then, so a turn sends at most
+/// a few messages per member, regardless of the number of proposals.
 ///
-/// Safety rests on what leaves when: whatever binds this member (a vote, a request for votes, an accepted append) leaves only after the journal
-/// has it (``Ready/messagesAfterPersist``), and only durable entries count for a commit and, unless ``appliesBeforeSync`` is set,
-/// are given out to be applied.
+/// Safety depends on ordering. A message that binds this member (a vote, a vote request, an accepted append) is sent only after the journal
+/// write is durable (``Ready/messagesAfterPersist``). Only durable entries count toward a commit. Unless ``appliesBeforeSync`` is set, only
+/// durable entries are applied.
 public struct RaftGroup: Sendable {
     public let id: VoterID
     let limits: RaftLimits
     let mutant: Mutant?
     var random: SeededRandom
 
-    // What is, or will be, on disk.
+    // Persistent state.
     /// The newest term this member has seen.
     public internal(set) var term: Term
     var vote: VoterID?
@@ -23,58 +23,58 @@ public struct RaftGroup: Sendable {
     var membership: MembershipHistory
     /// `term` or `vote` changed since they were handed to the journal.
     var hardStateDirty = false
-    /// The hand-over that carried the newest hard state.
+    /// The sequence number of the journal write that carried the newest hard state.
     var hardStateSequence: UInt64 = 0
     var handedToJournal: LogIndex
     var stable: LogIndex
     var writes = WriteQueue()
     var installed = Rare<Ready.Installed>.missing
 
-    // How far we are.
-    /// Everything through here is committed, as far as this member knows.
+    // Commit and apply positions.
+    /// The highest index that this member knows to be committed.
     public internal(set) var commit: LogIndex
-    /// Given to the host to apply, through here.
+    /// The last index handed to the host for applying.
     var handedToApply: LogIndex
-    /// As the host told by ``applied(through:)``.
+    /// The last index that the host reported with ``applied(through:)``.
     public internal(set) var applied: LogIndex
 
     // Elections.
-    /// What this member is in its term.
+    /// This member's role in the current term.
     public internal(set) var role = Role.follower
-    /// Who leads the term; nil while not known.
+    /// The leader of the current term, or nil if it is unknown.
     public internal(set) var leader: VoterID?
     var electionElapsed: Int32 = 0
     var electionTimeout: Int32 = 0
-    /// Campaigns that are still repeated quickly.
+    /// How many more campaigns use the short timeout of one or two ticks.
     var promptCampaigns: UInt8 = 0
-    /// Sleeps: no heartbeats, no election timeouts.
+    /// Whether the group sleeps, without heartbeats or election timeouts.
     public internal(set) var isQuiescent = false
     var ballots: [Ballot] = []
     var belated = Rare<Belated>.missing
     var leading = Leading()
 
-    // What the next `takeReady` gives.
+    // Output for the next `takeReady`.
     var reported: Leadership
     var violation: Violation?
     var messages: [RaftMessage] = []
-    /// To be sent when all journaled before is durable.
+    /// Messages to send once all earlier journal writes are durable.
     var boundMessages: [RaftMessage] = []
     var reads: [ReadResult] = []
-    /// Asked of the host and not finished.
+    /// The snapshot that the host was asked to fetch and has not installed yet.
     var offer = Rare<Ready.Offer>.missing
     var offerIsNew = false
-    /// The host puts a snapshot in place: until it is there this member must not come to lead.
+    /// The host is installing a snapshot. This member must not become leader until that is done.
     var isInstalling = false
     /// Set by the host: this member campaigns only when the others have failed to elect a leader for several election timeouts.
     public var defersToOthers = false
-    /// Set by the host: committed entries are given out before they are durable here. The host must not checkpoint such a state
-    /// (``isAppliedDurable``).
+    /// Set by the host: committed entries are handed out for applying before they are durable locally. The host must not checkpoint such a
+    /// state (``isAppliedDurable``).
     public var appliesBeforeSync = false
-    /// A newcomer's: what it must have before it has a say.
+    /// For a newcomer, the position that its log must reach before it campaigns and votes normally.
     var arrival = Rare<LogPosition>.missing
 
-    /// A group as it was found on disk, or a new one. A group whose only voter it is campaigns at once and needs no ticks, ever.
-    /// - Parameter mutant: a fault to show to checkers; nil outside tests.
+    /// Creates a member from recovered or fresh state. A sole voter campaigns at once, without waiting for a tick.
+    /// - Parameter mutant: a deliberate bug that the tests' checkers must catch. Nil outside tests.
     public init(id: VoterID, recovered: Recovered, limits: RaftLimits, random: SeededRandom, mutant: Mutant? = nil) throws(RecoveryError) {
         self.id = id
         self.limits = limits
@@ -84,7 +84,7 @@ public struct RaftGroup: Sendable {
         vote = recovered.hardState.vote
         if recovered.isNewcomer, mutant != .newcomerVotes {
             arrival = Rare(Self.unheard)
-            // A term that it was given is not in the journal yet.
+            // A term that the host assigned to the newcomer is not in the journal yet.
             hardStateDirty = term > .zero
         }
         log = EntryLog(start: recovered.mark.position)

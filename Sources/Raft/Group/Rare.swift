@@ -1,4 +1,4 @@
-/// A value that is nearly always missing, kept on the heap: a node has thousands of groups, and each pays for what stands inside it.
+/// An optional that is almost always missing, and is stored on the heap. This keeps `RaftGroup` small, as a node has thousands of them.
 enum Rare<Value: Sendable>: Sendable {
     case missing
     indirect case present(Value)

@@ -3,19 +3,19 @@ public import Environment
 /// What a leader knows of another member.
 public struct ReplicaStatus: Hashable, Sendable {
     public enum State: UInt8, Sendable {
-        /// Looking for where its log agrees: one append at a time.
+        /// The leader searches for the point where the logs match, one append at a time.
         case probe
         /// Appends are pipelined.
         case replicate
-        /// Needs what is no longer in the log: it was offered a snapshot.
+        /// The member needs compacted entries, and was offered a snapshot.
         case snapshot
     }
 
     public var id: VoterID
     public var isVoter: Bool
     public var state: State
-    /// Durable and equal to the leader's log through here.
+    /// The member's log is durable and matches the leader's through this index.
     public var match: LogIndex
-    /// Was heard from since the last quorum check (between one and two election timeouts).
+    /// Whether the member has responded since the last quorum check, which runs once per election timeout.
     public var isActive: Bool
 }

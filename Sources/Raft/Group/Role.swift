@@ -2,13 +2,13 @@ public import Environment
 
 public enum Role: UInt8, Sendable {
     case follower
-    /// Asks whether it would be elected, without disturbing anybody's term.
+    /// Runs a pre-vote, which changes no member's term.
     case preCandidate
     case candidate
     case leader
 }
 
-/// Who leads, as one member sees it.
+/// One member's view of the leadership.
 public struct Leadership: Hashable, Sendable {
     public var term: Term
     public var role: Role

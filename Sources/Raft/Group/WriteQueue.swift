@@ -1,30 +1,30 @@
-/// The hand-overs to the journal that are not known to be durable yet, oldest first.
+/// The journal writes that are not yet known to be durable, oldest first.
 ///
-/// A write acknowledged late must not count for entries that replaced its own, even if the newest at that index has the same term again:
-/// so a truncation lowers what every earlier write can still make durable.
+/// A late acknowledgement must not count for entries that have replaced the written ones, even if the index has the same term again. So a
+/// truncation lowers the last index of every pending write.
 struct WriteQueue: Sendable {
     private struct Write: Sendable {
         var sequence: UInt64
-        /// What this write makes durable: our log through here.
+        /// The log is durable through this index once the write completes.
         var last: LogIndex
     }
 
     private var writes: [Write] = []
-    /// Of the newest hand-over.
+    /// The sequence number of the newest write.
     private(set) var sequence: UInt64 = 0
-    /// All hand-overs through this are durable.
+    /// All writes through this sequence number are durable.
     private(set) var durableSequence: UInt64 = 0
 
     var isEmpty: Bool { writes.isEmpty }
 
-    /// A hand-over after which the journal holds the log through `last`.
+    /// Registers a write after which the journal holds the log through `last`.
     mutating func begin(last: LogIndex) -> PersistToken {
         sequence += 1
         writes.append(Write(sequence: sequence, last: last))
         return PersistToken(sequence: sequence)
     }
 
-    /// - Returns: the log is durable through here; nil if nothing was acknowledged that was not before.
+    /// - Returns: the index through which the log is now durable, or nil if the token acknowledges nothing new.
     mutating func finish(_ token: PersistToken) -> LogIndex? {
         guard token.sequence > durableSequence, token.sequence <= sequence else { return nil }
         durableSequence = token.sequence
@@ -38,12 +38,12 @@ struct WriteQueue: Sendable {
         return last
     }
 
-    /// Gives back memory an idle group does not need.
+    /// Frees memory that an idle group does not need.
     mutating func shrink() {
         if writes.isEmpty { writes = [] }
     }
 
-    /// The log was cut: nothing handed over so far reaches beyond `last` any more.
+    /// Limits all pending writes to `last`, after the log was truncated.
     mutating func clamp(to last: LogIndex) {
         for i in writes.indices where writes[i].last > last { writes[i].last = last }
     }

@@ -2,13 +2,13 @@ import Environment
 
 /// The part of a group's log that is in memory: the entries after `start`.
 ///
-/// Entries dropped at the front are emptied at once and removed in bulk, so that dropping costs amortised constant time each.
+/// Compaction frees payloads at once but removes array elements in bulk, so it takes amortised constant time per entry.
 struct EntryLog: Sendable {
-    /// The last entry that is no longer here: the mark of the snapshot, or of the compaction.
+    /// The position just before the first entry in memory: the mark of the last snapshot or compaction.
     private(set) var start: LogPosition
     private(set) var last: LogPosition
     private var storage: [LogEntry] = []
-    /// Where in `storage` the first live entry is: the live ones stand at its end.
+    /// The offset of the first live entry in `storage`. The live entries are a suffix of `storage`.
     private var head: Int { storage.count - Int(last.index.rawValue - start.index.rawValue) }
     /// The sum of all entries' costs.
     private(set) var byteCount = 0
@@ -18,7 +18,7 @@ struct EntryLog: Sendable {
         self.last = start
     }
 
-    /// Nil before `start` and after the last entry. At `start` its term is known.
+    /// Nil before `start` and after the last entry. The term at `start` is known.
     func term(at index: LogIndex) -> Term? {
         if index == last.index { return last.term }
         if index == start.index { return start.term }
@@ -31,7 +31,7 @@ struct EntryLog: Sendable {
         return storage[offset(of: index)]
     }
 
-    /// Appends what follows `last`.
+    /// The entry must directly follow `last`.
     mutating func append(_ entry: LogEntry) {
         invariant(entry.index == last.index.next, "log entries must have consecutive indexes")
         storage.append(entry)
@@ -66,7 +66,7 @@ struct EntryLog: Sendable {
         start = LogPosition(index: index, term: term)
     }
 
-    /// Forgets everything and begins anew after `start`.
+    /// Discards all entries and restarts the log after `start`.
     mutating func reset(to start: LogPosition) {
         storage = []
         byteCount = 0
@@ -74,7 +74,7 @@ struct EntryLog: Sendable {
         last = start
     }
 
-    /// Entries from `first` on, at most `bytesMax` together, but at least one if there is one.
+    /// The entries from `first` on, up to `bytesMax` in total. The first entry is returned even if it is larger.
     func slice(from first: LogIndex, bytesMax: Int) -> [LogEntry] {
         guard first > start.index, first <= last.index else { return [] }
         let from = offset(of: first)
@@ -99,8 +99,8 @@ struct EntryLog: Sendable {
         }
     }
 
-    /// The last entry to be dropped so that those behind it, through `index`, cost at most `bytesMax`; not before `floor`. The entry at `index` stays
-    /// whatever it costs.
+    /// The index through which to compact so that the remaining entries through `index` cost at most `bytesMax`. It is never below `floor`.
+    /// The entry at `index` is kept regardless of its cost.
     func cut(keeping bytesMax: Int, through index: LogIndex, notBefore floor: LogIndex) -> LogIndex {
         let floor = max(floor, start.index)
         guard index > floor, byteCount > bytesMax else { return floor }
@@ -125,8 +125,8 @@ struct EntryLog: Sendable {
         return sum
     }
 
-    /// The last position at or before `index` whose term is at most `term`; nil if there is none in memory. Terms never fall along the log, so a
-    /// binary search finds it.
+    /// The last position at or before `index` whose term is at most `term`, or nil if there is none in memory. Terms never decrease along
+    /// the log, so a binary search finds it.
     func lastPosition(notAfter index: LogIndex, termAtMost term: Term) -> LogPosition? {
         guard start.term <= term, index >= start.index else { return nil }
         var low = start.index.rawValue
@@ -138,7 +138,7 @@ struct EntryLog: Sendable {
         return self.term(at: LogIndex(low)).map { LogPosition(index: LogIndex(low), term: $0) }
     }
 
-    /// Gives back memory that an idle group does not need.
+    /// Frees memory that an idle group does not need.
     mutating func shrink() {
         if last.index == start.index { storage = [] }
     }

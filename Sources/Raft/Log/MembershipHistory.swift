@@ -1,7 +1,7 @@
 import Environment
 
-/// The configurations of the log in memory: one for its start, and one for each configuration entry after it. The newest is in force, so a
-/// truncation brings the one before back (Raft §6).
+/// The configurations of the in-memory log: one for its start, and one for each later configuration entry. The newest one applies, so a
+/// truncation restores the previous one (Raft §6).
 struct MembershipHistory: Sendable {
     private var base: Configuration
     private var later: [(index: LogIndex, configuration: Configuration)] = []
@@ -9,9 +9,9 @@ struct MembershipHistory: Sendable {
     init(base: Configuration) { self.base = base }
 
     var current: Configuration { later.last?.configuration ?? base }
-    /// Nil if the one in force is the one the log in memory begins with.
+    /// The index of the current configuration's entry. Nil if the in-memory log starts with that configuration.
     var currentIndex: LogIndex? { later.last?.index }
-    /// What was in force before the newest.
+    /// The configuration before the current one.
     var previous: Configuration? { later.isEmpty ? nil : (later.dropLast().last?.configuration ?? base) }
 
     func configuration(at index: LogIndex) -> Configuration { later.last { $0.index <= index }?.configuration ?? base }

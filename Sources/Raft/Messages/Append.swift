@@ -1,9 +1,9 @@
-/// The entries after `previous`, if the receiver's log has `previous`.
+/// Raft's AppendEntries request. The receiver accepts the entries if its log contains `previous`.
 public struct Append: Hashable, Sendable {
     public var previous: LogPosition
-    /// The leader's commit index. It may lie beyond these entries; the receiver takes the smaller.
+    /// The leader's commit index. If it is past these entries, the receiver commits only through the last of them.
     public var commit: LogIndex
-    /// Consecutive from `previous.index + 1`; empty to tell the commit index or to probe.
+    /// Consecutive from `previous.index + 1`. Empty in a probe, or if only the commit index is sent.
     public var entries: [LogEntry]
 
     public init(previous: LogPosition, commit: LogIndex, entries: [LogEntry]) {
@@ -12,7 +12,7 @@ public struct Append: Hashable, Sendable {
         self.entries = entries
     }
 
-    /// Consecutive indexes, terms that never fall and do not pass the sender's. What is not well formed is dropped: our peers never send it.
+    /// Checks that indexes are consecutive, and that terms neither decrease nor exceed the sender's. A correct peer never fails this check.
     func isWellFormed(term: Term) -> Bool {
         if previous.index >= .limit { return false }
         var last = previous
@@ -28,14 +28,15 @@ public struct Append: Hashable, Sendable {
 public enum AppendResponse: Hashable, Sendable {
     /// The log is durable and equal to the leader's through `match`.
     case accepted(match: LogIndex)
-    /// The log has no entry `previous` as asked. Everything after `hint` conflicts or is missing: `hint` is the last of our entries at or before
-    /// `previous` whose term is not above the one asked for, which skips a whole conflicting term in one step (Raft §5.3, last paragraphs).
+    /// The follower's log does not match at `previous`, and everything after `hint` conflicts or is missing. `hint` is its last entry at or
+    /// before `previous` whose term is not above the requested one. This skips an entire conflicting term in one step (Raft §5.3, last
+    /// paragraphs).
     case rejected(previous: LogIndex, hint: LogPosition)
 }
 
 public enum SnapshotProgress: Hashable, Sendable {
-    /// Being fetched: do not offer again for now.
+    /// The follower is fetching the snapshot: do not repeat the offer for now.
     case fetching
-    /// Could not be fetched: offer again.
+    /// The follower could not fetch the snapshot: offer it again.
     case failed
 }

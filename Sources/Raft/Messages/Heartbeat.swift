@@ -1,10 +1,11 @@
-/// I lead, and all through `commit` is committed.
+/// Asserts the sender's leadership and carries the commit index.
 public struct Heartbeat: Hashable, Sendable {
-    /// `min(match, commit)`: never beyond what the receiver is known to have, so it may be taken without looking at the log.
+    /// `min(match, commit)`. The receiver is known to have these entries, so it can commit them without a log-matching check.
     public var commit: LogIndex
-    /// Of the newest read round that waits; 0 when none does. The answer repeats it and so confirms that the sender still led when it began.
+    /// The newest pending read round, or 0 if there is none. The response echoes it, which confirms that the sender was still the leader
+    /// when the round started.
     public var readRound: UInt64
-    /// The leader goes to sleep: if your log ends at `commit`, sleep too (``RaftGroup/quiesce()``).
+    /// The leader is going to sleep. The receiver sleeps too if its log ends at `commit` (``RaftGroup/quiesce()``).
     public var quiesce: Bool
 
     public init(commit: LogIndex, readRound: UInt64, quiesce: Bool) {

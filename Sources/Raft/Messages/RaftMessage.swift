@@ -1,18 +1,19 @@
 public import Environment
 
-/// What one member of a group says to another. May be lost, repeated, delayed and reordered.
+/// A message between two members of a group. It may be lost, duplicated, delayed or reordered.
 public struct RaftMessage: Hashable, Sendable {
     public var from: VoterID
     public var to: VoterID
-    /// The sender's term; of a pre-vote and of a granted answer to one, the term the candidate would campaign in.
+    /// The sender's term. A pre-vote and a granted pre-vote response carry the term in which the candidate would campaign.
     public var term: Term
     public var kind: Kind
 
     public enum Kind: Hashable, Sendable {
-        /// Would you vote for me, whose log ends there? (Raft thesis §9.6.) Binds nobody.
+        /// Asks whether the receiver would vote for a log that ends at `last` (Raft thesis §9.6). The response is not binding.
         case preVote(last: LogPosition)
         case preVoteResponse(granted: Bool)
-        /// Vote for me, whose log ends there. `transfer`: the leader asked for this election, so its lease does not count (thesis §4.2.3).
+        /// Requests a vote for a log that ends at `last`. With `transfer`, the leader asked for the election, so voters ignore its lease
+        /// (thesis §4.2.3).
         case vote(last: LogPosition, transfer: Bool)
         case voteResponse(granted: Bool)
         case append(Append)
@@ -20,11 +21,11 @@ public struct RaftMessage: Hashable, Sendable {
         case heartbeat(Heartbeat)
         /// Repeats the heartbeat's read round.
         case heartbeatResponse(readRound: UInt64)
-        /// What you need is no longer in my log: fetch my snapshot, which stands at this mark or later.
+        /// The receiver needs compacted entries, and should fetch the leader's snapshot. The snapshot is at this mark or later.
         case snapshotOffer(SnapshotMark)
-        /// A snapshot that is installed is answered by an append response instead.
+        /// A successful installation is reported with an append response instead.
         case snapshotResponse(SnapshotProgress)
-        /// Campaign now: I hand leadership to you (thesis §3.10).
+        /// Tells the target of a leadership transfer to campaign now (thesis §3.10).
         case timeoutNow
     }
 

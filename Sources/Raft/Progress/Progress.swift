@@ -1,28 +1,28 @@
 import Environment
 
-/// What a leader knows of one other member, and how it sends to it.
+/// The leader's replication and flow-control state for one other member.
 struct Progress: Sendable {
     let id: VoterID
-    /// Durable and equal to our log through here.
+    /// The member's log is durable and matches the leader's through this index.
     var match: LogIndex = .zero
     /// The next entry to send.
     var next: LogIndex
-    /// The commit index the member can have learnt from what was sent.
+    /// The highest commit index that the member can have learnt from the appends sent.
     var sentCommit: LogIndex = .zero
-    /// The newest read round it answered.
+    /// The newest read round that the member has confirmed.
     var readRound: UInt64 = 0
-    /// Last indexes of the appends sent and not answered, oldest first; only while replicating.
+    /// The last index of each unacknowledged append, oldest first. Used only in the replicate state.
     var inFlight: [LogIndex] = []
     var state: ReplicaStatus.State = .probe
-    /// Probing: the one append has been sent; the next waits for an answer, of any kind.
+    /// Probe state: an append was sent, and the next one waits for any response.
     var isPaused = false
-    /// Replicating: show it where we think it is, even if there is nothing to send.
+    /// Replicate state: send an append even if there are no new entries, so that the member can reject it if it lacks some.
     var isPoked = false
-    /// `match` when it last answered a heartbeat.
+    /// `match` at the member's last heartbeat response.
     var matchAtHeartbeat: LogIndex = .zero
     /// Heard from since the last quorum check.
     var isActive = false
-    /// No longer a member; gets the log until it can know that itself.
+    /// The member was removed. It still receives the log until its removal is committed.
     var isLeaving = false
     /// Snapshot state: ticks since the offer.
     var offerElapsed: Int32 = 0
@@ -33,9 +33,9 @@ struct Progress: Sendable {
     }
 
     mutating func becomeProbe() {
-        // What was sent optimistically may be lost: begin behind what is known.
+        // Pipelined appends may be lost, so resume after the last acknowledged entry.
         next = match.next
-        // The commit index learnt on the way may be lost with it.
+        // The commit index that they carried may be lost too.
         sentCommit = min(sentCommit, match)
         state = .probe
         isPaused = false
@@ -56,8 +56,8 @@ struct Progress: Sendable {
         inFlight.removeAll(keepingCapacity: true)
     }
 
-    /// The member's log is ours through `index`.
-    /// - Returns: whether that is news.
+    /// Records that the member's log matches through `index`.
+    /// - Returns: whether `match` advanced.
     mutating func accept(_ index: LogIndex) -> Bool {
         let isNews = index > match
         if isNews { match = index }
@@ -68,8 +68,8 @@ struct Progress: Sendable {
         return isNews
     }
 
-    /// The member refused what follows `previous`; `resume` is the last place where our logs can still agree.
-    /// - Returns: false if the answer is about something older than what we know now.
+    /// Records that the member rejected the append after `previous`. `resume` is the last index at which the logs can still match.
+    /// - Returns: false if the rejection is stale.
     mutating func reject(previous: LogIndex, resume: LogIndex) -> Bool {
         switch state {
         case .replicate:

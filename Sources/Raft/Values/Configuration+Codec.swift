@@ -1,10 +1,10 @@
 import Environment
 public import NIOCore
 
-/// The bytes of a configuration, in `.configuration` entries and wherever a host keeps a ``SnapshotMark``: a version byte (1), then the voters,
-/// outgoing voters and learners, each a 16-bit count and 12 bytes a member (node, directory), big-endian.
+/// The encoding of a configuration, for `.configuration` entries and stored ``SnapshotMark``s: a version byte (1), then the voters,
+/// outgoing voters and learners. Each list is a 16-bit count followed by 12 bytes per member (node, directory), big-endian.
 extension Configuration {
-    /// More members than this do not decode; a group has 7 voters at most in practice, and a learner a node.
+    /// A longer list fails to decode. In practice a group has at most 7 voters, and at most one learner per node.
     public static let membersMax = 4096
 
     public func encode(into buffer: inout ByteBuffer) {
@@ -20,7 +20,7 @@ extension Configuration {
     }
 
     /// Reads one configuration and moves the reader index past it.
-    /// - Returns: nil if the bytes are no configuration of a known version. The reader index is then unspecified.
+    /// - Returns: nil if the bytes are malformed or have an unknown version. The reader index is then unspecified.
     public init?(reading buffer: inout ByteBuffer) {
         guard buffer.readInteger(as: UInt8.self) == 1 else { return nil }
         guard let voters = Self.readList(&buffer), let outgoing = Self.readList(&buffer), let learners = Self.readList(&buffer),
@@ -29,7 +29,7 @@ extension Configuration {
         self.init(voters: voters, outgoing: outgoing, learners: learners)
     }
 
-    /// The configuration an entry's payload holds; nil if it holds none, or more than one.
+    /// Decodes an entry's payload. Nil unless the payload is exactly one configuration.
     public init?(decoding payload: ByteBuffer) {
         var rest = payload
         self.init(reading: &rest)

@@ -2,18 +2,18 @@ public import Environment
 
 /// The members of a group.
 ///
-/// In force from the moment its entry is in the log, committed or not (Raft §6). While ``outgoing`` is not empty the configuration is *joint*:
-/// elections and commits need a majority of ``voters`` and a majority of ``outgoing``.
+/// A configuration takes effect as soon as its entry is in the log, committed or not (Raft §6). While ``outgoing`` is not empty, the
+/// configuration is *joint*: elections and commits need a majority of ``voters`` and a majority of ``outgoing``.
 public struct Configuration: Hashable, Sendable, CustomStringConvertible {
-    /// Sorted, each once.
+    /// Sorted, without duplicates.
     public private(set) var voters: [VoterID]
-    /// The voters before the change under way; empty when there is none. Sorted, each once.
+    /// The voters before the change in progress, or empty if there is none. Sorted, without duplicates.
     public private(set) var outgoing: [VoterID]
-    /// They get the log, but neither vote nor count. Sorted, each once, none of them a voter. A learner of a joint configuration may still
-    /// stand in ``outgoing`` (a voter being demoted).
+    /// Members that receive the log, but neither vote nor count toward a quorum. Sorted, without duplicates, and disjoint from ``voters``.
+    /// In a joint configuration, a voter that is being demoted is both a learner and in ``outgoing``.
     public private(set) var learners: [VoterID]
 
-    /// The lists in any order, with repetitions; a learner that is also a voter is a voter.
+    /// The lists may be unsorted and contain duplicates. An id in both `voters` and `learners` becomes a voter.
     public init(voters: [VoterID], outgoing: [VoterID] = [], learners: [VoterID] = []) {
         self.voters = Self.ordered(voters)
         self.outgoing = Self.ordered(outgoing)
@@ -22,26 +22,26 @@ public struct Configuration: Hashable, Sendable, CustomStringConvertible {
 
     public var isJoint: Bool { !outgoing.isEmpty }
 
-    /// Votes, in either half.
+    /// Whether `id` is an incoming or outgoing voter.
     public func isVoter(_ id: VoterID) -> Bool { voters.contains(id) || outgoing.contains(id) }
     public func isMember(_ id: VoterID) -> Bool { isVoter(id) || learners.contains(id) }
 
-    /// The only voter is `id`: it decides alone, and neither elections nor heartbeats need a clock.
+    /// Whether `id` is the only voter. It is then a quorum by itself, and needs no election or heartbeat timers.
     func isSingleVoter(_ id: VoterID) -> Bool { outgoing.isEmpty && voters.count == 1 && voters[0] == id }
 
-    /// What a joint configuration becomes when its change is carried out.
+    /// The configuration that follows this joint one when the change completes.
     var completed: Configuration { Configuration(voters: voters, learners: learners) }
 
-    /// What a joint configuration becomes when its change is cancelled: the old voters again. Newcomers stay as learners, since they may
-    /// have cost a long copy; the host removes them by another change if it does not want them.
+    /// The configuration that follows this joint one when the change is cancelled: the old voters. The new voters stay as learners, because
+    /// copying the log to them may have been expensive. The host can remove them with another change.
     var reverted: Configuration { Configuration(voters: outgoing, learners: learners + voters.filter { !outgoing.contains($0) }) }
 
-    /// How many voters come or go between two configurations that are not joint.
+    /// How many voters are added or removed between two configurations that are not joint.
     func voterDifference(to other: Configuration) -> Int {
         voters.count { !other.voters.contains($0) } + other.voters.count { !voters.contains($0) }
     }
 
-    /// Every member once: voters, then those only outgoing, then those only learners.
+    /// All members without duplicates: the voters, then the remaining outgoing voters, then the remaining learners.
     var members: [VoterID] {
         var all = voters
         all += outgoing.filter { !voters.contains($0) }

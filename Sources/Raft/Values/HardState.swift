@@ -1,8 +1,8 @@
 public import Environment
 
-/// What a group must have on disk before it acts on it (Raft §5.2): its term, and whom it voted for in that term.
+/// The state that a member must persist before acting on it (Raft §5.2): its term, and its vote in that term.
 ///
-/// The commit index is no part of it: after a restart it is learnt again. Hosts may journal it as a hint (``Recovered/commit``).
+/// It excludes the commit index, which is learnt again after a restart. A host may journal that as a hint (``Recovered/commit``).
 public struct HardState: Hashable, Sendable {
     public var term: Term
     public var vote: VoterID?

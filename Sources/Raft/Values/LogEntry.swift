@@ -3,9 +3,9 @@ public import NIOCore
 /// One entry of a group's log.
 public struct LogEntry: Hashable, Sendable {
     public enum Kind: UInt8, Sendable {
-        /// A leader's first entry of its term: carries nothing, and lets it commit what older terms left (Raft §5.4.2, §8).
+        /// A leader's first entry in its term. It has no payload, and lets the leader commit entries of older terms (Raft §5.4.2, §8).
         case empty = 0
-        /// What the host proposed.
+        /// A payload that the host proposed.
         case normal = 1
         /// A ``Configuration``; decode it with ``Configuration/init(decoding:)``.
         case configuration = 2
@@ -25,6 +25,6 @@ public struct LogEntry: Hashable, Sendable {
 
     public var position: LogPosition { LogPosition(index: index, term: term) }
 
-    /// What the entry counts against byte limits: its payload and a fixed overhead, so that empty payloads are not free.
+    /// The entry's size for byte limits: its payload plus a fixed overhead, so that empty payloads count too.
     var cost: Int { payload.readableBytes + 32 }
 }

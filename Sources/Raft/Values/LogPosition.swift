@@ -1,4 +1,4 @@
-/// An index together with the term of the entry there: what names an entry uniquely (Raft §5.3, log matching).
+/// An entry's index and term, which together identify it uniquely (Raft §5.3, log matching).
 public struct LogPosition: Hashable, Sendable, CustomStringConvertible {
     public var index: LogIndex
     public var term: Term

@@ -1,4 +1,4 @@
-/// Where a snapshot stands: the last entry it contains, and the membership in force there.
+/// The position of a snapshot: the last entry that it includes, and the configuration at that entry.
 public struct SnapshotMark: Hashable, Sendable {
     public var index: LogIndex
     public var term: Term
@@ -12,7 +12,7 @@ public struct SnapshotMark: Hashable, Sendable {
 
     public var position: LogPosition { LogPosition(index: index, term: term) }
 
-    /// The start of a new group: nothing in the log, and the members it begins with. Every first member must begin with the same.
+    /// The mark of a new group with an empty log. All initial members must use the same configuration.
     public static func initial(_ configuration: Configuration) -> SnapshotMark {
         SnapshotMark(index: .zero, term: .zero, configuration: configuration)
     }

@@ -5,10 +5,10 @@ public struct Term: Hashable, Comparable, Sendable, CustomStringConvertible {
     public init(_ rawValue: UInt64) { self.rawValue = rawValue }
 
     public static let zero = Term(0)
-    /// No group gets this far; larger terms from elsewhere are refused, since nobody could campaign after them.
+    /// No group reaches this term. Larger terms from peers are rejected, because no later term would be left to campaign in.
     public static let limit = Term(1 << 62)
 
-    /// The term after this one. Saturates: a hostile peer must not be able to trap us by naming the largest term.
+    /// The next term. Saturates, so that a peer cannot cause a trap by sending the largest term.
     public var next: Term { Term(rawValue == .max ? .max : rawValue + 1) }
 
     public static func < (a: Term, b: Term) -> Bool { a.rawValue < b.rawValue }
