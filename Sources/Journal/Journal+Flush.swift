@@ -1,12 +1,12 @@
 import Environment
 import Synchronization
 
-/// The lane's job.
+/// The job that runs on the journal's worker thread.
 extension Journal {
-    /// Other nodes give up one that is silent for half of it.
+    /// A sync this long is reported. Other nodes consider a node down after half this time without hearing from it.
     private static let slowSync: Duration = .seconds(1)
 
-    /// Writes and syncs what waits, as much as one sync may carry, then tells the client; comes again if more waits.
+    /// Writes and syncs the waiting batches, up to `syncBytesMax`, then notifies the client. Reschedules itself if more work is waiting.
     func flush() {
         let (batches, step, wantsProbe) = shared.withLock { shared in
             let batches = shared.take(bytesMax: limits.syncBytesMax)
@@ -31,7 +31,7 @@ extension Journal {
         } catch { return stop(error) }
 
         let freeBytes: Int64?
-        // If the disk cannot tell, the estimate stands; it will be asked again before anything is refused.
+        // On failure keep the estimate. The disk is queried again before any batch is rejected.
         do { freeBytes = try disk.freeBytes() } catch { freeBytes = nil }
         do throws(JournalError) {
             if let freeBytes { try writer.withLock { writer throws(JournalError) in try writer.noteFree(freeBytes) } }
@@ -56,7 +56,7 @@ extension Journal {
         if !wanted.isEmpty { client.checkpointWanted(wanted) }
     }
 
-    /// Nothing completes ever after: whether the bytes are there is unknown, and a second sync could wrongly say yes.
+    /// Stops the journal permanently. It is unknown whether the bytes are on disk, and a second sync could falsely report success.
     private func stop(_ error: JournalError) {
         let reason = error.description
         shared.withLock { shared in
@@ -67,7 +67,7 @@ extension Journal {
         client.journalFailed(reason)
     }
 
-    /// Tells the client, core by core in the order of their numbers, which batches are durable.
+    /// Reports the durable batches to the client, with one call per core in ascending order.
     private func complete(_ batches: [JournalBatch]) {
         var ids: [Int: [UInt64]] = [:]
         for batch in batches {
@@ -78,12 +78,12 @@ extension Journal {
 }
 
 extension Journal.Shared {
-    /// So much is free on the disk. What waits will be written twice, here and in the files of its partition.
-    /// - Parameter copied: what was written here just now, and will be there soon.
+    /// Updates the estimate of free space. Waiting bytes count twice: they go to the journal and then to their partition's files.
+    /// - Parameter copied: bytes just written to the journal that have yet to reach the partitions' files.
     mutating func noteFree(_ bytes: Int64, copying copied: Int = 0) { freeBytes = bytes - Int64(2 * waitingBytes + copied) }
 
-    /// Takes the oldest control batches, then the oldest bulk ones, up to the limit; at least one of each kind that waits, so that neither a large batch
-    /// nor a stream of control batches stops the rest.
+    /// Takes the oldest control batches, then the oldest bulk batches, up to the limit. It takes at least one of each priority, so that
+    /// neither a large batch nor a stream of control batches blocks the others.
     mutating func take(bytesMax: Int) -> [JournalBatch] {
         var bytes = 0
         func fitting(_ batches: [JournalBatch]) -> Int {

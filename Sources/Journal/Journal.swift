@@ -3,22 +3,23 @@ import NIOCore
 import Raft
 import Synchronization
 
-/// A node's one write-ahead log: the entries and hard states of all its Raft groups, with one gathered write and one sync for all that waits.
+/// The node's single write-ahead log. It holds the entries and hard states of all Raft groups, and writes all waiting batches with one
+/// gathered write and one sync.
 ///
-/// Any thread submits batches; one lane writes them. What is completed is durable; after a crash every batch is there whole or not at all.
-/// Replicas that need what the journal has forgotten get it from the state machines' own files.
+/// Any thread may submit batches, and one worker thread writes them. A completed batch is durable, and every batch is atomic across a
+/// crash. A replica that needs entries which the journal has released gets them from the state machine's own files.
 public final class Journal: Sendable {
-    /// What waits for the lane, and what any thread may ask.
+    /// State shared between the worker thread and the submitting threads.
     struct Shared: Sendable {
         var control: [JournalBatch] = []
         var bulk: [JournalBatch] = []
         var waitingBytes = 0
-        /// A job is on the lane that will take what waits.
+        /// Whether a flush job is queued or running on the worker thread.
         var scheduled = false
         var stopped: String?
-        /// Free bytes of the disk when last asked, less what was written and taken since.
+        /// The disk's free bytes at the last query, minus what has been written or accepted since.
         var freeBytes: Int64
-        /// Bytes that find their place on a full disk: in the newest segment file, which is filled ahead of the writes, or in ``SpaceReserve``.
+        /// Bytes that can still be written on a full disk: the preallocated part of the newest segment file, or the ``SpaceReserve``.
         var preparedBytes: Int64
         var statistics: JournalStatistics
         var erasure: ErasureStatus
@@ -37,7 +38,7 @@ public final class Journal: Sendable {
             return true
         }
 
-        /// Whether a batch finds its place there, behind those that wait.
+        /// Whether `batch` fits into `preparedBytes` together with the waiting batches.
         func isPrepared(for batch: JournalBatch) -> Bool {
             let headers = Int64(control.count + bulk.count + 2) * Int64(FlushHeader.bytes + FlushHeader.alignment)
             return Int64(waitingBytes) + Int64(batch.bytes) + headers <= preparedBytes
@@ -45,14 +46,14 @@ public final class Journal: Sendable {
     }
 
     let shared: Mutex<Shared>
-    /// The lane's; locked only so that the compiler and a careless caller are kept out.
+    /// Used only by the worker thread. The lock satisfies the compiler and guards against misuse.
     let writer: Mutex<JournalWriter>
     let disk: any Disk
     let lane: any Lane
     let limits: JournalLimits
     let client: any JournalClient
     let mutant: Mutant?
-    /// For figures alone.
+    /// Used only to measure how long writes take.
     let clock: (any Environment.Clock)?
 
     private init(
@@ -71,14 +72,14 @@ public final class Journal: Sendable {
         self.clock = clock
     }
 
-    /// Opens the journal in a directory (made if missing), cuts a torn tail, and gives back what every group had. Blocks: call it before cores
-    /// run.
+    /// Opens the journal in `directory`, which is created if necessary. Truncates a torn tail and returns each group's recovered state.
+    /// Blocks, so call it before the cores start.
     ///
     /// - Parameters:
     ///   - lane: where writes and syncs will run.
-    ///   - random: draws the generations that make bytes of former uses of a file invalid; another seed for each opening.
-    ///   - clock: to tell how long syncs take.
-    /// - Throws: ``JournalError`` if durable bytes are damaged or missing, or the disk fails. Nothing was changed then.
+    ///   - random: generates the generations that invalidate bytes from earlier uses of a file. Use a different seed for each opening.
+    ///   - clock: measures how long syncs take.
+    /// - Throws: ``JournalError`` if the disk fails, or if durable bytes are damaged or missing. A damaged journal is left unchanged.
     public static func open(
         disk: any Disk, directory: String = "journal", lane: any Lane, limits: JournalLimits, random: SeededRandom, mutant: Mutant? = nil,
         clock: (any Environment.Clock)? = nil, client: any JournalClient
@@ -95,10 +96,10 @@ public final class Journal: Sendable {
         return (journal, groups)
     }
 
-    /// Queues a batch; the client hears when it is durable. Any thread.
+    /// Queues a batch. The client is notified when it is durable. May be called from any thread.
     ///
-    /// - Throws: ``JournalError/noSpace(free:)``, ``JournalError/entryTooLarge(bytes:)`` or ``JournalError/stopped(reason:)``; nothing was
-    ///   taken then.
+    /// - Throws: ``JournalError/noSpace(free:)``, ``JournalError/entryTooLarge(bytes:)`` or ``JournalError/stopped(reason:)``. The batch is
+    ///   then not queued.
     public func submit(_ batch: JournalBatch) throws(JournalError) {
         for case .entries(_, let entries) in batch.operations {
             for entry in entries where entry.payload.readableBytes > RecordFormat.payloadBytesMax {
@@ -122,8 +123,8 @@ public final class Journal: Sendable {
         if schedule { lane.run { self.flush() } }
     }
 
-    /// Whether a batch of entries would be taken now, as far as space goes: what a leader asks before it proposes, a follower before it accepts.
-    /// - Parameter isSmall: what keeps clients going and grows slowly may use three quarters of the reserve.
+    /// Whether there is disk space for a batch of entries. A leader checks this before it proposes, and a follower before it accepts.
+    /// - Parameter isSmall: the data keeps clients working and grows slowly, so it may use three quarters of the reserve.
     public func hasSpace(for bytes: Int, isSmall: Bool = false) -> Bool {
         shared.withLock { shared in
             do throws(JournalError) {
@@ -136,7 +137,7 @@ public final class Journal: Sendable {
 
     private func requireSpace(for bytes: Int, above reserve: Int64, _ shared: inout Shared) throws(JournalError) {
         if shared.freeBytes - Int64(bytes) >= reserve { return }
-        // Only now is the disk asked: what was released meanwhile counts.
+        // The estimate is too low. Query the disk, because space may have been freed since.
         do { shared.noteFree(try disk.freeBytes()) } catch { throw JournalError(error) }
         if shared.freeBytes - Int64(bytes) < reserve { throw .noSpace(free: shared.freeBytes) }
     }
@@ -152,8 +153,8 @@ public final class Journal: Sendable {
     }
 
     /// Begins to replace all files of the journal, so that the released entries in them leave the disk. The host then checkpoints
-    /// ``ErasureStatus/pinning`` and calls ``continueErasure(moving:)`` until ``ErasureStatus/rounds`` rises. A round waits while the disk is
-    /// below its reserve.
+    /// ``ErasureStatus/pinning`` and calls ``continueErasure(moving:)`` until ``ErasureStatus/rounds`` rises. A round waits while the disk
+    /// is below its reserve.
     public func beginErasure() { request { $0.erasureStep = ErasureRound.Step(beginsRound: true) } }
 
     /// Takes the next step of a round.

@@ -2,14 +2,14 @@ public import Environment
 import NIOCore
 public import Raft
 
-/// What a core hands to the journal in one turn, for any number of groups. It becomes durable as a whole: after a crash all of it is there or
-/// none.
+/// The operations that a core submits to the journal in one turn, for any number of groups. A batch is atomic: after a crash, either all of
+/// it is on disk or none.
 ///
-/// Order matters within a group: a snapshot's restart before the hard state, the hard state before the entries (``Raft/Ready``). An empty
-/// batch is a fence: it completes when what the core submitted before it at the same priority is durable.
+/// Order matters within a group: first a snapshot's restart, then the hard state, then the entries (``Raft/Ready``). An empty batch is a
+/// fence: it completes when the core's earlier batches of the same priority are durable.
 public struct JournalBatch: Sendable {
-    /// Control batches (metadata, coordinator shards) are written before bulk ones (partitions) that wait. Order is kept within a core and a
-    /// priority, so a group always uses the same one.
+    /// Control batches (metadata, coordinator shards) are written before waiting bulk batches (partitions). Order is kept only within one
+    /// core and priority, so a group must always use the same priority.
     public enum Priority: Sendable { case control, bulk }
 
     enum Operation: Sendable {
@@ -20,18 +20,19 @@ public struct JournalBatch: Sendable {
         case removed(RaftGroupID)
     }
 
-    /// The core whose batch it is; completions are gathered per core.
+    /// The submitting core. Completions are grouped by core.
     public var core: Int
-    /// The core's own number for it, given back by ``JournalClient/journaled(core:batches:)``. Nil: nobody waits for it.
+    /// The core's id for this batch, returned in ``JournalClient/journaled(core:batches:)``. With nil, completion is not reported.
     public var id: UInt64?
     public var priority: Priority
-    /// Down to a sixteenth of `freeBytesReserve`, and below that as far as the newest segment file is filled ahead, where writing takes no space: for
-    /// what was let in while there was space, and for what keeps a full node going (votes, a leader's first entry, deletion).
+    /// Lets the batch use free space down to a sixteenth of `freeBytesReserve`, and then the preallocated part of the newest segment file.
+    /// For entries that were admitted while there was space, and for writes that keep a full node working (votes, a leader's first entry,
+    /// deletions).
     public var mayUseReserve = false
     private(set) var operations: [Operation] = []
-    /// Bytes of payloads and, roughly, of what stands around them.
+    /// The payload bytes plus an estimate of the framing.
     public private(set) var bytes = 0
-    /// Whether it needs free space beyond the reserve: entries and hard states do, what gives space back does not.
+    /// Whether the batch needs free space. Entries and hard states do. Operations that free space do not.
     private(set) var growsTheJournal = false
 
     public init(core: Int, id: UInt64?, priority: Priority) {
@@ -42,14 +43,14 @@ public struct JournalBatch: Sendable {
 
     public var isEmpty: Bool { operations.isEmpty }
 
-    /// A group's new term and vote.
+    /// Records a group's new term and vote.
     public mutating func setHardState(_ group: RaftGroupID, _ state: HardState) {
         operations.append(.hardState(group, state))
         bytes += 64
         growsTheJournal = true
     }
 
-    /// A group's new entries, consecutive; whatever the group has at or above the first of them is void. Nothing happens if there are none.
+    /// Appends consecutive entries. They replace the group's entries at and after the first one's index. An empty array is ignored.
     public mutating func append(_ group: RaftGroupID, _ entries: [LogEntry]) {
         guard let first = entries.first else { return }
         invariant(first.index > .zero, "log indexes must start at 1")
@@ -62,19 +63,19 @@ public struct JournalBatch: Sendable {
         growsTheJournal = true
     }
 
-    /// Everything of a group up to and with this position is checkpointed elsewhere: the journal may forget it.
+    /// Records that the group is checkpointed through `position`, so the journal may discard those entries.
     public mutating func release(_ group: RaftGroupID, through position: LogPosition) {
         operations.append(.released(group, position))
         bytes += 64
     }
 
-    /// A snapshot was installed and the journaled suffix conflicts with it: the group's log is empty and goes on after this position.
+    /// Empties the group's log and continues it after `position`. Used when an installed snapshot conflicts with the journaled entries.
     public mutating func restart(_ group: RaftGroupID, after position: LogPosition) {
         operations.append(.restarted(group, position))
         bytes += 64
     }
 
-    /// The group is gone from this node: nothing of it, hard state included, is kept.
+    /// Discards everything about the group, including its hard state, when the group is removed from this node.
     public mutating func remove(_ group: RaftGroupID) {
         operations.append(.removed(group))
         bytes += 64

@@ -1,21 +1,21 @@
 public import Environment
 
-/// Who is told what became of the batches. Called on the journal lane's thread; an implementation puts the news into the cores' inboxes and
-/// wakes them.
+/// Receives the journal's notifications, on the journal's worker thread. An implementation posts them to the cores' inboxes and wakes the
+/// cores.
 public protocol JournalClient: Sendable {
     /// These batches of a core are durable, in the order they were written. One call per core and flush.
     func journaled(core: Int, batches: [UInt64])
-    /// The journal has grown beyond its limits, and these groups' entries pin its oldest segments (oldest first): the host checkpoints and
-    /// releases them. Told again from time to time while that is so.
+    /// The journal exceeds its limits, and the host should checkpoint and release these groups. They pin the oldest segments (oldest
+    /// first), or have the most entries. Repeated periodically while the limits are exceeded.
     func checkpointWanted(_ groups: [RaftGroupID])
-    /// The disk took long to make a flush durable: everybody who wrote has waited for it.
+    /// A sync was slow, and delayed every batch in its flush.
     func syncWasSlow(_ took: Duration)
-    /// A write or a sync failed. What was under way may be lost or not; nothing will ever complete again. The node must stop (it may not sync
-    /// again: the system forgets which pages were lost).
+    /// A write or a sync failed. Batches in flight may or may not be durable, and no batch will complete again. The node must stop. It must
+    /// not retry the sync, because the kernel forgets which pages were lost.
     func journalFailed(_ reason: String)
 }
 
 extension JournalClient {
-    /// For clients that tell nobody.
+    /// By default, slow syncs are ignored.
     public func syncWasSlow(_: Duration) {}
 }

@@ -1,9 +1,9 @@
 public import Environment
 public import Raft
 
-/// Reads a journal as it lies on the disk, damage included: what `martlet dump journal` prints. Changes nothing.
+/// Reads a journal's files, including damaged parts, for `martlet dump journal`. Read-only.
 public enum JournalDump {
-    /// What stands at one place of a segment file.
+    /// What was found at one position of a segment file.
     public enum Item: Sendable, Equatable {
         /// The header of a flush, written and synced as one.
         case flush(sequence: UInt64, bytes: Int64, records: Int, oldestSegment: UInt64)
@@ -12,25 +12,25 @@ public enum JournalDump {
         case released(RaftGroupID, LogPosition)
         case restarted(RaftGroupID, LogPosition)
         case removed(RaftGroupID)
-        /// Something that is no sound flush or record. At the end of the last segment that is a torn tail, or nothing ever written.
+        /// Bytes that are not a valid flush or record. At the end of the last segment, this is a torn tail or unwritten space.
         case damaged(reason: String)
     }
 
-    /// One item and its place.
+    /// One item and its location.
     public struct Line: Sendable, Equatable {
         public var file: String
         public var position: Int64
         public var item: Item
     }
 
-    /// Gives every item to `body`, oldest first, until it returns false.
+    /// Passes each item to `body`, oldest first, until `body` returns false.
     public static func read(
         disk: any Disk, directory: String = "journal", _ body: (Line) throws -> Bool
     ) throws {
         for name in try disk.list(directory) {
             guard case .segment(let number) = SegmentName.parse(name) else { continue }
             let path = directory + "/" + name
-            // Any flush is younger than flush 0: after damage the next sound header is looked for.
+            // Every flush is newer than flush 0, so after damage the scan resumes at the next valid header.
             let scan = SegmentScan(
                 segment: number, path: path, window: try ReadWindow(try disk.open(path, .read)), nextSequence: 0, acceptsTornTail: false)
             var position: Int64 = 0
@@ -50,7 +50,7 @@ public enum JournalDump {
         }
     }
 
-    /// - Returns: whether the flush is whole.
+    /// - Returns: whether the flush is intact.
     private static func add(_ header: FlushHeader, at position: Int64, in scan: SegmentScan, to lines: inout [Line]) throws -> Bool {
         let flush = Item.flush(
             sequence: header.sequence, bytes: header.length, records: Int(header.records), oldestSegment: header.oldestSegment)

@@ -1,22 +1,22 @@
 public import Environment
 
-/// Why a journal does not open, or does not take a batch.
+/// Why the journal failed to open, or rejected a batch.
 public enum JournalError: Error, Sendable, Equatable, CustomStringConvertible {
-    /// The disk refused; the text names operation, path and cause.
+    /// A disk operation failed. The text names the operation, the path and the cause.
     case disk(String)
-    /// Bytes that were durable are not what was written: later flushes prove it. Opening would lose acknowledged entries.
+    /// Bytes are corrupt although later flushes prove that they were durable. Opening would lose acknowledged entries.
     case damaged(file: String, offset: Int64, reason: String)
-    /// A segment that must be there is not.
+    /// A required segment file is missing.
     case missing(file: String)
-    /// Written by a newer version, or by none of ours: the bytes are sound and not understood.
+    /// The bytes are intact but cannot be interpreted. A newer version or another program wrote them.
     case notUnderstood(file: String, offset: Int64, reason: String)
-    /// The records are sound, but together they make no log.
+    /// The records are valid, but do not form a consistent log.
     case inconsistent(group: RaftGroupID, reason: String)
-    /// Free bytes of the disk have fallen under the reserve (``Environment/JournalLimits/freeBytesReserve``). Nothing was taken.
+    /// The disk's free space is below the reserve (``Environment/JournalLimits/freeBytesReserve``). The batch was not queued.
     case noSpace(free: Int64)
-    /// One entry is larger than the format can hold. Nothing was taken.
+    /// An entry is larger than the format allows. The batch was not queued.
     case entryTooLarge(bytes: Int)
-    /// A write or sync failed before; the journal takes nothing more.
+    /// An earlier write or sync failed, and the journal accepts no more batches.
     case stopped(reason: String)
 
     init(_ error: DiskError) { self = .disk(error.description) }

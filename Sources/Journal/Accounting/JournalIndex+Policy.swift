@@ -2,23 +2,23 @@ import Environment
 import Raft
 
 extension JournalLimits {
-    /// Where the journal begins to press: opening reads all of it, so it should not come near its cap for long.
+    /// The size above which the journal works to shrink. Recovery reads all of it, so it should not stay near its hard limit.
     var totalBytesWanted: Int64 { min(totalBytesMax, uncheckpointedBytesMax.multipliedReportingOverflow(by: 2).partialValue) }
 }
 
 extension JournalIndex {
-    /// What to write again so that the oldest segment can go.
+    /// A record to write again so that the oldest segment can be removed.
     enum Reappend {
         case hardState(RaftGroupID, HardState)
         case released(RaftGroupID, LogPosition)
-        /// A group's whole log, as it lies in these records.
+        /// A group's entire log, stored in these records.
         case entries(RaftGroupID, [JournalRecordPlace])
     }
 
-    /// What to re-append now: nothing while the journal is small; then what is cheap to move out of the oldest segment; at the cap all that may
-    /// be moved. A group whose log is long waits for its checkpoint.
+    /// The records to move out of the oldest segment now. A small journal moves nothing. A larger one moves them if the segment holds few
+    /// live bytes, and above `totalBytesWanted` it always does. A group with a long log is not moved, and waits for its checkpoint.
     ///
-    /// The newest segment is being written and never goes.
+    /// The newest segment is still being written, and is never emptied.
     func reappends(limits: JournalLimits) -> [Reappend] {
         let total = totalBytes
         guard total > limits.uncheckpointedBytesMax else { return [] }
@@ -32,7 +32,7 @@ extension JournalIndex {
                 result.append(.hardState(places.group, held.state))
                 bytes += 64
             }
-            // The mark goes first: a log re-appended begins behind it.
+            // The mark goes first, because the re-appended log starts after it.
             if let held = places.released, held.segment == oldest.number {
                 result.append(.released(places.group, held.position))
                 bytes += 64
@@ -45,18 +45,18 @@ extension JournalIndex {
         return result
     }
 
-    /// The groups to checkpoint when there is more than the limits want; else none. Not more than are needed to come back to three quarters of the
-    /// limit, and at most 256.
+    /// The groups to checkpoint if the journal exceeds its limits. Returns just enough to get back to three quarters of the limit, and at
+    /// most 256.
     func checkpointWanted(limits: JournalLimits) -> [RaftGroupID] {
         let oldest = pinning(limits: limits)
         return oldest.isEmpty ? largest(limits: limits) : oldest
     }
 
-    /// The groups with most entries, when there are too many of those: to replay one costs the same, however small it is.
+    /// The groups with the most entries, if there are too many entries. A small entry costs as much to replay as a large one.
     private func largest(limits: JournalLimits) -> [RaftGroupID] {
         guard uncheckpointedEntries > limits.uncheckpointedEntriesMax else { return [] }
         let excess = uncheckpointedEntries - limits.uncheckpointedEntriesMax / 4 * 3
-        // Smaller ones could not make up for it, being at most 256; unless all are small.
+        // Even 256 smaller groups would not cover the excess. They are used only if all groups are that small.
         let least = max(1, excess / 256)
         var candidates = places.compactMap { $0 }.filter { $0.entryCount >= least }
         if candidates.isEmpty { candidates = places.compactMap { $0 }.filter { $0.entryCount > 0 } }

@@ -1,21 +1,21 @@
 import Environment
 import Raft
 
-/// What lives where: fed with every record, in order, by recovery and by the writer. Pure.
+/// Tracks which records are live and where they are. Recovery and the writer feed it every record, in order. It does no I/O.
 ///
-/// Segments go strictly oldest first. So what is left is always an end of the whole history, and no record can come back to life
-/// because the one that overwrote it is gone.
+/// Segments are removed strictly oldest first, so the journal is always a suffix of the full history. A superseded record therefore never
+/// outlasts the record that superseded it.
 struct JournalIndex: Sendable {
-    /// Groups by slot; a slot whose group was removed is nil until another group takes it. Slots, because a hash for every step of every record is
-    /// what the writer's time would go to.
+    /// Groups by slot. A removed group's slot is nil until it is reused. Slots avoid a hash lookup at every step for every record, which
+    /// would dominate the writer's time.
     private(set) var places: [GroupPlaces?] = []
     private var slotOf: [RaftGroupID: Int] = [:]
     private var freeSlots: [Int] = []
     /// Oldest first, numbered without gaps.
     private(set) var segments: [SegmentUse] = []
-    /// Bytes of records of entries that live.
+    /// The total size of the live entry records.
     private(set) var uncheckpointedBytes: Int64 = 0
-    /// Entries that live.
+    /// The number of live entries.
     private(set) var uncheckpointedEntries = 0
 
     init() {}
@@ -25,30 +25,29 @@ struct JournalIndex: Sendable {
     /// Bytes of all flushes in all segments.
     var totalBytes: Int64 { segments.reduce(0) { $0 + $1.end } }
 
-    /// Adds a segment behind the others.
+    /// Adds a new newest segment.
     mutating func begin(segment: UInt64) {
         invariant(segments.last.map { $0.number + 1 == segment } ?? true, "journal segments must be numbered without gaps")
         segments.append(SegmentUse(number: segment))
     }
 
-    /// Lets the oldest segment go.
+    /// Drops the oldest segment, which must hold no live records.
     mutating func forgetOldestSegment() {
         invariant(segments.first?.liveRecords == 0, "a journal segment that is removed must hold no live records")
         segments.removeFirst()
     }
 
-    /// The last flush of the newest segment ends at `end`.
+    /// Records that the newest segment's last flush ends at `end`.
     mutating func advance(to end: Int64) { segments[segments.count - 1].end = end }
 
-    /// The number of the oldest segment in which anything lives; nil if nothing lives.
+    /// The number of the oldest segment with a live record, or nil if there is none.
     var oldestLiving: UInt64? { segments.first { $0.liveRecords > 0 }?.number }
 
     // MARK: Records
 
-    /// Whether an operation may be written behind those admitted before: it must not leave a gap, nor change what was released, or the journal
-    /// would not open again.
+    /// Checks an operation against those admitted before it. It must not leave a gap or overwrite released entries, or recovery would fail.
     ///
-    /// - Returns: the law that it breaks; nil if it is admitted.
+    /// - Returns: a description of the broken rule, or nil if the operation is admitted.
     mutating func admit(_ operation: JournalBatch.Operation) -> String? {
         switch operation {
         case .hardState: return nil
@@ -72,11 +71,11 @@ struct JournalIndex: Sendable {
         return nil
     }
 
-    /// Notes a record at `position` of the newest segment.
+    /// Accounts for a record at `position` in the newest segment.
     mutating func note(_ content: FlushWriter.Placed.Content, of group: RaftGroupID, position: Int64, length: Int) {
         let slot = slot(group)
         guard var places = places[slot] else { return }
-        // Taken out, so that its arrays have one owner and are changed in place.
+        // Clear the slot so that the arrays are uniquely referenced and are mutated in place.
         self.places[slot] = nil
         let segment = segments[segments.count - 1].number
         let entriesBefore = places.entryCount
@@ -92,7 +91,7 @@ struct JournalIndex: Sendable {
             uncheckpointedBytes += Int64(length)
             lives(length, slot, &places)
         case .released(let mark):
-            // A mark never goes back: a late one of a slow checkpoint says nothing new.
+            // The mark never moves back. Ignore a stale one from a slow checkpoint.
             guard mark.index >= places.releasedIndex else { break }
             setReleased(&places, mark, slot)
             release(&places, through: mark.index)
@@ -133,7 +132,7 @@ struct JournalIndex: Sendable {
         lives(Self.markLength, slot, &places)
     }
 
-    /// Everything at or above `first` is void.
+    /// Discards the entries at and after `first`.
     private mutating func truncate(_ places: inout GroupPlaces, from first: LogIndex) {
         while let last = places.entries.last, last.last >= first {
             if last.first < first {
@@ -145,7 +144,7 @@ struct JournalIndex: Sendable {
         }
     }
 
-    /// Everything up to and with `index` is no longer needed.
+    /// Discards the entries through `index`.
     private mutating func release(_ places: inout GroupPlaces, through index: LogIndex) {
         let live = places.entries.firstIndex { $0.last > index } ?? places.entries.count
         for place in places.entries[..<live] { entriesDied(place) }
@@ -169,11 +168,11 @@ struct JournalIndex: Sendable {
     }
 
     private mutating func died(_ segment: UInt64, _ length: Int) {
-        // Live records stand in segments that are there, and those are numbered without gaps.
+        // A live record's segment still exists, and segments are numbered without gaps.
         segments[Int(segment - segments[0].number)].died(length)
     }
 
-    /// The groups for which this is the oldest segment with a live entry, or that have their hard state or mark in it; in order of their ids.
+    /// The groups whose oldest live entry, hard state or mark is in `segment`, sorted by id.
     func living(in segment: SegmentUse) -> [GroupPlaces] {
         guard segment.liveRecords > 0 else { return [] }
         let number = segment.number

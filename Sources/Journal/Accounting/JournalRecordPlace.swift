@@ -1,13 +1,13 @@
 import Raft
 
-/// Where a live record of entries lies, and which of its entries still live.
+/// The location of a live entry record, and the range of its entries that is still live.
 struct JournalRecordPlace: Sendable, Equatable {
     var segment: UInt64
-    /// Of the record's first byte, in the segment.
+    /// The offset of the record's first byte in the segment.
     var position: Int64
-    /// Of header and body.
+    /// The size of header and body.
     var length: Int
-    /// The live entries; the record may hold older ones before and overwritten ones behind.
+    /// The live entries. The record may also hold released entries before them and overwritten ones after them.
     var first: LogIndex
     var last: LogIndex
 }

@@ -1,12 +1,12 @@
-/// How much of one segment lives.
+/// How much of one segment is live.
 struct SegmentUse: Sendable {
     let number: UInt64
     /// Where its last flush ends.
     var end: Int64 = 0
-    /// Records in it that live: when none does, the segment can go (if all before it have gone).
+    /// The segment can be removed when this is 0 and all older segments are gone.
     private(set) var liveRecords = 0
     private(set) var liveBytes: Int64 = 0
-    /// Slots of groups that have had something live here; some may not any more, some may stand here twice.
+    /// The slots of the groups that have had live records here. May contain stale slots and duplicates.
     var slots: [Int] = []
 
     init(number: UInt64) { self.number = number }

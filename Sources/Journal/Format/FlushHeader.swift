@@ -1,6 +1,6 @@
-/// What begins every flush: one gathered write, made durable by one sync before the next flush begins.
+/// The header of a flush. A flush is one gathered write, which one sync makes durable before the next flush begins.
 ///
-/// Its existence proves that all flushes with lower numbers were durable. Layout (little-endian, 64 bytes, at a multiple of 64):
+/// A header therefore proves that all flushes with lower numbers were durable. Layout (little-endian, 64 bytes, at a multiple of 64):
 ///
 ///     magic u32 · crc u32 · version u16 · flags u16 · records u32 · length u64 · sequence u64 · generation u64
 ///     · durable segment u64 · durable end u64 · oldest segment u64
@@ -18,9 +18,9 @@ struct FlushHeader: Equatable, Sendable {
     var length: Int64
     /// Flushes are numbered from 1 without gaps, over all segments.
     var sequence: UInt64
-    /// Drawn at random for each use of a segment file and each opening; begins the checksums of the records.
+    /// A random number, chosen anew for each use of a segment file and each time the journal opens. It seeds the records' checksums.
     var generation: UInt64
-    /// Everything up to here was durable when this was written: the end of the flush before.
+    /// The end of the previous flush. Everything up to it was durable when this header was written.
     var durableSegment: UInt64
     var durableEnd: Int64
     /// No segment below this one is needed.
@@ -43,9 +43,9 @@ struct FlushHeader: Equatable, Sendable {
     }
 
     enum Fault: Error, Equatable, Sendable {
-        /// No flush was ever written here, or it was destroyed: which of the two, only later flushes can tell.
+        /// No flush was written here, or it was destroyed. Only later flushes can show which.
         case notAHeader
-        /// A sound header of a format we do not know.
+        /// A valid header with an unknown format version.
         case unknownVersion(UInt16)
     }
 

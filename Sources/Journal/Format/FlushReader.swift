@@ -1,4 +1,4 @@
-/// Walks over the records of one flush.
+/// Iterates over the records of one flush.
 struct FlushReader {
     let header: FlushHeader
     private let bytes: UnsafeRawBufferPointer
@@ -10,7 +10,7 @@ struct FlushReader {
 
     /// - Parameters:
     ///   - bytes: the whole flush, header included.
-    ///   - position: where it stands in its segment.
+    ///   - position: the flush's offset in its segment.
     init(_ header: FlushHeader, _ bytes: UnsafeRawBufferPointer, segment: UInt64, position: Int64, checksumWaived: Bool = false) {
         self.header = header
         self.bytes = bytes
@@ -20,7 +20,7 @@ struct FlushReader {
         left = header.records
     }
 
-    /// Where the next record stands in the segment.
+    /// The next record's offset in the segment.
     var recordPosition: Int64 { position + Int64(offset) }
 
     /// The next record and its position in the segment; nil after the last.

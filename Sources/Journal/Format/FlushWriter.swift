@@ -2,12 +2,12 @@ import Environment
 import NIOCore
 import Raft
 
-/// Lays out one flush: its header, small payloads and padding in one scratch buffer, large payloads where their owners have them.
+/// Lays out one flush. Headers, small payloads and padding go into one scratch buffer. Large payloads are written without a copy.
 ///
-/// Two passes: ``add(_:)`` measures and cuts entries into records; ``write(_:to:)`` fills in and hands the pieces to one gathered write. The
-/// operations, and so the payloads, are held until the writer goes.
+/// It makes two passes. ``add(_:)`` measures operations and splits entries into records. `write` fills in the bytes and passes the pieces
+/// to one gathered write. The writer retains the operations, and so their payloads, for its lifetime.
 struct FlushWriter {
-    /// Where a record went: what the accounting needs.
+    /// The location of a written record, for ``JournalIndex``.
     struct Placed {
         enum Content {
             case hardState(HardState)
@@ -19,9 +19,9 @@ struct FlushWriter {
 
         var group: RaftGroupID
         var content: Content
-        /// From the first byte of the flush.
+        /// Relative to the first byte of the flush.
         var offset: Int
-        /// Of header and body.
+        /// The size of header and body.
         var length: Int
     }
 
@@ -38,7 +38,7 @@ struct FlushWriter {
     private var operations: [JournalBatch.Operation] = []
     private var records: [Record] = []
     private var scratchBytes = FlushHeader.bytes
-    /// Bytes so far, header included and padding at the end not.
+    /// The bytes so far, with the header but without the final padding.
     private var used = FlushHeader.bytes
 
     init() {}
@@ -47,7 +47,7 @@ struct FlushWriter {
 
     /// Bytes of the whole flush.
     var length: Int {
-        // Lengths come from memory we hold; they cannot overflow.
+        // Cannot overflow: the lengths are those of buffers in memory.
         used.roundedUp(to: FlushHeader.alignment) ?? used
     }
 
@@ -88,7 +88,7 @@ struct FlushWriter {
     /// Fills in the flush and calls `body` with its pieces, in order; they are valid during the call.
     ///
     /// - Parameter scratch: reused between flushes.
-    /// - Returns: where each record went, in order.
+    /// - Returns: the location of each record, in order.
     func write<Failure: Error>(
         _ header: FlushHeader, segment: UInt64, position: Int64, scratch: inout [UInt8],
         to body: (_ pieces: [UnsafeRawBufferPointer]) throws(Failure) -> Void
@@ -113,10 +113,10 @@ struct FlushWriter {
         let header: FlushHeader
         let segment: UInt64
         let position: Int64
-        /// Written so far, of the scratch buffer and of the flush.
+        /// The write positions in the scratch buffer (`cursor`) and in the flush (`offset`).
         var cursor = FlushHeader.bytes
         var offset = FlushHeader.bytes
-        /// Where the scratch bytes begin that are not yet part of a piece.
+        /// The start of the scratch bytes that are not part of a piece yet.
         var pieceStart = 0
         var pieces: [UnsafeRawBufferPointer] = []
         var placed: [Placed] = []
@@ -198,7 +198,8 @@ struct FlushWriter {
                     UnsafeMutableRawBufferPointer(rebasing: scratch[cursor..<cursor + bytes.count]).copyMemory(from: bytes)
                     cursor += bytes.count
                 } else {
-                    // The pointer outlives this closure: the writer holds the payload, so its storage neither moves nor goes before the write.
+                    // The pointer may outlive this closure: the writer retains the payload, so its storage is neither moved nor freed
+                    // before the write.
                     closePiece()
                     pieces.append(bytes)
                 }

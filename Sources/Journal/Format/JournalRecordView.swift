@@ -2,21 +2,21 @@ import Environment
 import NIOCore
 import Raft
 
-/// One record where it lies in a reader's buffer: its checksum (unless waived), its kind and its inner lengths are checked.
+/// A view of one record in a reader's buffer. Its checksum (unless waived), its kind and its inner lengths have been validated.
 struct JournalRecordView {
     enum Fault: Error, Equatable {
-        /// The bytes are not what was written.
+        /// The bytes are corrupt.
         case damaged(String)
-        /// The bytes are what was written, and mean nothing to us.
+        /// The bytes are intact, but this version cannot interpret them.
         case notUnderstood(String)
     }
 
-    /// The place of one entry within a record.
+    /// The location of one entry within a record.
     struct EntryView {
         var index: LogIndex
         var term: Term
         var kind: LogEntry.Kind
-        /// The payload, from the record's first byte.
+        /// The payload's offset from the record's first byte.
         var offset: Int
         var length: Int
     }
@@ -29,7 +29,7 @@ struct JournalRecordView {
     let length: Int
     private let bytes: UnsafeRawBufferPointer
 
-    /// Reads the record at the start of `source`, which stands at `position` of the segment and ends with its flush.
+    /// Reads the record at the start of `source`. `source` starts at `position` in the segment, and ends where the flush ends.
     init(
         _ source: UnsafeRawBufferPointer, generation: UInt64, segment: UInt64, position: Int64, checksumWaived: Bool = false
     ) throws(Fault) {

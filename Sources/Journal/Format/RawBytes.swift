@@ -14,7 +14,7 @@ extension UnsafeMutableRawBufferPointer {
 }
 
 extension Int {
-    /// The next multiple of a power of two; nil when that is beyond the largest number.
+    /// Rounds up to a multiple of `multiple`, which must be a power of two. Nil on overflow.
     @inline(__always)
     func roundedUp(to multiple: Int) -> Int? {
         let (sum, overflow) = addingReportingOverflow(multiple - 1)

@@ -2,11 +2,12 @@
 ///
 ///     crc u32 · length u32 · kind u8 · version u8 · reserved u16 · count u32 · group u64 · index u64 · body
 ///
-/// The checksum covers what stands after it, the segment's number and generation, and the record's position; the length counts the header and
-/// the body. Bodies:
+/// The checksum covers the bytes after it, the segment's number and generation, and the record's position. The length includes the header
+/// and the body. Bodies:
 ///
 /// - hard state: term u64 · voted u32 (0 or 1) · node i32 · directory u64; index is 0
-/// - entries: `count` times (term u64 · payload length u32 · kind u8 · 3 bytes reserved), then the payloads; index is that of the first entry
+/// - entries: `count` times (term u64 · payload length u32 · kind u8 · 3 bytes reserved), then the payloads; index is that of the first
+///   entry
 /// - released, restarted: term u64, of the entry at index
 /// - removed: empty; index is 0
 enum RecordFormat {

@@ -1,4 +1,4 @@
-/// Names of the journal's files: segments by number, and former ones that wait for their next use.
+/// The names of the journal's files: numbered segments, and spare files that wait for reuse.
 enum SegmentName {
     private static let suffix = ".journal"
     private static let sparePrefix = "spare-"
@@ -15,7 +15,7 @@ enum SegmentName {
         case spare(UInt64)
     }
 
-    /// Nil for names that are none of ours.
+    /// Nil if `name` is neither a segment nor a spare.
     static func parse(_ name: String) -> Parsed? {
         guard name.hasSuffix(suffix) else { return nil }
         var digits = name.dropLast(suffix.count)

@@ -2,19 +2,19 @@ import Environment
 import NIOCore
 import Raft
 
-/// Reads a journal that a stopped node left. Changes nothing.
+/// Reads the journal at startup. It does not modify any file.
 struct JournalRecovery {
     let disk: any Disk
     let directory: String
     let acceptsTornTail: Bool
 
     private(set) var index = JournalIndex()
-    /// The segment in which the log ends, and where; nil if there is no journal yet.
+    /// The segment and offset at which the log ends. Nil if there is no journal yet.
     private(set) var tail: (segment: UInt64, end: Int64)?
-    /// The last whole flush: it is there, but nothing proves that it is durable.
+    /// The last complete flush. It is readable, but nothing proves that it is durable.
     private(set) var lastFlush: (segment: UInt64, range: Range<Int64>)?
     private(set) var nextSequence: UInt64 = 1
-    /// Segment files that were begun and hold no flush.
+    /// Segment files that were created but hold no flush.
     private(set) var unused: [UInt64] = []
     /// Former segment files, for reuse.
     private(set) var spares: [UInt64] = []
@@ -28,7 +28,7 @@ struct JournalRecovery {
 
     func path(_ segment: UInt64) -> String { directory + "/" + SegmentName.segment(segment) }
 
-    /// First pass: every record of every segment is checked and accounted; the end of the log is found, or damage.
+    /// First pass: validates and indexes every record of every segment. Finds the end of the log, or throws if there is damage.
     mutating func scan() throws(JournalError) {
         let numbers = try list()
         var expected: UInt64?
@@ -87,13 +87,13 @@ struct JournalRecovery {
         } catch { throw JournalError(error) }
     }
 
-    /// A torn tail is what was being written when the node stopped; anything with a younger flush behind it was durable.
+    /// Distinguishes damage from a torn tail. If a newer flush follows the unreadable bytes, they were durable, so they are damaged.
     private func refuseIfDamaged(_ scan: SegmentScan, _ stop: SegmentScan.Stop, later: ArraySlice<UInt64>) throws(JournalError) {
         if try scan.youngerFlush(from: stop.position) != nil {
             throw .damaged(file: scan.path, offset: stop.position, reason: stop.reason)
         }
         for number in later {
-            // Nothing at all could be read before: then any flush is a younger one.
+            // If no flush could be read so far, any flush counts as newer.
             let segment = try self.segment(number, expected: scan.nextSequence ?? 0)
             if try segment.youngerFlush(from: 0) != nil {
                 throw .damaged(file: scan.path, offset: stop.position, reason: stop.reason)
@@ -101,7 +101,7 @@ struct JournalRecovery {
         }
     }
 
-    /// Second pass: reads what lives.
+    /// Second pass: reads the live entries.
     func groups() throws(JournalError) -> [RaftGroupID: RecoveredGroup] {
         var wanted: [LiveEntryReader.Wanted] = []
         var counts = [Int](repeating: 0, count: index.places.count)
@@ -116,7 +116,7 @@ struct JournalRecovery {
                 wanted.append(LiveEntryReader.Wanted(place: place, slot: slot, group: places.group))
             }
             if let first = places.entries.first {
-                // The indexes were found consecutive, over records that lie in memory's reach: the difference fits.
+                // The indexes are consecutive and their records fit in memory, so the difference fits in an `Int`.
                 counts[slot] = Int(clamping: next.rawValue - first.first.rawValue)
             }
         }

@@ -2,18 +2,18 @@ import Environment
 import NIOCore
 import Raft
 
-/// Reads live entries back from their segments. Their payloads are slices of the buffers read, which are at most a few times as large as what
-/// lives in them.
+/// Reads live entries back from their segments. The payloads are slices of the read buffers, which are at most a few times as large as the
+/// live data in them.
 struct LiveEntryReader {
-    /// Neighbouring records are read together up to this size; a larger record alone.
+    /// Adjacent records are read together up to this size. A larger record is read alone.
     private static let readBytesMax = 1 << 20
-    /// A gap of dead bytes that is read rather than skipped.
+    /// A gap of dead bytes up to this size is read rather than skipped.
     private static let gapBytesMax: Int64 = 4096
 
     /// A record to read.
     struct Wanted {
         var place: JournalRecordPlace
-        /// Given back with its entries.
+        /// Passed to the callback with each of the record's entries.
         var slot: Int
         var group: RaftGroupID
     }
@@ -28,8 +28,8 @@ struct LiveEntryReader {
     }
 
     /// - Parameters:
-    ///   - places: by segment and position.
-    ///   - body: is given every live entry with its record's slot, a group's in order.
+    ///   - places: sorted by segment and position.
+    ///   - body: receives each live entry and its record's slot. A group's entries arrive in order.
     mutating func read(
         _ places: [Wanted], _ body: (_ slot: Int, LogEntry) -> Void
     ) throws(JournalError) {
@@ -89,7 +89,7 @@ struct LiveEntryReader {
         var fault: JournalRecordView.Fault?
         buffer.withUnsafeReadableBytes { bytes in
             do throws(JournalRecordView.Fault) {
-                // The scan has checked the checksum, or the writer wrote it in this run.
+                // Skip the checksum: either the scan has verified it, or this process wrote the record.
                 let record = try JournalRecordView(
                     UnsafeRawBufferPointer(rebasing: bytes[offset..<offset + place.length]), generation: 0, segment: place.segment,
                     position: place.position, checksumWaived: true)

@@ -1,6 +1,6 @@
 import Environment
 
-/// Reads a file in large steps into one buffer. Confined to who made it.
+/// Reads a file in large chunks into one buffer. Not thread-safe.
 final class ReadWindow {
     private static let stepBytes = 4 << 20
 
@@ -17,12 +17,12 @@ final class ReadWindow {
 
     deinit { buffer.deallocate() }
 
-    /// The bytes from `position`, valid until the next call; nil where the file has not so many.
+    /// `count` bytes from `position`, valid until the next call. Nil if the file is too short.
     func bytes(at position: Int64, count: Int) throws(DiskError) -> UnsafeRawBufferPointer? {
         guard position >= 0, count >= 0, position <= size, Int64(count) <= size - position else { return nil }
         if position < start || position - start > Int64(filled) || Int64(filled) - (position - start) < Int64(count) {
             try fill(from: position, atLeast: count)
-            // The file became shorter under us.
+            // The file has shrunk since it was opened.
             guard filled >= count else { return nil }
         }
         let offset = Int(position - start)

@@ -1,14 +1,14 @@
 import Environment
 
-/// Reads one segment from its beginning, flush by flush, as far as they are whole and follow one another.
+/// Reads a segment from its start, for as long as the flushes are intact and consecutively numbered.
 struct SegmentScan {
-    /// Why the scan ended where it did.
+    /// Where and why the scan stopped.
     struct Stop {
         var position: Int64
         var reason: String
     }
 
-    /// A record of a whole flush.
+    /// A record of an intact flush.
     struct Found {
         var group: RaftGroupID
         var content: FlushWriter.Placed.Content
@@ -19,7 +19,7 @@ struct SegmentScan {
     let segment: UInt64
     let path: String
     let window: ReadWindow
-    /// Takes a flush that is not whole, as far as it can be read. Only a mutant does.
+    /// Accepts the readable part of a torn flush. Only a mutant sets this.
     let acceptsTornTail: Bool
     /// The number the next flush must have; nil at the beginning of the oldest segment.
     private(set) var nextSequence: UInt64?
@@ -34,7 +34,7 @@ struct SegmentScan {
         self.acceptsTornTail = acceptsTornTail
     }
 
-    /// The header at a position, if there is a sound one.
+    /// The header at `position`, or nil if there is no valid one.
     func header(at position: Int64) throws(JournalError) -> FlushHeader? {
         do {
             guard let bytes = try window.bytes(at: position, count: FlushHeader.bytes) else { return nil }
@@ -46,7 +46,7 @@ struct SegmentScan {
         } catch { return nil }
     }
 
-    /// Reads until something does not fit, and gives every record of every whole flush to `note`.
+    /// Reads up to the first invalid flush, and passes the records of each intact flush to `note`.
     mutating func run(_ note: (_ found: [Found], _ end: Int64) -> Void) throws(JournalError) -> Stop {
         var position: Int64 = 0
         var found: [Found] = []
@@ -70,7 +70,7 @@ struct SegmentScan {
     }
 
     /// Reads the records of one flush.
-    /// - Returns: what is wrong with it; nil if it is whole.
+    /// - Returns: what is wrong with the flush, or nil if it is intact.
     private func read(_ header: FlushHeader, at position: Int64, into found: inout [Found]) throws(JournalError) -> String? {
         guard header.length <= window.size - position, let length = Int(exactly: header.length) else { return "a flush is truncated" }
         let bytes: UnsafeRawBufferPointer?
@@ -92,7 +92,7 @@ struct SegmentScan {
         }
     }
 
-    /// A flush at or after `position` that is younger than the next that was expected: it proves that what is missing was durable.
+    /// Finds a flush at or after `position` that is newer than the expected one. Such a flush proves that the missing one was durable.
     func youngerFlush(from position: Int64) throws(JournalError) -> (header: FlushHeader, position: Int64)? {
         let alignment = FlushHeader.alignment
         var position = (position + Int64(alignment) - 1) / Int64(alignment) * Int64(alignment)
@@ -118,7 +118,7 @@ struct SegmentScan {
 }
 
 extension JournalRecordView {
-    /// What the accounting needs to know of it.
+    /// The part of the record that ``JournalIndex`` needs.
     var content: FlushWriter.Placed.Content {
         switch kind {
         case .hardState: .hardState(hardState)

@@ -1,7 +1,7 @@
 public import Environment
 import Raft
 
-/// How far the journal is with replacing its files. See ``Journal/beginErasure()``.
+/// The journal's progress in replacing its files. See ``Journal/beginErasure()``.
 public struct ErasureStatus: Sendable, Equatable {
     /// Whether the files that no round covers yet may hold records.
     public var hasRecords = false
@@ -25,7 +25,7 @@ struct ErasureRound: Sendable {
         case emptying(below: UInt64)
     }
 
-    /// What the host asks of the next flush.
+    /// What the host requests from the next flush.
     struct Step: Sendable {
         var beginsRound = false
         var groupsToMove: Set<RaftGroupID> = []
@@ -35,7 +35,7 @@ struct ErasureRound: Sendable {
     private(set) var status = ErasureStatus()
     private var moved: Set<RaftGroupID> = []
 
-    /// Raft groups in ``ErasureStatus/pinning``. The others follow when these are released.
+    /// The maximum number of Raft groups in ``ErasureStatus/pinning``. The others follow when these are released.
     private static let pinningMax = 256
 
     /// - Parameter hasFiles: a previous process left files, and nothing is known about their unused parts.

@@ -2,7 +2,7 @@ import Environment
 import NIOCore
 import Raft
 
-/// The lane's half of the journal: writes flushes, begins and recycles segments. Every error is fatal to it.
+/// The worker thread's part of the journal. It writes flushes, and creates and recycles segments. Every error is fatal.
 struct JournalWriter: Sendable {
     private let disk: any Disk
     private let directory: String
@@ -15,33 +15,33 @@ struct JournalWriter: Sendable {
 
     private var segment: UInt64
     private var file: any DiskFile
-    /// The file's size: beyond it a write has to grow it.
+    /// The file's size. A write past it has to extend the file.
     private var fileBytes: Int64
     private var end: Int64
     private var generation: UInt64
     private var nextSequence: UInt64
-    /// The end of the flush before.
+    /// The end of the previous flush.
     private var durable: (segment: UInt64, end: Int64)
-    /// What the last durable flush says of old segments; only those below it may go.
+    /// The `oldestSegment` of the last durable flush. Only segments below it may be removed.
     private var durableOldest: UInt64 = 0
     private var spares: [String]
-    /// Of the disk, when last told.
+    /// The disk's free bytes, as last reported.
     private var freeBytes = Int64.max
-    /// nil: what the segment files have keeps its space.
+    /// Nil if segment files are overwritten in place, so that preallocation is enough on a full disk.
     private var reserve: SpaceReserve?
     private var scratch: [UInt8] = []
-    /// Flushes until moving things out of the oldest segment is tried again, after there was nothing to move.
+    /// How many flushes to skip before trying to re-append again, after an attempt found nothing to move.
     private var reappendPause = 0
-    /// The groups to checkpoint, until somebody has been told, and in how many flushes they are looked for again.
+    /// The groups to checkpoint that the client has not been notified of, and the number of flushes until the next check.
     private var checkpointNews: [RaftGroupID] = []
     private var checkpointPause = 0
 
-    /// What ``write(_:)`` wrote and ``sync(_:)`` makes durable.
+    /// A flush that `write` has written and `sync` has yet to make durable.
     struct Written {
         fileprivate var oldestSegment: UInt64
     }
 
-    /// Makes the recovered journal ready for writing: the tail durable, unused files spare, a segment open.
+    /// Prepares a recovered journal for writing: syncs its tail, turns unused files into spares, and opens a segment.
     init(_ recovery: JournalRecovery, limits: JournalLimits, random: SeededRandom, mutant: Mutant? = nil) throws(JournalError) {
         self.mutant = mutant
         erasure = ErasureRound(hasFiles: recovery.tail != nil)
@@ -56,7 +56,7 @@ struct JournalWriter: Sendable {
         spares = recovery.spares.map { [directory] in directory + "/" + SegmentName.spare($0) }
         do throws(DiskError) {
             try Self.makeDirectory(directory, on: disk)
-            // What was begun and never used could be mistaken for a continuation later.
+            // A segment that was created but never used could later be mistaken for a continuation of the log.
             for number in recovery.unused {
                 let spare = directory + "/" + SegmentName.spare(number)
                 try disk.rename(recovery.path(number), to: spare)
@@ -66,8 +66,8 @@ struct JournalWriter: Sendable {
             if try !disk.keepsSpace(ofFilesIn: directory) {
                 reserve = try SpaceReserve(in: directory, bytes: limits.freeBytesReserve / 16, on: disk)
             }
-            // A flush that is there need not be durable: the process may have died before its sync, or because its sync failed, and then the
-            // system calls its pages clean. Writing it again makes them dirty, and the sync true.
+            // A readable flush may not be durable. The process may have died before its sync, or because the sync failed, after which the
+            // kernel marks the pages clean. Rewriting the flush dirties them, so that the sync really writes them.
             if let (segment, range) = recovery.lastFlush {
                 let file = try disk.open(recovery.path(segment), .readWrite)
                 do throws(DiskError) {
@@ -119,8 +119,8 @@ struct JournalWriter: Sendable {
 
     // MARK: One flush
 
-    /// Writes what the batches hold, and what has to move out of the oldest segment, with one gathered write.
-    /// - Returns: what ``sync(_:)`` wants; nil if there was nothing to write.
+    /// Writes the batches, and any records that move out of the oldest segment, with one gathered write.
+    /// - Returns: the argument for `sync`, or nil if there was nothing to write.
     mutating func write(_ batches: [JournalBatch], erasing step: ErasureRound.Step? = nil) throws(JournalError) -> Written? {
         var flush = FlushWriter()
         var reappended: [JournalBatch.Operation] = []
@@ -152,7 +152,7 @@ struct JournalWriter: Sendable {
                     try Self.write(pieces, zeros: growth, at: end, to: file)
                 } catch {
                     guard error.kind == .noSpace else { throw error }
-                    // The last reserve: nothing ahead of the writes, and no files for later. Nothing was synced, so writing again is safe.
+                    // Delete the spares and the reserve, and retry without preallocating. That is safe, as nothing was synced.
                     for spare in spares { try disk.remove(spare) }
                     try reserve?.giveBack(to: disk)
                     try Self.write(pieces, zeros: 0, at: end, to: file)
@@ -178,8 +178,8 @@ struct JournalWriter: Sendable {
         } catch { throw JournalError(error) }
     }
 
-    /// Makes it durable, and lets go what is no longer needed.
-    /// - Parameter clock: says how long it took.
+    /// Makes the flush durable, and recycles the segments that are no longer needed.
+    /// - Parameter clock: times the sync.
     mutating func sync(_ written: Written, clock: (any Environment.Clock)?) throws(JournalError) {
         do throws(DiskError) {
             let begun = clock?.now
@@ -209,10 +209,10 @@ struct JournalWriter: Sendable {
     private static let zeros = [UInt8](repeating: 0, count: 64 << 10)
     private static let scratchBytesKept = 1 << 20
 
-    /// Bytes of zeros to write behind a flush, so that the next ones need not change the file's size. A large flush is not worth it, unless the disk is nearly full:
-    /// what is there then is all that can be written, also by the node's next life.
+    /// How many zeros to write after a flush, so that the next flushes need not extend the file. After a large flush this pays off only if
+    /// the disk is nearly full: the preallocated space may then be all that the node can write, even after a restart.
     private func growth(for length: Int64) -> Int {
-        // What is left of a reserve that was given back is for what must be written, not for zeros.
+        // The space of a released reserve is for essential writes, not for preallocation.
         if let reserve, !reserve.isHeld { return 0 }
         let newEnd = end + length
         let isTight = freeBytes < 4 * limits.freeBytesReserve
@@ -220,10 +220,10 @@ struct JournalWriter: Sendable {
         return Int(max(0, min(Int64(limits.growthBytes), limits.segmentBytes - newEnd)))
     }
 
-    /// Bytes that can be written when the disk is full: those behind the end that the segment's file has already, if they keep their space.
+    /// Bytes that can be written on a full disk: the rest of the reserve if there is one, otherwise the segment file's preallocated tail.
     var preparedBytes: Int64 { reserve?.left ?? max(0, min(fileBytes, limits.segmentBytes) - end) }
 
-    /// So many bytes of the disk are free.
+    /// Records the disk's free bytes, and recreates the reserve if there is enough space.
     mutating func noteFree(_ bytes: Int64) throws(JournalError) {
         freeBytes = bytes
         guard var held = reserve else { return }
@@ -243,7 +243,7 @@ struct JournalWriter: Sendable {
             statistics.segmentsRecycled += 1
         }
         file = try disk.open(path, .create)
-        // The name is durable before the bytes change: no crash can bring back an old segment's name with new bytes behind it.
+        // Sync the rename before writing, so that a crash cannot leave new bytes under an old segment's name.
         try disk.syncDirectory(directory)
         fileBytes = try file.size()
         end = 0
@@ -251,7 +251,7 @@ struct JournalWriter: Sendable {
         index.begin(segment: segment)
     }
 
-    /// Lets go the oldest segments in which nothing lives.
+    /// Recycles or deletes the oldest segments that have no live records.
     private mutating func recycle() throws(DiskError) {
         while let number = index.segments.first?.number, number < durableOldest {
             let path = directory + "/" + SegmentName.segment(number)
@@ -304,7 +304,7 @@ struct JournalWriter: Sendable {
         } catch { throw JournalError(error) }
     }
 
-    /// What has to move out of the oldest segment, read back.
+    /// Reads back the records that must move out of the oldest segment.
     private mutating func reappends() throws(JournalError) -> [JournalBatch.Operation] {
         if reappendPause > 0 {
             reappendPause -= 1
@@ -331,12 +331,12 @@ struct JournalWriter: Sendable {
         return result
     }
 
-    // MARK: Figures
+    // MARK: Statistics
 
     private mutating func updateStatistics() {
         statistics.segments = index.segments.count
         statistics.totalBytes = index.totalBytes
-        // While groups are wanted, every release may change that; else looking now and then is enough.
+        // While checkpoints are wanted, check again after each release, and otherwise every 16 flushes.
         let released = index.uncheckpointedBytes < statistics.uncheckpointedBytes
         statistics.uncheckpointedBytes = index.uncheckpointedBytes
         checkpointPause -= 1
@@ -346,7 +346,7 @@ struct JournalWriter: Sendable {
         }
     }
 
-    /// The groups to checkpoint, if they were found out since this was asked last.
+    /// The groups to checkpoint, if a check has found any since the last call.
     mutating func takeCheckpointNews() -> [RaftGroupID] {
         if checkpointNews.isEmpty { return [] }
         defer { checkpointNews = [] }
