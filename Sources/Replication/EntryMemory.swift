@@ -2,18 +2,18 @@ import DequeModule
 import Environment
 import Raft
 
-/// What the groups of a core keep of their logs in memory, against the core's share of `MemoryLimits.entries`.
+/// Accounts for the in-memory Raft logs of one core against the core's share of `MemoryLimits.entries`.
 public struct EntryMemory {
     let bytesMax: Int
     public private(set) var bytes = 0
-    /// Groups with applied entries in memory. They take turns in giving back.
+    /// Groups that have applied entries in memory. They free memory in round-robin order.
     private var keepers: Deque<RaftGroupID> = []
 
     init(bytesMax: Int) { self.bytesMax = max(1, bytesMax) }
 
     var isFull: Bool { bytes > bytesMax }
 
-    /// Counts a group anew. Called whenever its log may have changed.
+    /// Updates a group's byte count. Call it whenever the group's log may have changed.
     mutating func count(_ replica: Replica) {
         let now = replica.raft.logBytes
         bytes += now - replica.countedLogBytes
@@ -23,13 +23,13 @@ public struct EntryMemory {
         keepers.append(replica.group)
     }
 
-    /// The group is not driven here any more.
+    /// Subtracts a group that was removed from this core.
     mutating func forget(_ replica: Replica) {
         bytes -= replica.countedLogBytes
         replica.countedLogBytes = 0
     }
 
-    /// While there is too much, each group in turn gives back the older half of the applied entries that it keeps.
+    /// While the limit is exceeded, each group in turn drops the older half of its applied entries.
     mutating func relieve(_ replicas: [RaftGroupID: Replica]) {
         while isFull, let group = keepers.popFirst() {
             guard let replica = replicas[group] else { continue }
@@ -37,7 +37,7 @@ public struct EntryMemory {
             let (start, applied) = (replica.raft.logStart.index.rawValue, replica.raft.applied.rawValue)
             guard start < applied else { continue }
             replica.raft.compact(to: LogIndex(start + (applied - start + 1) / 2))
-            // One that can give nothing back now is asked again when its log has changed.
+            // A group that could free nothing is queued again when its log changes.
             if replica.raft.logStart.index.rawValue > start { count(replica) }
         }
     }

@@ -1,11 +1,11 @@
 public import Environment
 public import Synchronization
 
-/// Work for the owner of a core, from any thread: a guarded queue and one wake-up per turn, however many jobs arrive before it.
+/// A queue through which any thread can pass jobs to a core's owner. It wakes the core once per turn, however many jobs arrive.
 ///
 /// Jobs run in the order in which they were posted. A job may run only short, synchronous work.
 ///
-/// Inlinable, since each owner is a class of another room: unspecialised, its types would be looked up at run time in every turn.
+/// Inlinable, because the owners are classes of other modules. Without specialisation, type metadata would be looked up in every turn.
 public final class Inbox<Owner: AnyObject>: Sendable {
     public typealias Job = @Sendable (Owner) -> Void
 
@@ -27,7 +27,7 @@ public final class Inbox<Owner: AnyObject>: Sendable {
         self.core = core
     }
 
-    /// Any thread. After ``close()`` jobs are dropped.
+    /// May be called from any thread. After ``close()``, jobs are dropped.
     @inlinable
     public func post(_ job: @escaping Job) {
         let wake = state.withLock { state in
@@ -38,7 +38,7 @@ public final class Inbox<Owner: AnyObject>: Sendable {
         if wake { host.wake(core: core) }
     }
 
-    /// Runs what waits. On the owner's core only. Jobs posted meanwhile wait for the next turn (the host was woken for them).
+    /// Runs the queued jobs. Call it only on the owner's core. Jobs posted meanwhile wake the core and run in its next turn.
     @inlinable
     public func drain(for owner: Owner) {
         let jobs = state.withLock { state -> [Job] in
@@ -52,7 +52,7 @@ public final class Inbox<Owner: AnyObject>: Sendable {
 
     @inlinable
     public func close() {
-        // Outside the lock: what they hold may end with them, and post.
+        // Release the jobs outside the lock: a deinitializer of something that they capture may post a job.
         let dropped = state.withLock { state in
             state.closed = true
             defer { state.jobs = [] }

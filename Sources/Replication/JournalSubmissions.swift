@@ -2,10 +2,10 @@ import Environment
 import Journal
 import Raft
 
-/// What a core has collected for the journal in this turn, and what waits for batches that are being synced.
+/// Collects a core's journal writes during a turn, and tracks the submitted batches until they are durable.
 ///
-/// Control entries (metadata, coordinators) travel in a batch of their own, so that the journal can sync them before bulk records. A group
-/// always uses the same of the two, so its order is kept.
+/// Control entries (metadata, coordinators) get their own batch, so that the journal can sync them before bulk records. A group always uses
+/// the same priority, which keeps its writes in order.
 struct JournalSubmissions {
     private struct Waiting {
         var replica: Replica
@@ -13,11 +13,11 @@ struct JournalSubmissions {
         var messages: [RaftMessage]
     }
 
-    /// A batch being filled, and who waits for it.
+    /// A batch that is being filled, and the replicas that wait for it.
     private struct Draft {
         var batch: JournalBatch
         var waiting: [Waiting] = []
-        /// What may be done once groups are durably forgotten.
+        /// Callbacks to run once the batch's group removals are durable.
         var forgotten: [() -> Void] = []
 
         init(_ priority: JournalBatch.Priority, core: Int) { batch = JournalBatch(core: core, id: nil, priority: priority) }
@@ -28,7 +28,7 @@ struct JournalSubmissions {
     private var bulk: Draft
     private var submitted: [UInt64: (waiting: [Waiting], forgotten: [() -> Void])] = [:]
     private var nextID: UInt64 = 1
-    /// Batches that the journal refused because the disk is full, oldest first: they go again, before any later one.
+    /// Batches that the journal rejected because the disk is full, oldest first. They are resubmitted before any later batch.
     private var refused: [Draft] = []
 
     init(core: Int) {
@@ -61,7 +61,7 @@ struct JournalSubmissions {
         }
     }
 
-    /// - Parameter then: called when the journal has durably forgotten the group.
+    /// - Parameter then: called when the group's removal from the journal is durable.
     mutating func remove(_ group: RaftGroupID, then: @escaping () -> Void) {
         with(group) {
             $0.batch.remove(group)
@@ -69,7 +69,7 @@ struct JournalSubmissions {
         }
     }
 
-    /// The journal's log of the group is void and begins anew.
+    /// Discards the group's journaled log and restarts it after `position`.
     mutating func restart(_ group: RaftGroupID, after position: LogPosition) { with(group) { $0.batch.restart(group, after: position) } }
 
     mutating func release(_ group: RaftGroupID, through position: LogPosition) {
@@ -80,8 +80,8 @@ struct JournalSubmissions {
         if group.isPartition { body(&bulk) } else { body(&control) }
     }
 
-    /// Hands over what was collected.
-    /// - Throws: when the journal takes nothing for any other reason than a full disk.
+    /// Submits the collected batches.
+    /// - Throws: if the journal rejects a batch for any reason other than a full disk.
     mutating func submit(to journal: Journal) throws(JournalError) {
         var drafts = refused
         refused = []
@@ -97,11 +97,11 @@ struct JournalSubmissions {
     }
 
     private mutating func submit(_ draft: Draft, to journal: Journal) throws(JournalError) {
-        // A priority's batches stay in order: none passes one that waits for space.
+        // Keep the order within a priority: no batch may overtake one that waits for space.
         guard !refused.contains(where: { $0.batch.priority == draft.batch.priority }) else { return refused.append(draft) }
         var batch = draft.batch
         batch.id = nextID
-        // Proposals were let in by the full reserve (`Replica.propose`).
+        // `Replica.propose` has already checked the proposals against the full reserve.
         batch.mayUseReserve = true
         do throws(JournalError) {
             try journal.submit(batch)
@@ -113,7 +113,7 @@ struct JournalSubmissions {
         nextID += 1
     }
 
-    /// A batch is durable.
+    /// Handles a batch that has become durable.
     mutating func complete(_ id: UInt64, _ each: (Replica, PersistToken, inout [RaftMessage]) -> Void) {
         guard let batch = submitted.removeValue(forKey: id) else { return }
         for var entry in batch.waiting { each(entry.replica, entry.token, &entry.messages) }

@@ -2,8 +2,8 @@ public import Environment
 public import Raft
 import Synchronization
 
-/// Who leads each group, as far as this node has heard: kept by all cores, read by any. The highest term wins, so what clients are told never
-/// goes back. A leader whose node is lost does not count: another is being elected, and who asks can wait for it.
+/// The leader of each Raft group, as far as this node knows. All cores update and read it. The highest term wins, so clients never see an
+/// older leader after a newer one. A leader on a lost node counts as no leader, so requests wait for the election.
 public final class LeaderTable: Sendable {
     public struct Leader: Hashable, Sendable {
         public var node: NodeID
@@ -15,10 +15,10 @@ public final class LeaderTable: Sendable {
         }
     }
 
-    /// Groups that may have a leader now, and had none.
+    /// Groups that may have gained a leader.
     public struct News: Sendable {
         public fileprivate(set) var groups: [RaftGroupID] = []
-        /// A node is heard again: all that it leads has a leader.
+        /// A lost node is back, so any group may have gained a leader.
         public fileprivate(set) var isOfAll = false
 
         public var isEmpty: Bool { groups.isEmpty && !isOfAll }
@@ -26,17 +26,17 @@ public final class LeaderTable: Sendable {
 
     private struct State {
         var leaders: [RaftGroupID: Leader] = [:]
-        /// Nodes that are not heard from any more.
+        /// Nodes that this node no longer hears from.
         var lost: Set<NodeID> = []
-        /// Groups that a lost node led: all, and those of them for which nobody else has been elected yet.
+        /// For each lost node, how many groups it led, and how many of them have no new leader yet.
         var orphans: [NodeID: (all: Int, left: Int)] = [:]
-        /// Groups that nobody can lead and whose readers this node serves: the newest term in which one was led.
+        /// Groups without a majority that this node serves read-only, with the last term that had a leader.
         var caretaken: [RaftGroupID: Term] = [:]
-        /// Cores that have requests waiting for leaders, and what they have not heard yet.
+        /// The cores whose requests wait for a leader, with the changes that each has not taken yet.
         var watching: [Int: News] = [:]
 
-        /// A group that the node led has another leader, or is gone.
-        /// - Returns: the node and how many groups it led, if it is lost and this was the last of them.
+        /// Records that one of the node's groups has a new leader or was removed.
+        /// - Returns: the node and the number of groups that it led, if it is lost and this was the last of them.
         mutating func release(from node: NodeID) -> (NodeID, groups: Int)? {
             guard let (all, left) = orphans[node] else { return nil }
             orphans[node] = left > 1 ? (all, left - 1) : nil
@@ -50,13 +50,13 @@ public final class LeaderTable: Sendable {
     private let cores: any CoreHost
     private let replaced: @Sendable (NodeID, _ groups: Int) -> Void
 
-    /// - Parameter replaced: told when all groups that a lost node led have other leaders. On any thread.
+    /// - Parameter replaced: called, on any thread, when all groups that a lost node led have new leaders.
     public init(cores: any CoreHost, replaced: @escaping @Sendable (NodeID, _ groups: Int) -> Void = { _, _ in }) {
         self.cores = cores
         self.replaced = replaced
     }
 
-    /// Notes an announcement; one of an older term is ignored.
+    /// Records a group's leader. An announcement from an older term is ignored.
     public func announce(_ group: RaftGroupID, _ leader: Leader) {
         var last: (NodeID, groups: Int)?
         change(group) { state in
@@ -69,14 +69,14 @@ public final class LeaderTable: Sendable {
         if let last { replaced(last.0, last.groups) }
     }
 
-    /// A node leads the group no more, and who does is not known yet: who asks waits.
+    /// Clears the group's leader if it is `node`. Requests wait until a new one is announced.
     public func resign(_ group: RaftGroupID, from node: NodeID) {
         state.withLock { state in
             if state.leaders[group]?.node == node { state.leaders[group] = nil }
         }
     }
 
-    /// This node begins or ceases (nil) to serve the readers of a group that nobody can lead.
+    /// Records that this node starts serving a group read-only, or stops if `term` is nil.
     public func caretake(_ group: RaftGroupID, since term: Term?) {
         change(group) { state in
             guard state.caretaken[group] != term else { return false }
@@ -85,13 +85,13 @@ public final class LeaderTable: Sendable {
         }
     }
 
-    /// The newest term in which a group was led, whatever became of its leader; nil: none is known.
+    /// The newest term in which the group had a leader, even if that leader is lost. Nil if none is known.
     public func lastTerm(of group: RaftGroupID) -> Term? { state.withLock { max($0.caretaken[group], $0.leaders[group]?.term) } }
 
-    /// The term to be told to readers that this node serves though it does not lead the group; nil: it does not.
+    /// The term to report to consumers while this node serves the group read-only. Nil otherwise.
     public func caretaken(_ group: RaftGroupID) -> Term? { state.withLock { $0.caretaken[group] } }
 
-    /// The node is not heard from any more, or again.
+    /// Marks a node as lost, or as reachable again.
     public func note(_ node: NodeID, isLost: Bool) {
         change(nil) { state in
             guard isLost else {
@@ -105,13 +105,13 @@ public final class LeaderTable: Sendable {
         }
     }
 
-    /// Whether most of what a lost node led is led by others. If not, it may well live, and only this node not hear it.
+    /// Whether most of a lost node's groups have new leaders. If not, the node may be running and merely unreachable from here.
     public func isReplaced(_ node: NodeID) -> Bool {
         state.withLock { state in state.lost.contains(node) && (state.orphans[node].map { $0.left * 2 < $0.all } ?? true) }
     }
 
-    /// Tells those who wait, if there may be news for them.
-    /// - Parameter group: what the news is of; nil: of all.
+    /// Runs `body`. If it returns true, notifies the watching cores.
+    /// - Parameter group: the affected group, or nil for all groups.
     private func change(_ group: RaftGroupID?, _ body: (inout State) -> Bool) {
         let cores = state.withLock { state -> [Int] in
             guard body(&state), !state.watching.isEmpty else { return [] }
@@ -124,11 +124,11 @@ public final class LeaderTable: Sendable {
         for core in cores { self.cores.wake(core: core) }
     }
 
-    /// Gathers news for a core from now on, and wakes it for the first.
+    /// Starts collecting changes for a core. The first change wakes the core.
     public func watch(core: Int) { state.withLock { if $0.watching[core] == nil { $0.watching[core] = News() } } }
 
-    /// What the core has not heard yet.
-    /// - Parameter isLast: whether it ceases to watch.
+    /// Takes the changes collected for the core.
+    /// - Parameter isLast: whether the core stops watching.
     public func takeNews(core: Int, isLast: Bool = false) -> News {
         state.withLock { state in
             let news = state.watching[core] ?? News()
@@ -137,7 +137,7 @@ public final class LeaderTable: Sendable {
         }
     }
 
-    /// A node has come back as another, without what it had: it leads nothing of what it led.
+    /// Clears the leaderships of a node that has returned with a new data directory.
     public func forgetLed(by node: NodeID) {
         state.withLock { state in
             for (group, leader) in state.leaders where leader.node == node { state.leaders[group] = nil }
@@ -155,18 +155,18 @@ public final class LeaderTable: Sendable {
 
     public func leader(of group: RaftGroupID) -> Leader? { state.withLock { $0.leader(of: group) } }
 
-    /// The place of the first group, from `start` on, that has no leader; nil if all have one.
+    /// The index of the first group, from `start` on, that has no leader. Nil if all have one.
     public func firstWithoutLeader(in groups: [RaftGroupID], from start: Int = 0) -> Int? {
         state.withLock { state in groups[start...].firstIndex { state.leader(of: $0) == nil } }
     }
 
-    /// Many at once, under one lock, in the order asked.
+    /// Looks up several groups under one lock. The results are in the order of `groups`.
     public func leaders(of groups: some Sequence<RaftGroupID>) -> [Leader?] {
         state.withLock { state in groups.map { state.leader(of: $0) } }
     }
 }
 
-/// The later of two terms, of which each may be unknown.
+/// The later of two terms, either of which may be unknown.
 private func max(_ a: Term?, _ b: Term?) -> Term? {
     guard let a, let b else { return a ?? b }
     return Swift.max(a, b)

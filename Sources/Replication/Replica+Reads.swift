@@ -1,8 +1,8 @@
 public import Environment
 
 extension Replica {
-    /// Runs work that waits for the disk on a lane, that for reads unless another is given. `done` gets what came of it on this core, also if the replica is gone by then: the partition may
-    /// have changed in any way meanwhile.
+    /// Runs blocking disk work on a worker thread, by default the one for reads. `done` receives the result on this core, even if the
+    /// replica has been removed by then. The partition may have changed in any way meanwhile.
     public func offCore<Value: Sendable>(
         on lane: (any Lane)? = nil, _ work: @escaping @Sendable () -> Value, done: @escaping (Value) -> Void
     ) {

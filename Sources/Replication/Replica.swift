@@ -10,53 +10,53 @@ public final class Replica {
     var raft: RaftGroup
     unowned let core: ReplicationCore
 
-    /// Stands in the core's list of groups to be looked at.
+    /// Whether the replica is in the core's list of replicas to process.
     var isDirty = false
-    /// Stands among the core's groups that tick.
+    /// Whether the replica is in the core's `ticking` table.
     var isTicking = false
-    /// Committed and not applied, because the disk was full.
+    /// Committed entries that are not applied yet, because the disk is full or a snapshot is being installed.
     var stalled: [LogEntry] = []
-    /// The log has been told that applying waits for space.
+    /// Whether the stall for lack of disk space has been logged.
     var hasToldOfStall = false
-    /// The log has been told that a checkpoint failed, and none has ended well since.
+    /// Whether a checkpoint failure has been logged, and no checkpoint has succeeded since.
     var hasToldOfCheckpoint = false
-    /// Ticks since it last applied anything.
+    /// Ticks since the replica last applied an entry.
     var idleTicks = 0
-    /// The term of the last applied entry: a leader serves once it is its own.
+    /// The term of the last applied entry. A leader serves once this is its own term.
     var appliedTerm = Term.zero
-    /// Terms whose leader has become known here, and the newest of them; for people who look for a fault.
+    /// For diagnostics: how many terms' leaders this replica has known. `ledTerm` is the newest such term.
     private(set) var elections: UInt64 = 0
     private var ledTerm = Term.zero
-    /// Since when this replica has known no leader; nil: it knows one.
+    /// Since when this replica has known no leader. Nil if it knows one.
     private(set) var leaderlessSince: Instant?
-    /// An entry on its way to being committed, and since when: one at a time tells how long it takes.
+    /// The proposal that is sampled for commit latency, and when it was proposed. Only one is sampled at a time.
     private var timed: (index: LogIndex, since: Instant)?
-    /// What the machine was last told.
+    /// The role last reported to the state machine.
     var announcedRole = GroupRole.follower(leader: nil)
-    /// Who gave the leadership to this node, and when.
+    /// The node that transferred the leadership to this one, and when.
     var giver: (node: NodeID, at: Instant)?
     /// Until when the replicas on other nodes count as damaged.
     var damagedUntil: [NodeID: Instant] = [:]
-    /// A checkpoint's work is on the background lane.
+    /// Whether a checkpoint is running on the background thread.
     var checkpointing = false
-    /// The mark of the newest checkpoint in force.
+    /// The mark of the newest durable checkpoint.
     var checkpointed: SnapshotMark
-    /// A snapshot on its way here.
+    /// The snapshot that is being fetched, if any.
     var fetch: SnapshotFetch?
-    /// The journal does not have the mark of an installed snapshot yet: until then no checkpoint is recorded in it.
+    /// The mark of an installed snapshot is not durable in the journal yet. No checkpoint may be recorded until it is.
     var awaitsInstalled = false
-    /// The hand-over to the journal that carries that mark.
+    /// The journal write that carries that mark.
     var installedToken: PersistToken?
 
-    /// What of this group the core has counted as kept in memory.
+    /// The log bytes that ``EntryMemory`` has counted for this group.
     var countedLogBytes = 0
-    /// Stands among the groups that can give memory back.
+    /// Whether the replica is in ``EntryMemory``'s queue of groups that can free memory.
     var isKeeper = false
 
     private var reads: [UInt64: (Bool) -> Void] = [:]
     private var nextRead: UInt64 = 1
 
-    /// Nothing else may write a checkpoint now.
+    /// While true, no checkpoint may be written.
     var isBusyWithSnapshot: Bool { awaitsInstalled || fetch?.isInstalling == true }
 
     init(group: RaftGroupID, machine: any StateMachine, raft: RaftGroup, checkpointed: SnapshotMark, core: ReplicationCore) {
@@ -68,19 +68,19 @@ public final class Replica {
         leaderlessSince = core.environment.clock.now
     }
 
-    /// The node that this replica stands on.
+    /// The node that hosts this replica.
     public var node: NodeID { raft.id.node }
     public var term: Term { raft.term }
     public var leader: VoterID? { raft.leader }
     public var applied: LogIndex { raft.applied }
-    /// The last applied entry, and the members in force there.
+    /// The last applied entry, and the configuration at that entry.
     public var appliedMark: SnapshotMark? { raft.mark(at: raft.applied) }
     public var hasCheckpoint: Bool { checkpointed.index > .zero }
     public var configuration: Configuration { raft.configuration }
-    /// The cluster's, as far as this node has heard: says in which version records and images are written (``FormatVersions``).
+    /// The cluster's feature level, as far as this node knows. It selects the version of records and images (``FormatVersions``).
     public var featureLevel: Int16 { core.featureLevel }
     public var members: [ReplicaStatus] { raft.replicas }
-    /// The other voters that lack next to nothing and have healthy disks, as the leader knows them; none elsewhere.
+    /// The other voters that are in sync and have healthy disks. Empty unless this replica is the leader.
     public var membersInSync: [ReplicaStatus] {
         raft.replicas.filter { $0.isVoter && core.isClose($0, in: self) && !core.slowDisks.slow.contains($0.id.node) }
     }
@@ -92,15 +92,15 @@ public final class Replica {
     public var isCoveredByCheckpoint: Bool { hasCheckpoint && raft.last.index == checkpointed.index }
     /// Whether the last checkpoint failed, or could not remove its obsolete files.
     public var hasFailedCheckpoint: Bool { hasToldOfCheckpoint }
-    /// It is so far behind that it gets a snapshot.
+    /// Whether the replica is so far behind that it is fetching a snapshot.
     public var isFetchingSnapshot: Bool { fetch != nil }
     /// The last entry of the log, committed or not.
     public var last: LogIndex { raft.last.index }
     /// An entry that is still in memory.
     public func entry(at index: LogIndex) -> LogEntry? { raft.entry(at: index) }
 
-    /// Appends to the group's log; the machine sees it in ``StateMachine/replay(_:at:)`` when it is committed.
-    /// - Parameter onFullDisk: also when the disk is below its reserve: for small commands that give space back.
+    /// Appends to the group's log. The state machine receives the entry in ``StateMachine/replay(_:at:)`` once it is committed.
+    /// - Parameter onFullDisk: propose even if the disk is below its reserve. For small commands that free space.
     public func propose(_ payload: ByteBuffer, onFullDisk: Bool = false) throws(ProposalRefused) -> LogIndex {
         guard onFullDisk || core.hasSpace(for: payload.readableBytes) else { throw .diskFull }
         guard core.hasMemory(for: self) else { throw .raft(.uncommittedBytesLimit) }
@@ -114,27 +114,27 @@ public final class Replica {
         }
     }
 
-    /// Whether ``propose(_:onFullDisk:)`` would take an entry of this size now: asked before a decision is made that cannot be taken back cheaply.
-    /// - Parameter onFullDisk: for what is small: it may use three quarters of the reserve. The rest is for what makes space.
+    /// Throws if an entry of this size would be rejected now. Call it before a decision that is expensive to undo.
+    /// - Parameter onFullDisk: lets a small entry use three quarters of the reserve. The last quarter is for commands that free space.
     public func canPropose(bytes: Int, onFullDisk: Bool) throws(ProposalRefused) {
         guard onFullDisk ? core.hasSpaceForSmall(bytes) : core.hasSpace(for: bytes) else { throw .diskFull }
         guard core.hasMemory(for: self) else { throw .raft(.uncommittedBytesLimit) }
         do throws(ProposeError) { try raft.canPropose(bytes: bytes) } catch { throw .raft(error) }
     }
 
-    /// Stands for election now: for the member that shall lead when all is well. Where another leads, nothing comes of it.
+    /// Campaigns now. Called on the preferred leader. It has no effect if the group already has a leader.
     public func campaign() {
-        // One that is alone has begun already.
+        // A sole voter is already campaigning.
         guard raft.role == .follower else { return }
         raft.campaign(prompt: true)
         core.markDirty(self)
     }
 
-    /// Asks for a turn of the core, when the machine has a deadline that it did not have before.
+    /// Requests a turn of the core. Call it when the state machine has a new deadline.
     public func wakeCore() { core.environment.cores.wake(core: core.index) }
 
-    /// Asks whether this node still leads. `done` gets true when a quorum has confirmed it after this call and everything committed before is
-    /// applied here; false when leadership was lost. A group with one voter answers at once.
+    /// Confirms that this node still leads. `done` gets true once a quorum has confirmed that after this call, or false if leadership was
+    /// lost. It does not wait for committed entries to be applied. A group with one voter needs no round trip.
     public func confirmLeadership(_ done: @escaping (Bool) -> Void) {
         let token = nextRead
         nextRead += 1
@@ -148,21 +148,21 @@ public final class Replica {
         core.markDirty(self)
     }
 
-    /// Entries through here are committed and applied.
-    /// - Returns: how long the one that was timed took, if it is among them.
+    /// Reports that the entries through `index` are committed and applied.
+    /// - Returns: the latency of the sampled proposal, if it is among them.
     func finishTimed(through index: LogIndex) -> Duration? {
         guard let (timedIndex, since) = timed, timedIndex <= index else { return nil }
         timed = nil
         return core.environment.clock.now - since
     }
 
-    /// Looks at who leads now.
+    /// Updates `leaderlessSince` and the election count.
     func noteLeader(_ raft: RaftGroup.Look) {
         leaderlessSince = raft.leader == nil ? leaderlessSince ?? core.environment.clock.now : nil
         guard raft.leader != nil, raft.term != ledTerm else { return }
         ledTerm = raft.term
         elections += 1
-        // What was proposed in another term may never be committed.
+        // A proposal from an earlier term may never be committed.
         timed = nil
     }
 
@@ -171,7 +171,7 @@ public final class Replica {
     }
 }
 
-/// Why nothing of a proposal is in the log.
+/// Why a proposal was rejected. Nothing was appended to the log.
 public enum ProposalRefused: Error, Sendable {
     case raft(ProposeError)
     /// The disk is below its reserve. Retriable once there is space.

@@ -1,14 +1,14 @@
 public import Environment
 import Raft
 
-// What groups have applied is made durable, so that the journal may forget it.
+// Checkpoints make the applied state durable, so that the journal can release the entries.
 
 extension ReplicationCore {
-    /// Begins checkpoints of the given groups, as far as they are ours, so that the journal may forget their entries.
-    /// One with nothing new since its last is left out: a journal over its limits asks again and again, and would get nothing for it.
+    /// Starts checkpoints of those given groups that are on this core, so that the journal can release their entries. Skips groups that
+    /// have applied nothing new: a journal over its limits repeats its request, and would gain nothing from them.
     /// - Parameters:
-    ///   - always: also groups with nothing new, whose machines have files to remove.
-    ///   - done: called on the background lane when all of them have run.
+    ///   - always: include groups with nothing new, because their state machines have files to remove.
+    ///   - done: called on the background thread when all the checkpoints have run.
     public func checkpoint(_ groups: [RaftGroupID], always: Bool = false, then done: (@Sendable () -> Void)? = nil) {
         for group in groups {
             guard let replica = replicas[group], !replica.checkpointing, !replica.isBusyWithSnapshot, replica.raft.isAppliedDurable,

@@ -2,16 +2,16 @@ public import Environment
 import Raft
 
 extension ReplicationCore {
-    /// A group that is driven here.
+    /// Nil if the group does not run on this core.
     public func replica(_ group: RaftGroupID) -> Replica? { replicas[group] }
 
-    /// All that are driven here, in order.
+    /// All groups on this core, sorted.
     public var groups: [RaftGroupID] { replicas.keys.sorted() }
 
-    /// How much of the applied log is dropped from memory.
+    /// The index through which applied entries are dropped from memory.
     ///
-    /// What every member has nobody asks for: a sleeping group, whose members are all complete, keeps nothing. A leader keeps what members lack that are
-    /// heard from; for those that are away it keeps little, and so does a follower, which may lead next.
+    /// Entries that all members have are dropped, so a sleeping group keeps none. A leader keeps the entries that online members lack, up
+    /// to a limit. It keeps only a short tail for offline members. A follower keeps the same short tail, because it may lead next.
     func compactionPoint(of replica: Replica) -> LogIndex {
         let applied = replica.raft.applied
         guard replica.raft.look().needsTicks else { return applied }

@@ -3,18 +3,18 @@ import NIOCore
 import Raft
 
 extension ReplicationCore {
-    /// Whether another entry of a partition may be proposed: not while this core keeps too much that is not applied yet. A group that waits for nothing
-    /// always takes one, so that others, which may have lost their majority, do not stop it.
+    /// Whether the group may take another entry. A partition may not while this core holds too many unapplied entries. A group with no
+    /// unapplied entries always may, so that other groups, which may have lost their majority, cannot block it.
     func hasMemory(for replica: Replica) -> Bool {
         guard replica.group.isPartition, replica.raft.hasUnapplied, entryMemory.isFull else { return true }
         relieveMemory()
         return !entryMemory.isFull
     }
 
-    /// Whether the disk is above its reserve, so that records are taken.
+    /// Whether the disk is above its reserve, so that records are accepted.
     public var hasSpaceForRecords: Bool { hasSpace(for: 0) }
 
-    /// Whether entries from a leader can be journaled. The metadata's are: by them topics are deleted.
+    /// Whether there is space to journal a leader's entries. Metadata entries are always accepted, because deleting a topic needs them.
     func takes(_ entries: [LogEntry], of group: RaftGroupID) -> Bool {
         if group == .metadata || entries.isEmpty { return true }
         let bytes = entries.reduce(0) { $0 + $1.payload.readableBytes }
@@ -23,14 +23,14 @@ extension ReplicationCore {
 }
 
 extension Append {
-    /// Entries are slices of the frame in which they came, and some stay for long: those that are a small part of it get memory of their own.
+    /// Copies the payloads if they are a small part of their frame. They are slices of it, and a long-lived entry would retain all of it.
     mutating func detach() {
         let bytes = entries.reduce(0) { $0 + $1.payload.readableBytes }
         guard bytes > 0, entries.contains(where: { $0.payload.storageCapacity / 4 > bytes }) else { return }
         var own = ByteBufferAllocator().buffer(capacity: bytes)
         for entry in entries { own.writeImmutableBuffer(entry.payload) }
         for place in entries.indices {
-            // As many bytes as were just written.
+            // Cannot fail: these bytes were just written.
             if let payload = own.readSlice(length: entries[place].payload.readableBytes) { entries[place].payload = payload }
         }
     }

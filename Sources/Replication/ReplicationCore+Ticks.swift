@@ -1,7 +1,7 @@
 import Environment
 import Raft
 
-// Time for groups, and sleep for those that do not need it: a node has thousands of groups, of which most have nothing to do.
+// Ticks the active groups and puts idle ones to sleep. A node has thousands of groups, and most of them are idle.
 
 extension ReplicationCore {
     /// The length of a Raft tick.
@@ -29,20 +29,20 @@ extension ReplicationCore {
         }
     }
 
-    /// The leader's node must be watched by all others, and theirs by it: then nobody needs heartbeats of the group to know that the others live.
+    /// Lets an idle leader sleep if the nodes of all voters are alive. The nodes monitor each other, which replaces the group's heartbeats.
     private func letSleep(_ replica: Replica, _ living: Set<NodeID>) {
         guard case .leader = replica.announcedRole else { return }
         replica.idleTicks += 1
         let last = replica.raft.last.index
         guard replica.idleTicks >= Self.idleTicksMax,
             replica.raft.configuration.voters.allSatisfy({ $0 == voter || living.contains($0.node) }),
-            // Who still learns needs the leader, however slowly it goes.
+            // A member that is still catching up needs the leader awake, however slow it is.
             replica.raft.replicas.allSatisfy({ $0.match == last })
         else { return }
         replica.raft.quiesce()
     }
 
-    /// A node has come, perhaps anew: the groups that this one leads there must say so, since it waits for word of them.
+    /// Wakes the groups led here that have a member on `node`. That node may have restarted, and then waits to hear from the leaders.
     func wakeMembers(on node: NodeID) {
         for group in groups {
             guard let replica = replicas[group], case .leader = replica.announcedRole, replica.raft.isQuiescent,

@@ -6,29 +6,29 @@ public import Raft
 
 /// Drives all Raft groups that one core of a node owns: one journal batch, one frame per peer and one pass of applying per turn.
 ///
-/// A turn: drain the inbox (durable batches, peers' frames, finished checkpoints), then for each group with something to do take its ready, hand
-/// entries to the journal, collect messages, apply what is committed. Applying may propose more; the turn goes round again a few times for
-/// that and leaves the rest to the next.
+/// A turn first drains the inbox (durable batches, peers' frames, finished checkpoints). For each group with work, it then takes the
+/// `Ready`, passes entries to the journal, collects messages and applies committed entries. Applying may propose more entries, so the turn
+/// repeats this a few times and leaves the rest to the next turn.
 public final class ReplicationCore {
     public let index: Int
     public let environment: any NodeEnvironment
     public let inbox: Inbox<ReplicationCore>
     public let leaders: LeaderTable
-    /// The other nodes, as this one hears them.
+    /// The liveness of the other nodes.
     let nodes: PeerTable
-    /// The same, as of the last news of them.
+    /// A copy of `nodes`, as of the last notification of a change.
     var presence: Presence
-    /// Counts its changes.
+    /// Incremented whenever `presence` changes.
     public internal(set) var presenceVersion = 0
     /// Set by ``SlowDiskAvoidance``.
     var slowDisks = SlowDisks()
-    /// Groups that are not driven here any more, and whose files are still there.
+    /// Groups that were removed from this core, but whose files still exist.
     public private(set) var leaving: Set<RaftGroupID> = []
     /// Replicas that cannot be opened until they are repaired, with the last entry that the journal has of each.
     public var closedReplicas: [RaftGroupID: LogPosition] = [:]
-    /// Of groups led here, as they were steered last: who shall have a complete replica and has none.
+    /// For the groups led here, the nodes that should have an in-sync replica but do not, as of the last steering pass.
     public internal(set) var lacking: SyncTable.Lacking = [:]
-    /// The cluster's, told by whoever reads the metadata.
+    /// The cluster's feature level, set by the code that reads the metadata.
     public var featureLevel = FeatureLevel.first
     let limits: Limits
     let mutant: Mutant?
@@ -50,30 +50,30 @@ public final class ReplicationCore {
     /// For metrics.
     var tally = ReplicationTally()
 
-    /// Replicas that get a snapshot.
+    /// The replicas that are fetching a snapshot.
     var fetching: [RaftGroupID: Replica] = [:]
-    /// Those that wait for a place, or have something to do, are looked at in this turn.
+    /// Whether this turn should check the fetches that wait for a slot or have work to do.
     var wantsFetchRound = false
-    /// Numbers questions and fetches.
+    /// The counter that numbers snapshot requests and fetches.
     var nextQuestion: UInt64 = 0
-    /// When the next piece of records may be asked for: they come at a bounded rate.
+    /// The earliest time for the next request for snapshot records. This limits their rate.
     var nextPiece = Instant.origin
     var heads: SnapshotHeads
-    /// Pieces being read from the disk for others.
+    /// The number of disk reads in progress for snapshots that other nodes fetch.
     var snapshotReads = 0
     /// Reads that replicas wait for.
     var reads = Tickets()
 
-    /// Rounds in which a turn follows up on what applying proposed.
+    /// The maximum number of rounds per turn. Later rounds handle the entries that applying proposed.
     private static let roundsMax = 4
-    /// How long after a full disk applying is tried again.
+    /// How long to wait before retrying on a full disk.
     static let stallRetry: Duration = .milliseconds(200)
     private var stalledUntil: Instant?
     private var warnedOfFullDisk = false
-    /// A turn goes on in which this core's part is still to come: what is noted now needs no further one.
+    /// True while the current turn has yet to process the dirty groups. New work then needs no extra wake-up.
     private var isBeforeItsPart = false
 
-    /// Told what the groups do; nil outside tests.
+    /// Notified of what the groups do. Nil outside tests.
     public weak var observer: (any ReplicationObserver)?
 
     public init(
@@ -99,10 +99,10 @@ public final class ReplicationCore {
 
     // MARK: - Groups
 
-    /// Begins to drive a group.
-    /// - Parameter restartsJournal: what the journal has of the group does not lead to the mark, which an installed snapshot left: it is void. The
-    ///   checkpoint at the mark is durable then: it is all that is left of the group.
-    /// - Throws: ``RecoveryError`` if what the journal and the checkpoint tell contradicts itself.
+    /// Starts to drive a group.
+    /// - Parameter restartsJournal: discard the group's journaled log, because it does not lead up to the mark of an installed snapshot.
+    ///   The checkpoint at that mark must be durable, since it is all that remains of the group.
+    /// - Throws: ``RecoveryError`` if the journal and the checkpoint are inconsistent.
     @discardableResult
     public func add(
         _ group: RaftGroupID, machine: any StateMachine, recovered: Recovered, restartsJournal: Bool = false
@@ -122,8 +122,8 @@ public final class ReplicationCore {
         return replica
     }
 
-    /// Ceases to drive a group and forgets it in the journal.
-    /// - Parameter livesOn: other nodes have it, and clients still ask who leads it.
+    /// Stops driving a group and removes it from the journal.
+    /// - Parameter livesOn: the group still exists on other nodes, so keep its leader in the table for clients.
     public func remove(_ group: RaftGroupID, livesOn: Bool = false, at now: Instant) {
         guard let replica = replicas.removeValue(forKey: group) else { return }
         ticking[group] = nil
@@ -132,7 +132,7 @@ public final class ReplicationCore {
         heads.forget(group)
         if !livesOn { leaders.forget(group) }
         replica.machine.remove(at: now)
-        // Files that went before the journal forgot what follows on them would be missed at the next start.
+        // Delete the files only after the journal has dropped the group. Otherwise a restart would find entries without their files.
         leaving.insert(group)
         submissions.remove(group) { [inbox] in
             replica.machine.removeFiles { inbox.post { $0.leaving.remove(group) } }
@@ -140,8 +140,8 @@ public final class ReplicationCore {
         askForTurn()
     }
 
-    /// Forgets in the journal what it has of a group that is not driven here and never will be.
-    /// - Parameter then: called once that is durable.
+    /// Removes a group from the journal that does not run on this core and never will.
+    /// - Parameter then: called once the removal is durable.
     public func discard(_ group: RaftGroupID, then: @escaping () -> Void) {
         invariant(replicas[group] == nil, "a running Raft group must be removed, not discarded")
         submissions.remove(group, then: then)
@@ -161,7 +161,7 @@ public final class ReplicationCore {
 
     // MARK: - The turn
 
-    /// Says that ``turn(at:)`` will follow, whatever comes before it in the core's turn. Optional: it saves turns that would find nothing to do.
+    /// Announces that ``turn(at:)`` will run later in the core's current turn. Optional: it only avoids wake-ups that would find no work.
     public func turnBegins() { isBeforeItsPart = true }
 
     /// - Returns: when the next turn is due; nil if only an event can bring work.
@@ -188,7 +188,7 @@ public final class ReplicationCore {
         dirty.removeAll(keepingCapacity: true)
         for replica in work {
             replica.isDirty = false
-            // One that was removed must not write to the journal again.
+            // A removed replica must not write to the journal again.
             guard replicas[replica.group] === replica else { continue }
             process(replica, at: now)
             entryMemory.count(replica)
@@ -216,7 +216,7 @@ public final class ReplicationCore {
         if after.needsTicks != replica.isTicking {
             replica.isTicking = after.needsTicks
             ticking[replica.group] = after.needsTicks ? replica : nil
-            // Falling asleep, every member is complete.
+            // A group sleeps only when all members have the entire log, so no applied entry is needed.
             if !after.needsTicks { replica.raft.compact(to: replica.raft.applied) }
         }
         if after.hasReady { markDirty(replica) }
@@ -311,11 +311,11 @@ public final class ReplicationCore {
         }
         if submissions.isBlocked {
             stalledUntil = now + Self.stallRetry
-            _ = hasSpace(for: 0)  // Says so, once.
+            _ = hasSpace(for: 0)  // Logs the error once.
         }
     }
 
-    /// Whether an entry of this size would be journaled now: asked before it is proposed, since what is in the log must reach the disk.
+    /// Whether the journal has space for an entry of this size. Check before proposing: an entry in the log must reach the disk.
     func hasSpace(for bytes: Int) -> Bool {
         if !submissions.isBlocked, journal.hasSpace(for: bytes) {
             if warnedOfFullDisk { environment.log(.info, "the disk has space again: records are accepted") }
@@ -332,13 +332,13 @@ public final class ReplicationCore {
         return false
     }
 
-    /// The same for what is small and keeps clients going.
+    /// Like ``hasSpace(for:)``, for small entries that keep clients working. They may use part of the reserve.
     func hasSpaceForSmall(_ bytes: Int) -> Bool { !submissions.isBlocked && journal.hasSpace(for: bytes, isSmall: true) }
 
-    /// Whether the disk is so full that the journal has refused what had already been let in, or that something committed cannot be applied.
+    /// Whether the disk is so full that the journal has rejected admitted entries, or that committed entries cannot be applied.
     public var waitsForSpace: Bool { stalledUntil != nil }
 
-    /// Batches of ours are on disk.
+    /// Handles this core's batches that have become durable.
     public func journaled(_ batches: [UInt64]) {
         for batch in batches {
             submissions.complete(batch) { replica, token, messages in
@@ -365,9 +365,9 @@ public final class ReplicationCore {
             adaptToSlowDisk(replica)
             if slowDisks.discards(message.kind, for: replica, hasMemory: hasMemory(for: replica)) { continue }
             if case .append(var append) = message.kind, !append.entries.isEmpty {
-                // Entries that could not be journaled are dropped here: the leader sends them again.
+                // Drop entries that the journal has no space for. The leader sends them again.
                 guard takes(append.entries, of: replica.group) else { continue }
-                // One at a time goes on whatever is kept, so that the group does.
+                // Over the memory limit, still accept one entry at a time, so that the group makes progress.
                 if !hasMemory(for: replica) { append.entries.removeSubrange(1...) }
                 append.detach()
                 message.kind = .append(append)
@@ -379,7 +379,7 @@ public final class ReplicationCore {
     }
 
     private func route(_ messages: inout [RaftMessage], of group: RaftGroupID) {
-        // Some are for who this node was before it lost its disk: nobody can get them.
+        // Drop messages to the voter that this node was before it lost its disk. That voter no longer exists.
         for message in messages where message.to.node != voter.node { outbound.add(message, of: group) }
         messages.removeAll(keepingCapacity: true)
     }

@@ -4,44 +4,46 @@ public import Raft
 
 /// What a Raft group replicates. Confined to the core that drives the group.
 ///
-/// ``replay(_:at:)`` is the only thing that changes the image, and it reads only the entries and the image: the same entries give the same image
+/// Only ``replay(_:at:)`` changes the image, and it reads only the entries and the image. The same entries therefore produce the same image
 /// on every node and after every restart.
 public protocol StateMachine: AnyObject {
-    /// Applies committed entries, in order, without gaps (also empty ones and configurations, which carry nothing for the image), and answers
-    /// those who wait for them.
-    /// - Returns: how many were applied. Fewer than given means that the disk refused the next (disk full): it is offered again later, and the
-    ///   group's journal keeps it.
+    /// Applies committed entries in order and without gaps, and completes the requests that wait for them. Empty and configuration entries
+    /// are included, but do not change the image.
+    /// - Returns: how many were applied. A smaller count means that the disk is full. The journal keeps the remaining entries, and they are
+    ///   passed again later.
     func replay(_ entries: [LogEntry], at now: Instant) -> Int
 
-    /// This node began or ceased to lead the group. As a leader it may serve once an entry of its term is applied, which is when this is called.
-    /// Ceasing, it answers everybody who waits that the outcome is unknown.
+    /// Called when this node's role changes. A new leader is notified once an entry of its term is applied, and may then serve. A former
+    /// leader must complete all waiting requests with an unknown outcome.
     func roleChanged(_ role: GroupRole, at now: Instant)
 
-    /// Captures what must become durable so that the journal may forget all entries applied so far.
-    /// - Parameter mark: the last applied entry and the members in force there; stands in the checkpoint.
-    /// - Returns: nil if it cannot be begun now (the machine has logged why); it is asked again later.
+    /// Captures the state that must be durable before the journal can release the entries applied so far.
+    /// - Parameter mark: the last applied entry and the configuration at that entry. It is stored in the checkpoint.
+    /// - Returns: nil if the checkpoint cannot start now, after logging the reason. It is retried later.
     func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint?
 
-    /// The checkpoint's work has run. It is in force if `outcome.isDurable`.
+    /// Called when the checkpoint's work has run. The checkpoint is valid if `outcome.isDurable`.
     func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome)
 
-    /// The replicated state as it is now, for a member that is behind: all of it as bytes, or, if it keeps records, all but those.
+    /// Encodes the current state for a lagging member. This is the snapshot's head: all of the state except stored records.
     ///
-    /// The same state gives the same bytes. Members of other versions read it, so it begins with a version.
-    /// - Parameter mark: the last applied entry and the members in force there. Travels beside the bytes; need not stand in them.
+    /// The same state must give the same bytes. Other releases read them, so they start with a version.
+    /// - Parameter mark: the last applied entry and the configuration at that entry. It is sent separately, so the bytes need not include
+    ///   it.
     func snapshot(at mark: SnapshotMark) -> ByteBuffer
 
-    /// Records of the snapshot: whole batches from `range.lowerBound` on that do not reach beyond its end; at least one if there is any.
-    /// Batches of a compacted log may be missing between them.
+    /// The snapshot's records: complete batches from `range.lowerBound` on that end within `range`, and at least one if any exists. A
+    /// compacted log may have gaps between the batches.
     func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords
 
-    /// Another member's ``snapshot(at:)`` has come.
-    /// - Parameter previous: an intake that was begun and not finished, with the records it has.
-    /// - Returns: nil if the bytes cannot be decoded (the machine has logged why), or if the machine is not ready. The head is then requested again.
+    /// Starts to receive a snapshot, given the result of another member's ``snapshot(at:)``.
+    /// - Parameter previous: an unfinished intake whose records may be reused.
+    /// - Returns: nil if the bytes cannot be decoded (the machine has logged why), or if the machine is not ready. The head is then
+    ///   requested again.
     func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)?
 
-    /// The last applied entry that is valid only for the members of its time. The Raft log is truncated through it, so a member that joins later gets a
-    /// snapshot in its place.
+    /// The last applied entry that is valid only for the members of its time. The Raft log is truncated through it, so a member that joins
+    /// later gets a snapshot in its place.
     var snapshotOnlyThrough: LogIndex { get }
 
     /// Called on the leader before it adds members.
@@ -51,14 +53,14 @@ public protocol StateMachine: AnyObject {
     /// Whether this replica is known to have damaged data that is not repaired yet.
     var isDamaged: Bool { get }
 
-    /// An intake that was saved before the node stopped; asked once, when the group is opened.
+    /// The intake that was saved before the restart, if any. Called once, when the group is opened.
     func resumeSnapshot() -> (any SnapshotIntake)?
 
-    /// The group is gone from this node: answers everybody who waits.
+    /// Called when the group is removed from this node. Completes all waiting requests.
     func remove(at now: Instant)
 
-    /// After ``remove(at:)``, once the journal has durably forgotten the group: removes its files (on the background lane).
-    /// - Parameter then: called when they are gone, on any thread.
+    /// Removes the group's files on the background thread. Called after ``remove(at:)``, once the removal from the journal is durable.
+    /// - Parameter then: called on any thread when the files are gone.
     func removeFiles(then: @escaping @Sendable () -> Void)
 }
 
@@ -74,38 +76,38 @@ extension StateMachine {
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }
     public var isDamaged: Bool { false }
 
-    /// A machine that begins anew after a restart.
+    /// A machine that restarts an interrupted snapshot from the beginning.
     public func resumeSnapshot() -> (any SnapshotIntake)? { nil }
 }
 
 public enum GroupRole: Equatable, Sendable {
-    /// Leads, and an entry of this term is applied.
+    /// This node leads, and has applied an entry of this term.
     case leader(term: Term)
     case follower(leader: VoterID?)
-    /// Nobody can lead, since the majority is gone: this member tells readers what it knows to be committed. Partitions only.
-    /// - term: the newest in which anybody led, as far as is known here. Whoever leads next does so in a later one.
+    /// The group has lost its majority, and this member serves the records that it knows to be committed, read-only. Partitions only.
+    /// - term: the newest term known to have had a leader. The next leader will have a later term.
     case caretaker(term: Term)
 
     var termAsCaretaker: Term? { if case .caretaker(let term) = self { term } else { nil } }
 }
 
-/// A checkpoint under way.
+/// A checkpoint in progress.
 public struct Checkpoint: Sendable {
-    /// Syncs files and writes the manifest. Runs on the background lane.
+    /// Syncs files and writes the manifest. Runs on the background thread.
     public var work: @Sendable () -> CheckpointOutcome
 
     public init(work: @escaping @Sendable () -> CheckpointOutcome) { self.work = work }
 }
 
-/// How a checkpoint's work went.
+/// The result of a checkpoint's work.
 public struct CheckpointOutcome: Sendable {
-    /// The journal may forget what it covers.
+    /// Whether the journal may release the entries that the checkpoint covers.
     public var isDurable: Bool
-    /// After a failed sync the node stops; another failure leaves the old checkpoint in force, or (if durable all the same) files to be removed.
+    /// A failed sync stops the node. After any other failure the old checkpoint stays valid or, if `isDurable`, obsolete files remain.
     public var failure: DiskError?
-    /// After a failure: the disk may hold the old or the new. The node stops, since only a start tells.
+    /// After a failure, the disk may hold either the old or the new state. The node stops, because only recovery can tell which.
     public var isUndecided = false
-    /// For the machine alone.
+    /// Data that only the state machine interprets.
     public var detail: (any Sendable)?
 
     public init(isDurable: Bool, failure: DiskError? = nil, detail: (any Sendable)? = nil) {

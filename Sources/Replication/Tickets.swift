@@ -1,6 +1,7 @@
 public import Environment
 
-/// Answers expected from other cores, or from a lane: what was asked gets a number, and the answer comes back with it. Confined to its core.
+/// Matches results from other cores or worker threads to their callbacks. Each request gets a number, which comes back with the result.
+/// Confined to its core.
 ///
 /// Inlinable for the same reason as ``Inbox``.
 public struct Tickets {
@@ -21,7 +22,7 @@ public struct Tickets {
         return next
     }
 
-    /// The receiver; nil if it was redeemed before.
+    /// Removes and returns the callback. Nil if the ticket was already redeemed.
     @inlinable
     public mutating func redeem(_ ticket: UInt64) -> ((any Sendable) -> Void)? { open.removeValue(forKey: ticket) }
 }

@@ -1,15 +1,15 @@
 public import Environment
 public import Raft
 
-/// What one node has of a group.
+/// One node's state of a Raft group.
 public struct MemberReport: Hashable, Sendable {
     public var group: RaftGroupID
-    /// Who it is now: with another data directory than it had, it is another.
+    /// The node's current voter id. A new data directory makes it a different voter.
     public var member: VoterID
-    /// Whose votes count, as far as it knows: in both halves, while they change.
+    /// The voters in the member's configuration, including the outgoing ones of a joint configuration.
     public var voters: [VoterID]
     public var last: LogPosition
-    /// It leads, or hears from who does.
+    /// Whether the member is the leader or knows one.
     public var isLed: Bool
 
     public init(group: RaftGroupID, member: VoterID, voters: [VoterID], last: LogPosition, isLed: Bool) {
@@ -22,7 +22,7 @@ public struct MemberReport: Hashable, Sendable {
 }
 
 extension ReplicationCore {
-    /// nil if the group has no replica here.
+    /// Nil if the group has no replica here.
     public func memberReport(of group: RaftGroupID) -> MemberReport? {
         guard let replica = replicas[group] else {
             // It still has its vote and its entries, so a recovery must not count it as lost.
@@ -35,7 +35,7 @@ extension ReplicationCore {
             isLed: replica.raft.leader != nil)
     }
 
-    /// Has a group go on with what this node has of it, since an operator knows that most of its members are lost for good: see
+    /// Continues a group from this node's log, after an operator has declared its majority permanently lost. See
     /// ``RaftGroup/refound(after:)``.
     public func refound(_ group: RaftGroupID, after term: Term) {
         guard let replica = replicas[group], replica.raft.leader == nil, !replica.isBusyWithSnapshot else { return }

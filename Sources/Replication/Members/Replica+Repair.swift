@@ -1,7 +1,7 @@
 public import Environment
 public import Raft
 
-// What Raft's host does for the repair of damaged replicas.
+// Raft operations that support the repair of damaged replicas.
 
 extension Replica {
     /// Starts a transfer of the leadership to the first of these nodes whose voter is in sync, if this replica leads.
@@ -13,7 +13,7 @@ extension Replica {
         _ = core.transfer(self, to: target.id)
     }
 
-    /// For a while, this replica hands neither the leadership nor consumers to a node.
+    /// Marks the replica on `node` as damaged for `duration`, so that it gets neither the leadership nor consumers from this one.
     public func noteDamaged(on node: NodeID, for duration: Duration) { damagedUntil[node] = core.environment.clock.now + duration }
 
     public func isDamaged(on node: NodeID) -> Bool { damagedUntil[node].map { core.environment.clock.now < $0 } ?? false }

@@ -1,15 +1,15 @@
 public import Environment
 import Raft
 
-// How the groups that this node leads come to have the members and the leader that they shall have. One step at a time: what is not done in one is begun
-// again in the next, by whoever leads then.
+// Moves the groups that this node leads toward their target members and preferred leader. Each call takes one step. An unfinished step is
+// retried by the next call, on whichever node leads then.
 
-/// The members that a group shall have.
+/// A group's target membership.
 public struct WantedMembers: Sendable {
     public var voters: [VoterID]
-    /// They get the log, and neither vote nor count.
+    /// Members that receive the log, but neither vote nor count toward a quorum.
     public var learners: [VoterID]
-    /// Who shall lead when all is well; nil: whoever does.
+    /// The preferred leader, or nil if any leader will do.
     public var leader: NodeID?
 
     public init(voters: [VoterID], learners: [VoterID] = [], leader: NodeID? = nil) {
@@ -19,22 +19,22 @@ public struct WantedMembers: Sendable {
     }
 }
 
-/// How far a group is.
+/// A group's progress toward its target.
 public enum Steering: Sendable {
-    /// Its members are not yet those wanted, or this node does not lead it.
+    /// The members differ from the target, or this node does not lead the group.
     case onTheWay
-    /// Its members are, and leadership goes to another.
+    /// The members match, and the leadership is being transferred.
     case handingOver
-    /// Nothing is left to do, or not now.
+    /// Nothing is left to do for now.
     case arrived
 }
 
 extension ReplicationCore {
-    /// A newcomer votes once it lacks no more entries than this.
+    /// A learner is promoted to voter once it lags by at most this many entries.
     static let lagMax: UInt64 = 256
 
-    /// Takes a step toward the members wanted, if this node leads the group and the step before is done.
-    /// - Parameter renewed: nodes that have come back with another data directory, which the metadata may not know yet.
+    /// Takes one step toward the target members, if this node leads the group and the previous step is complete.
+    /// - Parameter renewed: nodes that have returned with a new data directory, which the metadata may not reflect yet.
     public func steer(_ group: RaftGroupID, toward wanted: WantedMembers, renewed: Set<NodeID>) -> Steering {
         guard let replica = replicas[group], case .leader = replica.announcedRole else { return .onTheWay }
         let current = replica.raft.configuration
@@ -45,8 +45,8 @@ extension ReplicationCore {
         let strangers = (newcomers + goal.learners).filter { !current.isMember($0) }
         if !strangers.isEmpty {
             guard replica.machine.prepareToAdd(strangers) else { return .onTheWay }
-            // They learn before they vote, so that the group does not wait for them. Those that shall only learn do not wait for the others either: a voter that is
-            // wanted may be gone for good, and nobody can say so but who takes its place.
+            // New voters start as learners, so that commits do not wait for them. Target learners are added in the same step: a target
+            // voter may be permanently lost, and only the node that replaces it can report that.
             change(replica, voters: current.voters, learners: current.learners + strangers)
         } else if newcomers.allSatisfy({ isClose($0, in: replica) && hasHeardThatItBelongs($0, in: replica) }),
             areMostHere(goal.voters, renewed: renewed), !dropsRepairSource(goal.voters, of: replica)
@@ -56,7 +56,8 @@ extension ReplicationCore {
         return .onTheWay
     }
 
-    /// Whether the change would remove a copy that a damaged replica may need for its repair. A node that is down or damaged has no such copy.
+    /// Whether the change would remove a copy that a damaged replica may need for its repair. A node that is down or damaged has no such
+    /// copy.
     private func dropsRepairSource(_ voters: [VoterID], of replica: Replica) -> Bool {
         let own = voter.node
         func isDamaged(_ node: NodeID) -> Bool { node == own ? replica.machine.isDamaged : replica.isDamaged(on: node) }
@@ -66,15 +67,15 @@ extension ReplicationCore {
         return dropsHealthy && staying.contains { isDamaged($0) }
     }
 
-    /// A group that came to voters of whom most are away would stand still until they are back, though it did well without them.
+    /// Whether a majority of `voters` is online. Otherwise the change would stall a working group until they return.
     private func areMostHere(_ voters: [VoterID], renewed: Set<NodeID>) -> Bool {
         var presence = presence
         presence.living.subtract(renewed)
         return !presence.lacksMajority(voters.lazy.map(\.node))
     }
 
-    /// Notes for a group led here which nodes shall have a complete replica of it and have none.
-    /// - Parameter renewed: nodes that have come back with another data directory, which the metadata may not know yet.
+    /// Records which target voters of a group that this node leads have no in-sync replica.
+    /// - Parameter renewed: nodes that have returned with a new data directory, which the metadata may not reflect yet.
     public func look(for wanted: [VoterID], of group: RaftGroupID, renewed: Set<NodeID>) {
         guard let replica = replicas[group] else { return }
         let voters = replica.raft.configuration.voters
@@ -84,10 +85,10 @@ extension ReplicationCore {
         if !absent.isEmpty { lacking[group] = absent.map(\.node) }
     }
 
-    /// Everything is about to be looked at anew.
+    /// Clears the record of missing replicas before all groups are checked again.
     public func forgetLacking() { lacking = [:] }
 
-    /// Whether Raft has heard of a member lately is no question to ask here: it forgets that as often as groups are steered, and may do so each time just before.
+    /// Whether the member is in sync. Ignores `isActive`: the quorum check resets that as often as groups are steered, maybe just before.
     func isClose(_ member: ReplicaStatus, in replica: Replica) -> Bool {
         member.state == .replicate && presence.isHere(member.id.node)
             && member.match.rawValue + Self.lagMax >= replica.raft.last.index.rawValue
@@ -97,7 +98,7 @@ extension ReplicationCore {
         replica.raft.replica(member).map { isClose($0, in: replica) } ?? false
     }
 
-    /// Until it has, its node may still be about to remove what it had in an earlier life: see ``isDispensable(_:)``.
+    /// Until the member has the configuration entry, its node may still delete the replica as obsolete: see ``isDispensable(_:)``.
     private func hasHeardThatItBelongs(_ member: VoterID, in replica: Replica) -> Bool {
         replica.raft.replica(member).map { $0.match >= replica.raft.configurationIndex } ?? false
     }
@@ -113,13 +114,13 @@ extension ReplicationCore {
         }
     }
 
-    /// Whether this node leads the group and serves.
+    /// Whether this node leads the group and is ready to serve.
     public func isLed(_ group: RaftGroupID) -> Bool {
         if case .leader = replicas[group]?.announcedRole { true } else { false }
     }
 
-    /// Whether a group does well without the replica here: it is no member any more, or others go on in a later term and do not speak to it.
-    /// The latter is no proof: a voter may hear of a new leader before it hears from that leader.
+    /// Whether the group no longer needs the local replica: it was removed, or a leader of a later term has not contacted it. The second
+    /// case is not proof, because a voter may hear of a new leader before it hears from that leader.
     public func isDispensable(_ group: RaftGroupID) -> Bool {
         guard let replica = replicas[group], !isLed(group) else { return false }
         if !replica.raft.configuration.isMember(voter) { return replica.raft.configurationIndex <= replica.raft.commit }
@@ -127,12 +128,12 @@ extension ReplicationCore {
         return leader.term > replica.raft.term
     }
 
-    /// How long a connected leader must ignore a replica before the replica concludes that it was removed. A replica without a leader sends pre-votes
-    /// many times in this period, and a leader responds to a member's pre-vote with a heartbeat.
+    /// How long a connected leader must ignore a replica before the replica concludes that it was removed. A replica without a leader sends
+    /// pre-votes many times in this period, and a leader responds to a member's pre-vote with a heartbeat.
     private static let ignoredMin: Duration = .seconds(5)
 
-    /// Whether the group's leader is connected and still ignores this replica. A member that was removed while it was down never receives that entry,
-    /// and the term need not have changed since.
+    /// Whether the group's leader is connected and still ignores this replica. A member that was removed while it was down never receives
+    /// that entry, and the term need not have changed since.
     public func isIgnoredByLeader(_ group: RaftGroupID) -> Bool {
         guard let replica = replicas[group], let since = replica.leaderlessSince, let leader = leaders.leader(of: group) else {
             return false
@@ -143,8 +144,8 @@ extension ReplicationCore {
 
     // MARK: - Leadership
 
-    /// How long a leadership is not given back to the node that it came from: a node that is about to stop gives away all it has, and then goes on for a
-    /// moment to tell its clients.
+    /// How long a leadership is not returned to the node that it came from. A stopping node gives away all its leaderships, and then stays
+    /// up briefly to redirect its clients.
     private static let returnMin: Duration = .seconds(5)
 
     private func handOver(_ replica: Replica, to node: NodeID?) -> Bool {
@@ -168,8 +169,8 @@ extension ReplicationCore {
         }
     }
 
-    /// Hands over whatever this node leads, since it is about to stop. Called again and again until nothing is left, or patience ends.
-    /// - Returns: how many groups are still led here that somebody else could lead.
+    /// Transfers this node's leaderships before it stops. Called repeatedly until none is left or the caller times out.
+    /// - Returns: how many groups this node still leads although another node could.
     public func resign() -> Int {
         var left = 0
         for group in groups {
@@ -183,7 +184,7 @@ extension ReplicationCore {
         return left
     }
 
-    /// Transfers to one of the members that lack least. The choice varies with the group, so that not all go to one node.
+    /// Transfers to one of the most up-to-date members. The choice depends on the group id, which spreads the groups over the nodes.
     func transfer(_ replica: Replica, toBestOf heirs: [ReplicaStatus]) {
         guard let best = heirs.map(\.match).max() else { return }
         let complete = heirs.filter { $0.match == best }

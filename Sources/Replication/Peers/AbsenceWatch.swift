@@ -1,22 +1,23 @@
 public import Environment
 
-/// Says which nodes have been away for so long that clients are not told of them any more: tools ask every node of the list, and fail when one does not answer.
-/// Kafka's controller does the same with brokers whose session has ended. Confined to one core.
+/// Decides which nodes have been down so long that they are no longer advertised to clients. Tools query every listed node, and fail if one
+/// does not respond. Kafka's controller does the same with brokers whose session has expired. Confined to one core.
 public struct AbsenceWatch {
     private let patience: Duration
     private let silencePatience: Duration
     private var awaySince: [NodeID: Instant] = [:]
-    /// Those away for long enough, until they are heard again.
+    /// Nodes that have been down long enough. They stay here until they are heard from again.
     private var absent: Set<NodeID> = []
 
     /// - Parameters:
-    ///   - patience: longer than a restart takes.
-    ///   - silencePatience: for a node that fell silent while its connections stood. No restart begins so, and clients wait for it until they are told.
+    ///   - patience: how long a node may be down. Must be longer than a restart takes.
+    ///   - silencePatience: the limit for a node that became unresponsive with its connections still open. That is never a restart, and
+    ///     clients keep waiting for such a node while it is advertised.
     public init(patience: Duration, silencePatience: Duration) { (self.patience, self.silencePatience) = (patience, silencePatience) }
 
     /// - Parameters:
-    ///   - nodes: all that belong to the cluster.
-    ///   - silent: see ``PeerTable/silent(since:)``.
+    ///   - nodes: all nodes of the cluster.
+    ///   - silent: see ``PeerTable/silent()``.
     public mutating func look(
         for nodes: some Collection<NodeID>, _ presence: Presence, silent: Set<NodeID> = [], at now: Instant
     ) -> Set<NodeID> {
@@ -25,7 +26,7 @@ public struct AbsenceWatch {
         awaySince = since
         let longAway = since.filter { node, since in now - since >= (silent.contains(node) ? min(patience, silencePatience) : patience) }
         absent = absent.intersection(since.keys).union(longAway.keys)
-        // Who is cut off from most others is itself the one that is away. It knows only of those whose machines say that they have ended.
+        // A node that is cut off from the majority is itself the absent one. It reports only the nodes whose machines refuse connections.
         let isCutOff = presence.lacksMajority(nodes)
         return isCutOff ? absent.intersection(presence.gone) : absent
     }

@@ -1,13 +1,13 @@
 import Environment
 import Raft
 
-/// What a core has to tell the other nodes at the end of its turn: one frame a peer and lane.
+/// The messages that a core sends at the end of its turn: one frame per peer and connection.
 struct Outbound {
     private var control: [NodeID: PeerFrame] = [:]
     private var bulk: [NodeID: PeerFrame] = [:]
 
-    /// Entries of partitions go by the bulk lane, and so does every other append of their groups: one that overtakes the entries before it is refused,
-    /// and they are sent again.
+    /// All appends of a partition use the bulk connection, even empty ones. An append that overtook earlier entries would be rejected, and
+    /// those entries would be sent again.
     mutating func add(_ message: RaftMessage, of group: RaftGroupID) {
         let framed = PeerFrame.Message(group: group, message: message)
         if case .append = message.kind, group.isPartition {

@@ -2,7 +2,7 @@ public import Environment
 public import NIOCore
 public import Raft
 
-/// All that one core tells one peer in a turn, by one of the two connections between them. An empty one says: I am alive.
+/// Everything that a core sends to one peer over one connection in a turn. An empty frame is a keep-alive.
 public struct PeerFrame: Sendable {
     public struct Message: Sendable {
         public var group: RaftGroupID
@@ -14,20 +14,20 @@ public struct PeerFrame: Sendable {
         }
     }
 
-    /// Two connections join two nodes, so that no vote and no commit waits behind what is large.
+    /// Each pair of nodes has two connections, so that votes and commits never queue behind large messages.
     public enum Lane: UInt8, Sendable, CaseIterable {
-        /// Votes, heartbeats, answers, entries of metadata and coordinators, what nodes ask each other.
+        /// Votes, heartbeats, responses, entries of metadata and coordinators, and requests between nodes.
         case control
         /// Entries of partitions, snapshots.
         case bulk
     }
 
     public var lane: Lane
-    /// In the order in which they were said.
+    /// In sending order.
     public var messages: [Message]
-    /// Pieces of snapshots, and what asks for them: bulk only.
+    /// Snapshot requests and responses. Bulk only.
     public var snapshots: [SnapshotMessage]
-    /// What the nodes themselves have to say: control only.
+    /// Node-level messages. Control only.
     public var notes: [PeerNote]
 
     public init(_ lane: Lane = .control, messages: [Message] = [], snapshots: [SnapshotMessage] = [], notes: [PeerNote] = []) {
@@ -38,17 +38,17 @@ public struct PeerFrame: Sendable {
     }
 }
 
-/// What one node tells another beside what its groups' members say.
+/// A message between nodes, as opposed to one between the members of a Raft group.
 public enum PeerNote: Sendable {
-    /// Groups that the sender leads, or has ceased to (then with the leader that it knows).
+    /// Announces the leaders of groups.
     case leaders([LeaderNote])
-    /// A question; whoever asked it finds it again by its number. What it says is the business of those who ask and answer.
+    /// A request. The sender matches the response by `number`. The payload is opaque to this module.
     case request(number: UInt64, ByteBuffer)
-    /// The answer to the question of that number.
+    /// The response to the request with this number.
     case answer(number: UInt64, ByteBuffer)
 }
 
-/// Who leads a group, and since which term.
+/// A group's leader and its term.
 public struct LeaderNote: Hashable, Sendable {
     public var group: RaftGroupID
     public var leader: NodeID

@@ -1,28 +1,28 @@
 public import Environment
 
-/// The way to the other nodes. Messages may be lost, repeated, delayed and reordered; a queue that is full drops.
+/// The transport to the other nodes. Messages may be lost, duplicated, delayed and reordered. A full queue drops them.
 public protocol PeerLinks: Sendable {
-    /// Frames of one lane to one peer arrive in the order in which they were sent, if they arrive. Any thread; never blocks.
+    /// Frames of one lane to one peer arrive in sending order, if they arrive. May be called from any thread, and never blocks.
     func send(_ frame: PeerFrame, to node: NodeID)
 
-    /// Another node is to be reached there. Told anew whenever the metadata may have changed it.
+    /// Sets a node's address. Called again whenever the metadata may have changed it.
     func learn(_ node: NodeID, host: String, port: Int)
 
-    /// The cluster's feature level: nodes that do not know it are turned away.
+    /// Sets the cluster's feature level. Nodes that do not support it are rejected.
     func agreed(featureLevel: Int16)
 
-    /// Bytes that wait to be sent, to all nodes together. Any thread.
+    /// The bytes waiting to be sent, summed over all nodes. May be read from any thread.
     var bytesQueued: Int { get }
 }
 
 extension PeerLinks {
-    /// For links that keep nothing.
+    /// The default for transports without a queue.
     public var bytesQueued: Int { 0 }
 
-    /// For links that know the way.
+    /// The default for transports that need no addresses.
     public func learn(_ node: NodeID, host: String, port: Int) {}
 
-    /// For links that nobody new comes by.
+    /// The default for transports that accept no new nodes.
     public func agreed(featureLevel: Int16) {}
 }
 

@@ -1,13 +1,13 @@
 public import Environment
 import Synchronization
 
-/// Which other nodes this one hears from. Written by whoever receives frames, read by all cores.
+/// The liveness of the other nodes. The threads that receive frames update it, and all cores read it.
 public final class PeerTable: Sendable {
     private enum Standing {
         case living(heard: Instant)
-        /// With the time when it was last heard, if it fell silent while its connections stood.
+        /// `silentSince` is when the node was last heard from, if it became unresponsive with its connections still open.
         case lost(silentSince: Instant?)
-        /// Its machine says that nobody listens there.
+        /// The node's machine refuses connections, so the process has exited.
         case gone
     }
 
@@ -16,8 +16,8 @@ public final class PeerTable: Sendable {
 
     public init() {}
 
-    /// A frame came.
-    /// - Returns: whether that is news: the node was not known to live.
+    /// Records that a frame arrived from the node.
+    /// - Returns: true if the node was not known to be alive.
     public func heard(_ node: NodeID, at now: Instant) -> Bool {
         nodes.withLock { nodes in
             let known = nodes.updateValue(.living(heard: now), forKey: node)
@@ -26,8 +26,8 @@ public final class PeerTable: Sendable {
         }
     }
 
-    /// The connection to the node has ended.
-    /// - Returns: whether that is news.
+    /// Records that the connection to the node was closed.
+    /// - Returns: true if the node was considered alive until now.
     public func lose(_ node: NodeID) -> Bool {
         nodes.withLock { nodes in
             guard case .living = nodes[node] else { return false }
@@ -36,9 +36,10 @@ public final class PeerTable: Sendable {
         }
     }
 
-    /// An attempt to reach a node that is not heard from has failed.
-    /// - Parameter isRefused: its machine was reached, and nobody listens there: the process has ended. Else it may well live, and this node be cut off.
-    /// - Returns: whether that is news.
+    /// Records a failed attempt to connect to a node that is not heard from.
+    /// - Parameter isRefused: the machine refused the connection, so the process has exited. Otherwise the node may be running, and this
+    ///   one may be cut off.
+    /// - Returns: whether the node's state changed.
     public func note(_ node: NodeID, isRefused: Bool) -> Bool {
         nodes.withLock { nodes in
             switch nodes[node] {
@@ -53,8 +54,8 @@ public final class PeerTable: Sendable {
         }
     }
 
-    /// Takes those for lost that were not heard since `time`.
-    /// - Returns: them, in order.
+    /// Marks the nodes that were not heard from since `time` as lost.
+    /// - Returns: those nodes, sorted.
     public func loseSilent(since time: Instant) -> [NodeID] {
         nodes.withLock { nodes in
             let silent = nodes.compactMap { node, standing -> (node: NodeID, heard: Instant)? in
@@ -65,8 +66,8 @@ public final class PeerTable: Sendable {
         }
     }
 
-    /// Nodes that fell silent while their connections stood: no power, no network, a machine that is frozen. Whoever is connected with them
-    /// hears nothing either, not even that they are gone.
+    /// Nodes that became unresponsive with their connections still open, as after a power loss, a network failure or a freeze. Their
+    /// clients get no responses either, and see no connection close.
     public func silent() -> Set<NodeID> {
         nodes.withLock { nodes in
             Set(
@@ -76,7 +77,8 @@ public final class PeerTable: Sendable {
         }
     }
 
-    /// Whether a node fell silent after `time`, or is about to be taken for silent: it was not heard since `late`. A group can elect another leader a moment before.
+    /// Whether a node became unresponsive after `time`, or is about to count as such because it was not heard from since `late`. The second
+    /// case matters because a group can elect a new leader just before the node is marked as lost.
     public func hasSilent(since time: Instant, unheardSince late: Instant) -> Bool {
         nodes.withLock { nodes in
             nodes.values.contains { standing in
@@ -89,7 +91,7 @@ public final class PeerTable: Sendable {
         }
     }
 
-    /// Nobody was listening for a while: who lived then may have spoken since.
+    /// Restarts the timeouts of all live nodes. Call it after this node was paused, because it could not receive their frames meanwhile.
     public func forgive(at now: Instant) {
         nodes.withLock { nodes in
             for (node, standing) in nodes {
@@ -98,14 +100,14 @@ public final class PeerTable: Sendable {
         }
     }
 
-    /// In order.
+    /// The live nodes, sorted.
     public var living: [NodeID] {
         nodes.withLock { nodes in
             nodes.compactMap { node, standing in if case .living = standing { node } else { nil } }.sorted()
         }
     }
 
-    /// Whether the node was heard from before, and is not any more.
+    /// Whether the node is known to be unreachable. False if nothing is known about it.
     public func isLost(_ node: NodeID) -> Bool {
         nodes.withLock { nodes in
             switch nodes[node] {
@@ -115,19 +117,19 @@ public final class PeerTable: Sendable {
         }
     }
 
-    /// Those that are lost.
+    /// The nodes that are known to be unreachable.
     public var lost: Set<NodeID> {
         nodes.withLock { nodes in
             Set(nodes.compactMap { node, standing in if case .living = standing { nil } else { node } })
         }
     }
 
-    /// Those that clients are not told of any more: see ``AbsenceWatch``.
+    /// The nodes that are no longer advertised to clients. See ``AbsenceWatch``.
     public var absent: Set<NodeID> { away.withLock { $0 } }
 
     public func note(absent nodes: Set<NodeID>) { away.withLock { $0 = nodes } }
 
-    /// Who is there, for one who has to decide about many groups.
+    /// A copy of all nodes' liveness, so that a caller can decide about many groups without locking each time.
     public func presence(seenBy own: NodeID) -> Presence {
         nodes.withLock { nodes in
             var presence = Presence(own: own)

@@ -1,30 +1,31 @@
 public import Environment
 
-/// Who is there, as one node sees it: what it needs to tell a group that has lost its majority from one that others lead unheard.
+/// One node's view of which nodes are up. It distinguishes a group that has lost its majority from one whose leader is merely unreachable
+/// from this node.
 public struct Presence: Equatable, Sendable {
-    /// The node that looks. Need not be among a group's voters.
+    /// The node whose view this is. It need not be a voter of the group.
     public let own: NodeID
-    /// Nodes that are heard from, without the own.
+    /// The other nodes that this node hears from.
     public var living: Set<NodeID> = []
-    /// Nodes whose machines say that their process has ended. Of all others nothing is known: they may live, and not reach us.
+    /// Nodes whose machines refuse connections, so their process has exited. A node in neither set may be running but unreachable.
     public var gone: Set<NodeID> = []
 
     public init(own: NodeID) { self.own = own }
 
     public func isHere(_ node: NodeID) -> Bool { node == own || living.contains(node) }
 
-    /// Whether too few voters are heard for the group to have a leader that this node could know.
+    /// Whether this node hears from fewer than a majority of the voters, counting itself.
     public func lacksMajority(_ voters: some Collection<NodeID>) -> Bool { voters.count(where: isHere) < voters.count / 2 + 1 }
 
-    /// Whether voters that this node does not hear from, or that hear each other without it, may have a leader.
+    /// Whether the other voters may form a majority, and so have a leader, without this node's knowledge.
     public func mayBeLedElsewhere(_ voters: some Collection<NodeID>) -> Bool {
         voters.count { $0 != own && !gone.contains($0) } >= voters.count / 2 + 1
     }
 
-    /// Whether nobody can lead: neither here nor elsewhere is a majority.
+    /// Whether the group cannot have a leader: there is no majority either with this node or without it.
     public func isOrphaned(_ voters: some Collection<NodeID>) -> Bool { lacksMajority(voters) && !mayBeLedElsewhere(voters) }
 
-    /// Who serves readers while nobody can lead. All nodes that see the same name the same.
+    /// The node that serves the group read-only while it cannot have a leader. Nodes with the same view choose the same node.
     public func caretaker(of voters: some Collection<NodeID>) -> NodeID? {
         isOrphaned(voters) ? voters.lazy.filter(isHere).min() : nil
     }

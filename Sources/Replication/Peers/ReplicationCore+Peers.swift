@@ -1,16 +1,16 @@
 public import Environment
 import Raft
 
-// What a core does when other nodes come and go, and what it tells them.
+// How a core reacts when other nodes come and go, and how it announces its leaderships.
 
 extension ReplicationCore {
-    /// Ticks between the campaigns of those who are not first in line when a leader's node is lost.
+    /// Ticks between the staggered campaigns of a group's voters after the leader's node is lost.
     private static let ticksBetweenCampaigns = 3
 
-    /// A node is not heard from any more: groups that it led elect another at once, instead of each waiting for its election timeout.
+    /// Handles a lost node. The groups that it led start an election at once, without waiting for their election timeouts.
     ///
-    /// The first of the living voters campaigns now, the others a little later, should it not succeed. Who is first turns with the group, so that the load
-    /// of the node that is gone is shared. What groups led here had sent to it counts as not arrived.
+    /// The first live voter campaigns now, and the others follow a little later in case it fails. The order rotates with the group id,
+    /// which spreads the lost node's load. Groups that this node leads treat their messages to the lost node as undelivered.
     public func peerLost(_ node: NodeID) {
         presenceChanged()
         for group in groups {
@@ -19,7 +19,7 @@ extension ReplicationCore {
         }
     }
 
-    /// Has the living voters of a group without a leader campaign one after the other.
+    /// Staggers the campaigns of the live voters of a leaderless group.
     func elect(_ replica: Replica) {
         adaptToSlowDisk(replica)
         if replica.raft.defersToOthers {
@@ -38,7 +38,7 @@ extension ReplicationCore {
         markDirty(replica)
     }
 
-    /// A node is heard from: it is told all that this core leads.
+    /// Handles a node that has become reachable, and schedules the announcement of this core's leaderships to it.
     public func peerCame(_ node: NodeID) {
         presenceChanged()
         leaderNews.strangers.insert(node)
@@ -46,7 +46,7 @@ extension ReplicationCore {
         environment.cores.wake(core: index)
     }
 
-    /// Tells nodes who leads groups of which they know nothing yet: members know it from the group itself, once they are reached.
+    /// Announces leaderships to the nodes that lack the groups' logs. Members learn the leader through Raft once it reaches them.
     func tellLeaders(at now: Instant) {
         guard leaderNews.isDue(at: now) else { return }
         let living = nodes.living
@@ -70,20 +70,20 @@ extension ReplicationCore {
     }
 }
 
-/// What a core has to tell of the groups that it leads.
+/// A core's pending announcements of the groups that it leads.
 struct LeaderAnnouncements {
-    /// Groups that it has begun to lead.
+    /// Groups that the core has started to lead since the last announcement.
     var fresh: Set<RaftGroupID> = []
-    /// Nodes that have heard nothing yet.
+    /// Nodes that have received no announcement yet.
     var strangers: Set<NodeID> = []
     private var nextRound: Instant?
 
-    /// Frames can be lost: everything is told again at this interval.
+    /// Frames can be lost, so all leaderships are announced again at this interval.
     private static let roundInterval: Duration = .seconds(3)
 
     func isDue(at now: Instant) -> Bool { !fresh.isEmpty || !strangers.isEmpty || nextRound.map { $0 <= now } ?? false }
 
-    /// - Returns: whether everything is to be told to everybody now.
+    /// - Returns: whether to announce all leaderships to all nodes now.
     mutating func beginRound(at now: Instant, hasPeers: Bool) -> Bool {
         guard hasPeers else {
             nextRound = nil
@@ -94,7 +94,7 @@ struct LeaderAnnouncements {
         return isRound
     }
 
-    /// When everything is told again; nil without peers.
+    /// When the next full announcement is due. Nil without peers.
     var due: Instant? { nextRound }
 }
 
@@ -105,6 +105,6 @@ extension Configuration {
 }
 
 extension Replica {
-    /// Whether a member on the node has something of the log, as its leader knows.
+    /// Whether this leader knows that a member on `node` has part of the log.
     fileprivate func hasReached(_ node: NodeID) -> Bool { raft.replicas.contains { $0.id.node == node && $0.match > .zero } }
 }

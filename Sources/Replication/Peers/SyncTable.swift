@@ -1,28 +1,28 @@
 public import Environment
 import Synchronization
 
-/// Which replicas are not complete, as those say who lead their groups. Kept by all cores, read by any.
+/// The out-of-sync replicas of each group, as reported by the groups' leaders. All cores update and read it.
 public final class SyncTable: Sendable {
-    /// By group: the nodes that shall have a complete replica, and have none.
+    /// For each group, the nodes that should have an in-sync replica but do not.
     public typealias Lacking = [RaftGroupID: [NodeID]]
 
-    /// A core of a node: it speaks for the groups that it leads.
+    /// The source of a report: one core of one node, which reports on the groups that it leads.
     private struct Teller: Hashable {
         var node: NodeID
         var core: Int
     }
 
-    /// What is known at a moment.
+    /// A copy of the table at one moment.
     public struct View: Sendable {
         fileprivate var told: [NodeID: [Lacking]] = [:]
 
-        /// - Parameter leader: who leads the group: what others said of it is old.
+        /// - Parameter leader: the group's current leader. Reports from other nodes are stale.
         public func lacking(_ group: RaftGroupID, ledBy leader: NodeID) -> [NodeID] {
             for part in told[leader] ?? [] { if let nodes = part[group] { return nodes } }
             return []
         }
 
-        /// Groups of a range whose leaders miss a replica.
+        /// Counts the under-replicated groups for which `isCounted` is true, according to their current leaders.
         public func count(_ isCounted: (RaftGroupID) -> Bool, ledBy leader: (RaftGroupID) -> NodeID?) -> Int {
             told.reduce(0) { sum, said in
                 sum + said.value.reduce(0) { $0 + $1.keys.count { isCounted($0) && leader($0) == said.key } }
@@ -34,7 +34,7 @@ public final class SyncTable: Sendable {
 
     public init() {}
 
-    /// Takes the place of what the same core said before.
+    /// Replaces the same core's previous report.
     public func note(_ lacking: Lacking, from node: NodeID, core: Int) {
         told.withLock { $0[Teller(node: node, core: core)] = lacking.isEmpty ? nil : lacking }
     }

@@ -1,44 +1,44 @@
 import Environment
 import Raft
 
-/// A Raft group as its member on this node knows it at a moment, for people who look for a fault. Entries are told by their numbers in the group's log.
+/// The local member's current view of a Raft group, for troubleshooting. Entries are identified by their log indexes.
 public struct RaftInspection: Sendable, Encodable {
-    /// Another member, as the leader knows it.
+    /// The leader's view of another member.
     public struct Follower: Sendable, Encodable {
         public var node: Int32
         public var isVoter: Bool
-        /// `replicate` when all is well; `probe`: where its log agrees is being found out; `snapshot`: it needs what the log no longer has.
+        /// `replicate`: healthy. `probe`: the leader is searching for where the logs match. `snapshot`: the member needs compacted entries.
         public var state: String
-        /// It has all through here on its disk.
+        /// The member has the log on disk through this index.
         public var match: UInt64
-        /// Entries that it lacks.
+        /// The number of entries that the member lacks.
         public var lag: UInt64
         public var isHeard: Bool
     }
 
-    /// One on its way here.
+    /// A snapshot that this member is fetching.
     public struct Snapshot: Sendable, Encodable {
-        /// Nil until a leader names somebody.
+        /// The source node. Nil until a leader offers a snapshot.
         public var from: Int32?
         /// `waiting` for its turn, `head`, `records`, `installing` or `clearing`.
         public var phase: String
-        /// The entry that it stands at, once that is known.
+        /// The index of the snapshot's last entry, once it is known.
         public var index: UInt64?
     }
 
     public var group: UInt64
-    /// What it replicates: `orders-3`, `coordinator 7`, `metadata`. Known to the metadata alone.
+    /// What the group replicates: `orders-3`, `coordinator 7`, `metadata`. The caller fills it in from the metadata.
     public var name: String?
     public var kind: String
-    /// `leader`, `follower`, `candidate`, or `preCandidate`, which only asks whether it would be elected.
+    /// `leader`, `follower`, `candidate`, or `preCandidate` (running a pre-vote).
     public var role: String
     public var term: UInt64
-    /// Nil: none is known.
+    /// Nil if no leader is known.
     public var leader: Int32?
     public var voters: [Int32]
-    /// The voters before a change that is under way; nil: there is none.
+    /// The voters before the membership change in progress. Nil if there is none.
     public var votersBefore: [Int32]?
-    /// They get the log, and do not vote.
+    /// Members that receive the log but do not vote.
     public var learners: [Int32]
     public var committed: UInt64
     public var applied: UInt64
@@ -46,17 +46,17 @@ public struct RaftInspection: Sendable, Encodable {
     /// Only on the leader.
     public var followers: [Follower]
     public var snapshot: Snapshot?
-    /// All members have everything, and nobody says anything until there is news.
+    /// Whether the group sleeps: all members have the entire log, and send nothing until there is new work.
     public var isQuiescent: Bool
-    /// Terms whose leader this member has come to know since its node started.
+    /// How many terms' leaders this member has known since its node started.
     public var elections: UInt64
-    /// What is not well, in words; nil: nothing.
+    /// A description of what is wrong. Nil if the group is healthy.
     public var problem: String?
 }
 
 extension ReplicationCore {
-    /// Groups driven here, in order.
-    /// - Parameter all: also those that are well.
+    /// Inspects the groups on this core, in order of their ids.
+    /// - Parameter all: include healthy groups.
     public func inspect(all: Bool, atMost max: Int) -> [RaftInspection] {
         let lost = nodes.lost
         var found: [RaftInspection] = []

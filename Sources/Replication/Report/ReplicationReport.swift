@@ -1,19 +1,19 @@
 public import Environment
 
-/// What a core tells of the groups that it drives, for metrics.
+/// The metrics of the groups on one core.
 public struct ReplicationReport: Sendable {
     public struct Counts: Sendable {
         /// Groups that this node leads.
         public var led = 0
-        /// Those that another leads.
+        /// Groups that another node leads.
         public var followed = 0
-        /// Those of which no leader is known here.
+        /// Groups with no known leader.
         public var leaderless = 0
-        /// Of those led: a replica that it shall have is not heard from, or is not complete.
+        /// Groups that this node leads and in which a replica is unreachable or out of sync.
         public var underReplicated = 0
-        /// How often this node has come to lead one.
+        /// How often this node has become a group's leader.
         public var electionsWon: UInt64 = 0
-        /// The highest of their terms.
+        /// The highest term of any group.
         public var termMax: UInt64 = 0
         /// From proposing an entry here to having applied it.
         public var commits = DurationHistogram()
@@ -32,17 +32,17 @@ public struct ReplicationReport: Sendable {
     }
 
     public var counts = Dictionary(uniqueKeysWithValues: GroupKind.allCases.map { ($0, Counts()) })
-    /// By node: the most entries that it lacks of any group led here.
+    /// For each node, its largest lag in entries in any group that this node leads.
     public var lag: [NodeID: UInt64] = [:]
-    /// Snapshots on their way here.
+    /// Snapshots that are being fetched.
     public var snapshotsComing = 0
-    /// Snapshots that were put in place.
+    /// Snapshots that were installed.
     public var snapshotsInstalled: UInt64 = 0
-    /// Bytes of snapshots given to others.
+    /// Snapshot bytes sent to other nodes.
     public var snapshotBytesSent: UInt64 = 0
 }
 
-/// What a core counts as it happens.
+/// The counters that a core updates as events happen.
 struct ReplicationTally {
     var electionsWon: [GroupKind: UInt64] = [:]
     var commits: [GroupKind: DurationHistogram] = [:]
@@ -51,7 +51,7 @@ struct ReplicationTally {
 }
 
 extension ReplicationCore {
-    /// Looks at every group once.
+    /// Collects the metrics in one pass over the groups.
     public func report() -> ReplicationReport {
         var report = ReplicationReport()
         report.snapshotsComing = fetching.count
@@ -76,7 +76,7 @@ extension ReplicationCore {
         return report
     }
 
-    /// Whether a voter of a group led here lacks something; notes how much each member lacks.
+    /// Whether a voter of a group led here is unreachable or lags by more than `lagMax`. Also updates each node's `lag`.
     private func isBehind(_ replica: Replica, _ lost: Set<NodeID>, _ lag: inout [NodeID: UInt64]) -> Bool {
         let last = replica.raft.last.index.rawValue
         var isBehind = false

@@ -1,6 +1,6 @@
 public import Environment
 
-/// How far a replica is with receiving a snapshot.
+/// A replica's progress in receiving a snapshot.
 public enum SnapshotReception: Sendable, Equatable {
     /// Other snapshots are received first.
     case queued

@@ -1,15 +1,15 @@
 public import Environment
 public import Raft
 
-/// The intake of a machine whose whole state is one image: its head is all there is.
+/// The intake for a state machine whose entire state is one image. The snapshot consists of its head alone.
 public final class ImageIntake: SnapshotIntake {
     public let mark: SnapshotMark
     private let write: @Sendable () throws(DiskError) -> Void
     private let adopt: () -> Void
 
     /// - Parameters:
-    ///   - write: puts the image in the place of the machine's checkpoint, durable when it returns. On the background lane.
-    ///   - adopt: makes it the machine's state. On the core.
+    ///   - write: durably replaces the state machine's checkpoint with the image. Runs on the background thread.
+    ///   - adopt: makes the image the state machine's state. Runs on the core.
     public init(_ mark: SnapshotMark, write: @escaping @Sendable () throws(DiskError) -> Void, adopt: @escaping () -> Void) {
         self.mark = mark
         self.write = write

@@ -2,25 +2,26 @@ import Environment
 import NIOCore
 import Raft
 
-// Getting snapshots: what Raft offers is asked for piece by piece, kept by the machine's intake, and put in place when all of it is here.
+// Fetches the snapshots that Raft offers. The state machine's intake collects the pieces, and the snapshot is installed once it is
+// complete.
 
 extension ReplicationCore {
-    /// A leader no longer has what the replica needs.
+    /// Handles a snapshot offer: the leader no longer has the entries that the replica needs.
     ///
-    /// A snapshot begun before stands earlier than the one offered now, and is finished all the same: otherwise a leader that writes quickly would
-    /// move the goal for ever. What is missing then is little.
+    /// A fetch in progress is finished even if its snapshot is older than the offered one. Otherwise the replica could never catch up with
+    /// a leader that writes quickly. Little is missing afterwards.
     func take(_ offer: Ready.Offer, for replica: Replica, at now: Instant) {
         if replica.fetch == nil { beginFetch(SnapshotFetch(), for: replica) }
         let wanted = replica.fetch?.wanted ?? .zero
         if replica.fetch?.source != offer.from { replica.fetch?.asked = nil }
         replica.fetch?.source = offer.from
-        // One that is known to be of no use any more is not wanted again.
+        // Never lower the target: an older snapshot is already known to be useless.
         replica.fetch?.wanted = max(wanted, offer.mark.index)
         replica.fetch?.attempts = 0
         if replica.fetch?.isActive == true { proceed(replica, at: now) } else { wantsFetchRound = true }
     }
 
-    /// An intake saved before the node stopped waits for a leader to name a source.
+    /// Resumes an intake that was saved before the restart. It waits until a leader's offer names a source.
     func resume(_ replica: Replica) {
         guard let intake = replica.machine.resumeSnapshot() else { return }
         var fetch = SnapshotFetch()
@@ -37,7 +38,7 @@ extension ReplicationCore {
         fetching[replica.group] = replica
     }
 
-    /// Forgets a snapshot that is not needed any more.
+    /// Discards a snapshot that is no longer needed.
     private func endFetch(of replica: Replica) {
         guard let checkpoint = replica.fetch?.intake?.discard() else { return releaseFetch(of: replica) }
         var clearing = SnapshotFetch()
@@ -51,7 +52,7 @@ extension ReplicationCore {
                 core.environment.log(.warning, "Raft group \(group): cannot remove an obsolete snapshot: \(failure)")
             }
             guard let replica = core.replica(group), let fetch = replica.fetch, fetch.serial == serial else { return }
-            // Whoever offered one meanwhile is asked now.
+            // If an offer arrived meanwhile, fetch from its sender now.
             guard fetch.source != nil else { return core.releaseFetch(of: replica) }
             replica.fetch?.phase = .head(nil)
             core.wantsFetchRound = true
@@ -66,23 +67,22 @@ extension ReplicationCore {
 
     // MARK: - Step by step
 
-    /// The replica has applied entries by itself: perhaps more than the snapshot has.
+    /// Ends the fetch if the entries that the replica has applied from the log make the snapshot unnecessary.
     func noteApplied(by replica: Replica) {
         guard let fetch = replica.fetch else { return }
         switch fetch.phase {
         case .records(let intake): if intake.mark.index <= replica.raft.applied { endFetch(of: replica) }
-        // The log goes on after all. Who leads, or is offered nothing, would keep what an earlier snapshot has brought for ever.
+        // The log is advancing again. A leader, or a replica without an offer, would otherwise keep an earlier partial snapshot forever.
         case .head: if fetch.source == nil || replica.raft.role == .leader { endFetch(of: replica) }
         case .installing, .clearing: break
         }
     }
 
-    /// Does what is due, once a turn.
+    /// Advances the fetches that are due. Called once per turn.
     func fetchSnapshots(at now: Instant) {
         guard wantsFetchRound || fetchDue.map({ $0 <= now }) ?? false else { return }
         wantsFetchRound = false
-        // Places are given in the order in which they were waited for: groups that need one snapshot after the other would else keep all others
-        // from ever getting theirs.
+        // Assign slots in order of arrival. Otherwise groups that need one snapshot after another would starve the others.
         func rank(_ replica: Replica) -> UInt64 { mutant == .snapshotsFetchedByGroupID ? replica.group.rawValue : replica.fetch?.turn ?? 0 }
         for replica in fetching.values.sorted(by: { rank($0) < rank($1) }) {
             guard let fetch = replica.fetch else { continue }
@@ -90,7 +90,7 @@ extension ReplicationCore {
         }
     }
 
-    /// When something of the snapshots is due; nil if nothing is.
+    /// When the next fetch needs attention. Nil if none has a deadline.
     var fetchDue: Instant? {
         if wantsFetchRound { return .origin }
         return fetching.values.compactMap { $0.fetch?.due }.min()
@@ -106,10 +106,10 @@ extension ReplicationCore {
         proceed(replica, at: now)
     }
 
-    /// The leader is asked to name a source again; what has come is kept.
+    /// Asks the leader for a new offer, and keeps the data received so far.
     private func giveUpSource(of replica: Replica) {
-        // Whoever offered so much may be gone, or had it before its power was lost, and who leads now may be unable to commit it again without us: an older
-        // state will do.
+        // Accept an older snapshot from now on. The source may be gone, or may have lost the offered state in a power failure, and the
+        // current leader may be unable to commit those entries again without this replica.
         switch replica.fetch?.phase {
         case .head: replica.fetch?.wanted = .zero
         case .records(let intake) where replica.fetch?.isSourceBehind == true:
@@ -143,7 +143,7 @@ extension ReplicationCore {
             return
         }
         replica.fetch?.due = now + limits.snapshots.answerMax
-        // What would not fit is not fetched.
+        // Do not request a piece that would not fit on the disk.
         guard hasSpace(for: limits.snapshots.pieceBytesMax) else { return }
         nextQuestion += 1
         replica.fetch?.asked = nextQuestion
@@ -168,7 +168,7 @@ extension ReplicationCore {
         }
     }
 
-    // MARK: - Answers
+    // MARK: - Responses
 
     func receive(_ answer: SnapshotMessage.Answer, _ message: SnapshotMessage, for replica: Replica, at now: Instant) {
         guard let fetch = replica.fetch, fetch.asked == message.number, fetch.source == message.from else { return }
@@ -179,7 +179,7 @@ extension ReplicationCore {
         case (.records(let from, let bytes), .records(let intake)):
             takeRecords(bytes, from: from, into: intake, of: replica, at: now)
         case (.gone, _):
-            // Its records were deleted since: the same head again would lead here again, and be kept for being asked for.
+            // The head's records were deleted. Require a newer head: the old one would fail again, and each request keeps it cached.
             if case .records(let intake) = fetch.phase, mutant != .staleHeadRequestedAgain {
                 replica.fetch?.wanted = max(fetch.wanted, intake.mark.index.next)
             }
@@ -193,7 +193,7 @@ extension ReplicationCore {
         }
     }
 
-    /// The answer did not help: the question, or the next one, is asked after a while.
+    /// Schedules a retry after a response that brought no progress.
     private func again(_ replica: Replica, at now: Instant) {
         replica.fetch?.attempts += 1
         replica.fetch?.due = now + limits.snapshots.answerMax / 4
@@ -223,7 +223,7 @@ extension ReplicationCore {
         } else if mark.index <= replica.raft.applied {
             return endFetch(of: replica)
         } else if replica.fetch?.isSaving == true {
-            // The records that came before are still being written; the new intake will go on with them.
+            // The records received earlier are still being saved, and the new intake continues from them. Retry later.
             replica.fetch?.phase = .head(nil)
             return again(replica, at: now)
         } else {
@@ -238,7 +238,7 @@ extension ReplicationCore {
     }
 
     private func takeRecords(_ bytes: ByteBuffer, from: Int64, into intake: any SnapshotIntake, of replica: Replica, at now: Instant) {
-        // What was asked may have been applied meanwhile.
+        // The replica may have applied these entries since it sent the request.
         guard intake.mark.index > replica.raft.applied else { return endFetch(of: replica) }
         guard intake.needs?.lowerBound == from else { return proceed(replica, at: now) }
         do throws(SnapshotRefused) {
@@ -261,7 +261,7 @@ extension ReplicationCore {
         guard let fetch = replica.fetch, !fetch.isSaving, intake.needs != nil, let checkpoint = intake.beginSaving() else { return }
         replica.fetch?.isSaving = true
         let group = replica.group
-        // What is saved follows what the machine has now: that is made durable first, on the same lane.
+        // The saved records continue the state machine's current state, so checkpoint that first, on the same thread.
         self.checkpoint([group])
         let serial = fetch.serial
         runOnLane(checkpoint, "saving a snapshot of Raft group \(group)") { core, outcome in
@@ -273,14 +273,14 @@ extension ReplicationCore {
         }
     }
 
-    /// The disk does not let a snapshot go on. Said once: it is tried again several times a second.
+    /// Logs that a disk problem blocks a snapshot. Logs only once, because the step is retried several times a second.
     func heldUp(_ replica: Replica, _ what: String, _ reason: String) {
         guard replica.fetch?.isHeldUp == false else { return }
         replica.fetch?.isHeldUp = true
         environment.log(.error, "Raft group \(replica.group): a snapshot cannot be \(what) and will be retried: \(reason)")
     }
 
-    /// Runs work that the node stops for if it leaves the disk in doubt. What else fails, `then` is told.
+    /// Runs work on the background thread. Stops the node if the state on disk is uncertain afterwards. Other outcomes go to `then`.
     func runOnLane(
         _ checkpoint: Checkpoint, _ what: String, then: @escaping @Sendable (ReplicationCore, CheckpointOutcome) -> Void
     ) {

@@ -1,11 +1,11 @@
 import Environment
 import Raft
 
-// Putting a snapshot in place. From the begin of its work on the disk to its end the group applies nothing and does not campaign: what is on the
-// disk then goes on from the snapshot, whatever comes.
+// Installs a snapshot. While the disk work runs, the group applies nothing and does not campaign, because the state on disk then continues
+// from the snapshot whatever happens.
 
 extension ReplicationCore {
-    /// How long after a refusal putting in place is tried again.
+    /// How long to wait before retrying an installation that could not start.
     private static let installRetry: Duration = .milliseconds(20)
 
     func install(_ intake: any SnapshotIntake, of replica: Replica, at now: Instant) {

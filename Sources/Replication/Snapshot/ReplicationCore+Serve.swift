@@ -2,7 +2,7 @@ import Environment
 import NIOCore
 import Raft
 
-// Answering members that fetch a snapshot. Any member answers, whoever leads, and remembers nothing of those who ask but the heads they are getting.
+// Serves snapshots to other members. Any member can serve, not only the leader. It keeps no state about a fetch except the cached head.
 
 extension ReplicationCore {
     func receive(_ message: SnapshotMessage, at now: Instant) {
@@ -34,7 +34,7 @@ extension ReplicationCore {
 
     private func head(of replica: Replica, atLeast index: LogIndex, at now: Instant) -> SnapshotMessage.Answer {
         if let known = heads.firstPart(of: replica.group, atLeast: index, now: now) { return known }
-        // Members only learn who is one from what is committed: an empty log has nothing to give.
+        // An empty log has no snapshot to serve: members learn the membership only from committed entries.
         guard let mark = replica.raft.mark(at: replica.raft.applied), mark.index >= max(index, LogIndex.zero.next), heads.makePlace()
         else { return .behind }
         heads.insert(replica.machine.snapshot(at: mark), of: replica.group, at: mark, now: now)

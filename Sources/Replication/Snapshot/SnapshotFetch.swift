@@ -2,50 +2,50 @@ import Environment
 import NIOCore
 import Raft
 
-/// How far a replica is with getting a snapshot.
+/// The state of a replica's snapshot fetch.
 struct SnapshotFetch {
     enum Phase {
-        /// The head comes; nil: nothing of it yet.
+        /// Fetching the head: a complete image, or a partition's list of segments. Nil until its first part arrives.
         case head(Head?)
-        /// The records come, or all have come and it waits to be put in place.
+        /// Fetching the records, or waiting to install once all have arrived.
         case records(any SnapshotIntake)
-        /// Being put in place on the background lane.
+        /// Installing on the background thread.
         case installing(any SnapshotIntake)
-        /// Not wanted any more: its files are being removed, and nothing new begins before they are gone.
+        /// The snapshot is no longer needed, and its files are being removed. No new fetch starts until they are gone.
         case clearing
     }
 
-    /// The part of a head that has come.
+    /// The part of a head that has arrived.
     struct Head {
         var mark: SnapshotMark
         var total: Int
         var bytes: ByteBuffer
     }
 
-    /// Tells this fetch from others of the same group, before and after.
+    /// Distinguishes this fetch from earlier and later ones of the same group.
     var serial: UInt64 = 0
     var phase = Phase.head(nil)
     /// An intake whose head turned out to be too old; the next one may use its records.
     var previous: (any SnapshotIntake)?
-    /// Whom to ask; nil until a leader names somebody.
+    /// The member to fetch from. Nil until a leader offers a snapshot.
     var source: VoterID?
-    /// The head must stand here or later.
+    /// The lowest acceptable index for the snapshot.
     var wanted = LogIndex.zero
-    /// Its turn for a place: the lowest first.
+    /// The position in the queue for a fetch slot. The lowest goes first.
     var turn: UInt64 = 0
-    /// Has one of the places that ``SnapshotLimits/fetchesMax`` counts.
+    /// Whether the fetch holds one of the ``SnapshotLimits/fetchesMax`` slots.
     var isActive = false
-    /// The question that waits for its answer; nil: none does.
+    /// The number of the outstanding request, if any.
     var asked: UInt64?
-    /// When something is to be done though nothing comes.
+    /// When to retry or continue if no response arrives.
     var due: Instant?
-    /// Questions without an answer.
+    /// Consecutive requests without a useful response.
     var attempts = 0
-    /// The source does not have the records that its own head told of.
+    /// The source lacks the records that its own head listed.
     var isSourceBehind = false
-    /// The intake's saving is on the background lane.
+    /// Whether the intake is being saved on the background thread.
     var isSaving = false
-    /// The disk did not let it go on, and the log has been told so.
+    /// Whether a disk problem has blocked the fetch and has been logged.
     var isHeldUp = false
 
     var intake: (any SnapshotIntake)? {
@@ -56,7 +56,7 @@ struct SnapshotFetch {
         }
     }
 
-    /// Something is still to be asked for, or to be put in place.
+    /// Whether data remains to be requested, or the installation has yet to start.
     var isComing: Bool {
         switch phase {
         case .head, .records: true

@@ -2,24 +2,24 @@ import Environment
 import NIOCore
 import Raft
 
-/// The images and manifests that a core keeps while other nodes fetch them: all parts of one must be of the same.
+/// Caches snapshot heads (images and manifests) while other nodes fetch them, so that all parts come from the same head.
 ///
-/// One that is being fetched is not given up for another: members that fetch more of them at a time than are kept would otherwise take each other's
-/// away, and none would ever get a whole one.
+/// A head that is being fetched is never evicted. With more fetches than cache slots, the fetches would otherwise evict each other's heads,
+/// and none would finish.
 struct SnapshotHeads {
     private struct Head {
         var group: RaftGroupID
         var mark: SnapshotMark
         var bytes: ByteBuffer
         var used: Instant
-        /// The part given out last was not the end: somebody will ask for more.
+        /// The last part served was not the final one, so another request is expected.
         var isBeingFetched = false
     }
 
     private var heads: [Head] = []
     private let countMax: Int
     private let partBytesMax: Int
-    /// One that nobody asked for so long is not being fetched any more.
+    /// A head that has not been requested for this long is dropped.
     private let idleMax: Duration
     private let mutant: Mutant?
 
@@ -32,13 +32,13 @@ struct SnapshotHeads {
 
     var isEmpty: Bool { heads.isEmpty }
 
-    /// More of the one at this mark; nil if it is not here, or not so long.
+    /// The part of the head at `position` that starts at byte `from`. Nil if the head is not cached, or is too short.
     mutating func part(of group: RaftGroupID, at position: LogPosition, from: Int, now: Instant) -> SnapshotMessage.Answer? {
         tidy(at: now)
         return heads.firstIndex { $0.group == group && $0.mark.position == position }.flatMap { part(of: $0, from: from, now: now) }
     }
 
-    /// The first part of one that is here and stands at this index or later, for another who asks.
+    /// The first part of a cached head at `index` or later, so that a new fetch can share it.
     mutating func firstPart(of group: RaftGroupID, atLeast index: LogIndex, now: Instant) -> SnapshotMessage.Answer? {
         tidy(at: now)
         return heads.firstIndex { $0.group == group && $0.mark.index >= index }.flatMap { part(of: $0, from: 0, now: now) }
@@ -55,7 +55,7 @@ struct SnapshotHeads {
         return .head(head.mark, from: from, total: total, bytes: bytes)
     }
 
-    /// Whether another can be kept. At the limit the least recently used goes, of those that nobody is fetching.
+    /// Makes room for another head, by evicting the least recently used one that is not being fetched. Returns false if there is none.
     mutating func makePlace() -> Bool {
         guard heads.count >= countMax else { return true }
         let free = heads.indices.filter { !heads[$0].isBeingFetched || mutant == .fetchedHeadEvicted }
@@ -64,13 +64,13 @@ struct SnapshotHeads {
         return true
     }
 
-    /// Keeps one that was just made, where ``makePlace()`` said yes.
+    /// Caches a new head. Call it only after ``makePlace()`` has returned true.
     mutating func insert(_ bytes: ByteBuffer, of group: RaftGroupID, at mark: SnapshotMark, now: Instant) {
         heads.removeAll { $0.group == group && !$0.isBeingFetched && $0.mark.index <= mark.index }
         heads.append(Head(group: group, mark: mark, bytes: bytes, used: now))
     }
 
-    /// Forgets those that nobody fetches any more.
+    /// Drops the heads that have been idle for `idleMax`.
     mutating func tidy(at now: Instant) { heads.removeAll { $0.used + idleMax <= now } }
 
     mutating func forget(_ group: RaftGroupID) { heads.removeAll { $0.group == group } }

@@ -1,48 +1,49 @@
 public import NIOCore
 public import Raft
 
-/// A snapshot that a state machine is getting from another member. Made of its head by ``StateMachine/receiveSnapshot(_:_:after:)``; then its records
-/// come, piece by piece; then it is put in place. Until that has happened nothing of it shows in the machine's state.
+/// A snapshot that a state machine is receiving from another member. ``StateMachine/receiveSnapshot(_:_:after:)`` creates it from the head.
+/// Its records then arrive piece by piece, and finally it is installed. The state machine's state does not change until then.
 ///
-/// Confined to the core of its group; the ``Checkpoint``s it gives run on the background lane, one after another.
+/// Confined to its group's core. The ``Checkpoint``s that it returns run on the background thread, one at a time.
 public protocol SnapshotIntake: AnyObject {
-    /// Where the snapshot stands.
+    /// The snapshot's position in the log.
     var mark: SnapshotMark { get }
 
-    /// The records that it needs next; nil once it has all (an image never needs any).
+    /// The range of records that is still missing. Nil once all have arrived, and always for an image.
     var needs: Range<Int64>? { get }
 
-    /// Records that begin at `needs.lowerBound`; none if there are none up to the end of `needs`. Nothing is taken if it throws.
+    /// Adds records that start at `needs.lowerBound`. An empty buffer means that the rest of `needs` has none. If it throws, nothing is
+    /// added.
     func take(_ records: ByteBuffer) throws(SnapshotRefused)
 
-    /// Captures what came, to make it durable, so that ``StateMachine/resumeSnapshot()`` finds it after a restart.
-    /// - Returns: nil if too little came since the last time.
+    /// Captures the data received so far for saving, so that ``StateMachine/resumeSnapshot()`` finds it after a restart.
+    /// - Returns: nil if too little has arrived since the last save.
     func beginSaving() -> Checkpoint?
     func finishSaving(_ outcome: CheckpointOutcome)
 
-    /// Captures all that must become durable for the snapshot to be in force. The machine applies nothing until it is.
-    /// - Throws: if it cannot be begun now; it is asked again later.
+    /// Captures everything that must be durable for the snapshot to take effect. The state machine applies nothing until then.
+    /// - Throws: if the installation cannot start now. It is retried later.
     func beginInstall() throws(SnapshotHeldUp) -> Checkpoint
 
-    /// That is durable: the machine's state is the snapshot's from here on.
+    /// Called when the installation is durable. The snapshot becomes the state machine's state.
     func finishInstall(_ outcome: CheckpointOutcome)
 
-    /// It is not wanted any more.
-    /// - Returns: what removes its files; nil if it has none.
+    /// Abandons the snapshot.
+    /// - Returns: the work that removes its files, or nil if it has none.
     func discard() -> Checkpoint?
 }
 
-/// Why a snapshot cannot be put in place now.
+/// Why a snapshot cannot be installed now.
 public struct SnapshotHeldUp: Error, Sendable {
     public var reason: String
 
     public init(_ reason: String) { self.reason = reason }
 }
 
-/// Why a piece of a snapshot was not taken.
+/// Why a piece of a snapshot was rejected.
 public enum SnapshotRefused: Error, Sendable {
     case diskFull
-    /// It is not what was asked for, or damaged. The text says how.
+    /// The piece is corrupt, or is not the requested one. The text gives the details.
     case unusable(String)
 }
 

@@ -2,13 +2,13 @@ public import Environment
 public import NIOCore
 public import Raft
 
-/// What two members of a group say to each other while one brings the other up to date. The one that is behind asks, one question at a time; the
-/// other only answers, and any member can: what is committed never changes. May be lost, repeated, delayed and reordered, like all messages.
+/// A message of a snapshot transfer. The lagging member sends one request at a time. Any member can respond, because committed state never
+/// changes. Like all messages, it may be lost, duplicated, delayed or reordered.
 public struct SnapshotMessage: Sendable {
     public var group: RaftGroupID
     public var from: VoterID
     public var to: VoterID
-    /// Of the question; its answer repeats it.
+    /// The request's number, which the response echoes.
     public var number: UInt64
     public var content: Content
 
@@ -18,11 +18,11 @@ public struct SnapshotMessage: Sendable {
     }
 
     public enum Question: Sendable {
-        /// Your state, standing at this entry or later, from its first byte.
+        /// Requests the first part of a head at this index or later.
         case head(atLeast: LogIndex)
-        /// More of the one that stands here, from this byte.
+        /// Requests more of the head at this position, starting at byte `from`.
         case headPart(LogPosition, from: Int)
-        /// The records from a position, whole batches, up to an end.
+        /// Requests the complete record batches in `from..<upTo`.
         case records(from: Int64, upTo: Int64)
     }
 
@@ -30,9 +30,9 @@ public struct SnapshotMessage: Sendable {
         /// `bytes` begin at byte `from` of `total`.
         case head(SnapshotMark, from: Int, total: Int, bytes: ByteBuffer)
         case records(from: Int64, bytes: ByteBuffer)
-        /// That is no longer here: begin with a new head.
+        /// The data no longer exists: start again with a new head.
         case gone
-        /// Not here yet, or not now: ask again later.
+        /// The data is not available yet, or the member is busy: retry later.
         case behind
     }
 

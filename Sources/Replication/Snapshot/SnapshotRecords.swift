@@ -1,13 +1,13 @@
 public import Environment
 public import NIOCore
 
-/// Records of a snapshot, as a state machine finds them for a replica that is behind.
+/// The result of a state machine's lookup of snapshot records for a lagging replica.
 public enum SnapshotRecords: Sendable {
-    /// From memory. Nothing: there is no record in the range any more, the log was compacted.
+    /// Records from memory. Empty if compaction has removed all records in the range.
     case bytes(ByteBuffer)
-    /// From the disk: to be called on a lane. Nothing: as above.
+    /// Reads the records from disk, and must run on a worker thread. An empty result means the same as for `bytes`.
     case read(@Sendable () throws(DiskError) -> ByteBuffer)
-    /// They were deleted: a newer head says so.
+    /// The records were deleted. A newer head reflects that.
     case gone
     /// This replica does not have them yet.
     case behind
