@@ -1,10 +1,10 @@
 public import Environment
 
-/// The server's side of a login by a provider's token (OAUTHBEARER, RFC 7628).
+/// The server side of OAUTHBEARER authentication (RFC 7628).
 public struct BearerServer: Sendable {
-    /// What comes next.
+    /// The result of one client message.
     public enum Step: Sendable {
-        /// The token is refused. The client is told so, and answers once more before the login ends.
+        /// The token is rejected. The client receives this error, and acknowledges it before authentication fails.
         case refused([UInt8])
         case loggedIn(ProviderTokens.Bearer)
     }
@@ -33,7 +33,8 @@ public struct BearerServer: Sendable {
         return .loggedIn(bearer)
     }
 
-    /// `n,a=alice,` (who, if the client says), then attributes, each with a byte 1 behind it, one more of which ends the message.
+    /// Parses the client's first message: a header such as `n,a=alice,` (the authorization id is optional), then attributes. A byte 1 ends
+    /// each part, and one more ends the message.
     private static func parts(of message: [UInt8]) throws(LoginRefusal) -> (token: String, identity: String?) {
         guard let text = ScramMessage.text(of: message) else { throw .wrongCredentials(name) }
         let parts = text.split(separator: "\u{1}", omittingEmptySubsequences: false)
@@ -49,9 +50,9 @@ public struct BearerServer: Sendable {
         return (String(words[1]), name)
     }
 
-    /// What a client says that has a token.
+    /// The first message of a client that has a token.
     public static func message(with token: String) -> [UInt8] { Array("n,,\u{1}auth=Bearer \(token)\u{1}\u{1}".utf8) }
 
-    /// What it answers to a refusal.
+    /// The client's reply to a rejection.
     public static let acknowledgement: [UInt8] = [1]
 }

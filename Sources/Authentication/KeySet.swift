@@ -7,19 +7,19 @@ public struct KeySet: Sendable {
     }
 
     struct Entry: Sendable {
-        /// By which tokens name it.
+        /// The key id (`kid`), by which tokens refer to the key.
         var id: String?
-        /// nil: it serves for all that it can.
+        /// nil: the key may be used with any algorithm of its type.
         var algorithm: String?
         var key: VerificationKey
     }
 
     let entries: [Entry]
 
-    /// None yet: no token is good.
+    /// An empty set, with which no token is valid.
     public init() { entries = [] }
 
-    /// Keys that are for something else, or of a kind that is not known, are left out.
+    /// Parses a JWKS document. Keys that are not for signatures, or have an unknown type, are skipped.
     public init(_ text: String) throws(Problem) {
         let set: PublishedSet
         do {
@@ -36,8 +36,8 @@ public struct KeySet: Sendable {
         }
     }
 
-    /// Those that may have signed a token.
-    /// - Parameter id: by which the token names its key; nil: it does not.
+    /// The keys that may have signed a token.
+    /// - Parameter id: the key id in the token; nil if it has none.
     func keys(for algorithm: SignatureAlgorithm, id: String?) -> [VerificationKey] {
         entries.filter { entry in
             entry.key.kind == algorithm.keyKind && (entry.algorithm ?? algorithm.rawValue) == algorithm.rawValue
@@ -63,13 +63,13 @@ private struct PublishedSet: Decodable {
     }
 }
 
-/// A key as JSON, with all fields that any kind has.
+/// A JSON Web Key, with the fields of all key types.
 private struct PublishedKey: Decodable {
     var kty: String
     var kid, use, alg, crv: String?
-    /// Of RSA.
+    /// The modulus and exponent of an RSA key.
     var n, e: String?
-    /// Of a curve.
+    /// The coordinates of an elliptic curve key.
     var x, y: String?
 
     /// What the key may be used for (RFC 7517, section 4.3); nil: anything.
@@ -102,7 +102,7 @@ private struct PublishedKey: Decodable {
     }
 }
 
-/// Bytes as text that may stand in an address (base64url, RFC 4648 section 5).
+/// Decodes base64url (RFC 4648, section 5).
 enum WebText {
     /// Also accepts padding and the standard alphabet, which some providers use for the numbers of their keys. Not for tokens.
     static func bytes(lenient text: String) -> [UInt8]? {

@@ -1,9 +1,9 @@
-/// How a client shows who it is (SASL), by the names that clients and servers have for it.
+/// A SASL mechanism.
 public enum LoginMechanism: Hashable, Sendable {
-    /// It sends the password: for connections that nobody else can read.
+    /// The client sends its password, so the connection should be encrypted.
     case plain
     case scram(ScramMechanism)
-    /// It has a token by which somebody else vouches for it.
+    /// The client sends a token that an identity provider has signed.
     case oauthBearer
 
     public init?(name: String) {

@@ -1,18 +1,18 @@
-/// Why a login failed, as the client is told: in Kafka's words, which scripts look for.
+/// Why authentication failed. The client receives Kafka's wording, because scripts match it.
 public enum LoginRefusal: Error, Hashable, Sendable {
-    /// A user or password is wrong. Which of them is not told.
+    /// The user or the password is wrong; the client does not learn which. The value is the name of the mechanism.
     case wrongCredentials(String)
     /// The same for PLAIN.
     case wrongPassword
-    /// A provider's token lets nobody in.
+    /// An OAUTHBEARER token is rejected.
     case token(TokenRefusal)
-    /// The client wants to act as somebody else.
+    /// The client's authorization id differs from its user name.
     case anotherIdentity
     case noUser
     case noPassword
-    /// PLAIN has three parts.
+    /// A PLAIN message has this many parts instead of three.
     case partsOfPlain(Int)
-    /// Who logs in again on a connection stays who he is.
+    /// Re-authentication must not change the connection's principal.
     case changedPrincipal(from: String, to: String)
 }
 
@@ -33,7 +33,7 @@ extension LoginRefusal: CustomStringConvertible {
 }
 
 extension LoginRefusal {
-    /// For the node's log, which may say more than the client learns.
+    /// The text for the node's log, which may have more detail than the client receives.
     public var cause: String {
         if case .token(let refusal) = self { "the client's token is rejected: \(refusal.cause)" } else { description }
     }

@@ -1,8 +1,8 @@
-/// The users of PLAIN, who send their passwords as they are (RFC 4616). Of the passwords only hashes are kept in memory.
+/// The users of the PLAIN mechanism (RFC 4616). Only hashes of their passwords are kept in memory.
 public struct PlainPasswords: Sendable {
-    /// By the bytes of the name: `String` takes some names for others.
+    /// Keyed by the bytes of the user name, because `String` treats canonically equivalent names as equal.
     private let hashes: [[UInt8]: [UInt8]]
-    /// What an unknown user's password is compared with, so that the answer takes as long as for a known one.
+    /// An unknown user's password is compared with this hash, so that the response takes as long as for a known user.
     private let nobody = ScramMechanism.sha256.hash([])
 
     public init(_ passwords: [String: String] = [:]) { self.init(users: passwords.map { ($0.key, $0.value) }) }
@@ -14,8 +14,8 @@ public struct PlainPasswords: Sendable {
 
     public var isEmpty: Bool { hashes.isEmpty }
 
-    /// - Parameter token: on whose behalf, the user, the password, with a zero between.
-    /// - Returns: the user.
+    /// - Parameter token: the authorization id, the user name and the password, separated by zero bytes.
+    /// - Returns: the authenticated user.
     public func user(provenBy token: [UInt8]) throws(LoginRefusal) -> String {
         let parts = token.split(separator: 0, omittingEmptySubsequences: false)
         guard parts.count == 3 else { throw .partsOfPlain(parts.count) }

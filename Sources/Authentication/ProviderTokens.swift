@@ -2,26 +2,26 @@ public import Environment
 import Foundation
 import Synchronization
 
-/// Tokens with which providers vouch for their users (JWT, RFC 7519): by whose keys they must be signed, and what they must say. Any thread.
+/// Validates OAUTHBEARER tokens (JWT, RFC 7519): their signature against the identity provider's keys, and their claims. Thread-safe.
 public final class ProviderTokens: Sendable {
-    /// What a token must say, under the names that Kafka's settings have for it (`sasl.oauthbearer.*`).
+    /// The requirements on a token's claims (`sasl.oauthbearer.*`).
     public struct Rules: Sendable {
-        /// nil: any provider that has one of the keys.
+        /// The required issuer. nil: any token that is signed with one of the keys is accepted.
         public var issuer: String?
-        /// For whom a token is made; one of these is enough. Empty: only tokens are taken that do not say.
+        /// A token must name one of these audiences. If the list is empty, only tokens without an audience are accepted.
         public var audiences: [String] = []
-        /// How much the provider's clock may be ahead or behind.
+        /// How far the provider's clock may differ from this node's.
         public var clockSkew: Duration = .seconds(30)
-        /// What names the user.
+        /// The claim that holds the user name.
         public var subjectClaim = "sub"
         public var scopeClaim = "scope"
-        /// All of them must be there.
+        /// A token must have all of these scopes.
         public var scopes: [String] = []
 
         public init() {}
     }
 
-    /// Whom a token vouches for.
+    /// The user that a valid token identifies, and when the token expires.
     public struct Bearer: Hashable, Sendable {
         public var name: String
         public var until: WallTime
@@ -32,7 +32,7 @@ public final class ProviderTokens: Sendable {
         var misses = false
     }
 
-    /// Bytes of a token. Providers that put all groups of a user into it come to ten thousand.
+    /// The maximum size of a token. Tokens that list all of a user's groups reach about 10,000 bytes.
     static let bytesMax = 65_536
 
     private let rules: Rules
@@ -40,10 +40,10 @@ public final class ProviderTokens: Sendable {
 
     public init(_ rules: Rules) { self.rules = rules }
 
-    /// Takes the provider's newest keys in place of those known.
+    /// Replaces the known keys with the provider's current ones.
     public func use(_ keys: KeySet) { state.withLock { $0 = State(keys: keys) } }
 
-    /// Whether a token has named a key that is not known: the provider may have a new one.
+    /// Whether a token has named an unknown key since the keys were last replaced. The provider may have rotated its keys.
     public var missesKey: Bool { state.withLock(\.misses) }
 
     func bearer(of token: String, at now: WallTime) throws(TokenRefusal) -> Bearer {
@@ -90,7 +90,7 @@ public final class ProviderTokens: Sendable {
                 "its audience is \(audiences.isEmpty ? "not set" : audiences.joined(separator: ", ")), but sasl.oauthbearer.expected.audience is "
                     + (rules.audiences.isEmpty ? "not set" : rules.audiences.joined(separator: ",")))
         }
-        // Providers write scopes as a list, or in one text with spaces between.
+        // Providers write scopes as a list, or as one string separated by spaces.
         let scopes = try claims.texts(rules.scopeClaim).flatMap { $0.split(separator: " ").map(String.init) }
         guard rules.scopes.allSatisfy({ scope in scopes.contains { $0.isSameText(as: scope) } }) else {
             throw TokenRefusal(
@@ -103,7 +103,7 @@ public final class ProviderTokens: Sendable {
     }
 }
 
-/// A part of a token: names with values.
+/// The header or the payload of a token: a JSON object.
 private struct Claims: Decodable {
     private struct Name: CodingKey {
         var stringValue: String
@@ -131,7 +131,7 @@ private struct Claims: Decodable {
     func text(_ name: String) throws(TokenRefusal) -> String? { try value(name) }
     func number(_ name: String) throws(TokenRefusal) -> Double? { try value(name) }
 
-    /// One text, or a list of them.
+    /// Reads a claim that is a string or a list of strings.
     func texts(_ name: String) throws(TokenRefusal) -> [String] {
         do throws(TokenRefusal) {
             return try text(name).map { [$0] } ?? []

@@ -1,7 +1,7 @@
 import Synchronization
 
-/// Remembers what a password was salted to last, for all connections of one client: it takes milliseconds of a core, and a server asks for the same each time
-/// until the password changes (RFC 5802, section 5.1).
+/// Caches the last salted password for all connections of one client. Salting takes milliseconds of CPU time, and a server sends the same
+/// salt until the password changes (RFC 5802, section 5.1).
 public final class SaltedPassword: Sendable {
     private struct Made {
         var mechanism: ScramMechanism
@@ -15,7 +15,7 @@ public final class SaltedPassword: Sendable {
 
     public init() {}
 
-    /// Connections that log in at once wait for the first of them.
+    /// Connections that authenticate at the same time wait for the first one's result.
     func salted(_ mechanism: ScramMechanism, _ password: String, salt: [UInt8], iterations: Int32) -> [UInt8] {
         last.withLock { last in
             if let made = last, made.mechanism == mechanism, made.password.isSameText(as: password), made.salt == salt,

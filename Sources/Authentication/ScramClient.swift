@@ -1,10 +1,10 @@
-/// The client's side of a login by SCRAM.
+/// The client side of SCRAM authentication.
 public struct ScramClient: Sendable {
     private let mechanism: ScramMechanism
     private let password: String
     private let remembered: SaltedPassword
     private let nonce: String
-    /// What is sent first, without what stands before it for the connection below.
+    /// The first message without its GS2 header (`client-first-message-bare`).
     private let begun: String
     private var serverSignature: [UInt8] = []
 
@@ -23,8 +23,8 @@ public struct ScramClient: Sendable {
     /// The first message.
     public var first: [UInt8] { Array("n,,\(begun)".utf8) }
 
-    /// Answers the server's first message. Takes a while, the first time: that is the point of it.
-    /// - Returns: nil if the message makes no sense, or would keep this client busy for ever.
+    /// Computes the reply to the server's first message. Salting the password is slow by design, unless the result is cached.
+    /// - Returns: nil if the message is malformed, or demands more than a million iterations.
     public mutating func prove(to message: [UInt8]) -> [UInt8]? {
         guard let text = ScramMessage.text(of: message), let asked = ScramMessage(text[...]), let full = asked["r", at: 0],
             full.hasPrefix(nonce), full.count > nonce.count, let salt = asked["s", at: 1].flatMap(ScramMessage.bytes(base64:)),
@@ -40,7 +40,7 @@ public struct ScramClient: Sendable {
         return Array("\(last),p=\(ScramMessage.base64(zip(clientKey, signature).map { $0 ^ $1 }))".utf8)
     }
 
-    /// Whether the server's last message shows that it knows the password, too.
+    /// Whether the server's final message proves that the server has the user's credential.
     public func isProven(by message: [UInt8]) -> Bool {
         guard let text = ScramMessage.text(of: message), let value = ScramMessage(text[...])?["v", at: 0],
             let signature = ScramMessage.bytes(base64: value)

@@ -1,8 +1,8 @@
 import COpenSSL
 
-/// A mechanism by which client and server show each other that they know a password, without telling it (RFC 5802, RFC 7677).
+/// A SCRAM mechanism: client and server prove that they know a password without sending it (RFC 5802, RFC 7677).
 public enum ScramMechanism: UInt8, CaseIterable, Sendable {
-    // The numbers are those of Kafka's requests, and of what is stored.
+    // The raw values are those of Kafka's requests, and are also stored.
     case sha256 = 1
     case sha512 = 2
 
@@ -30,7 +30,7 @@ public enum ScramMechanism: UInt8, CaseIterable, Sendable {
         }
     }
 
-    /// The authentication code (HMAC) of some bytes.
+    /// The HMAC of some bytes.
     func code(of bytes: [UInt8], key: [UInt8]) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: hashBytes) { code, count in
             let made = HMAC(digest, key, Int32(key.count), bytes, bytes.count, code.baseAddress, nil)
@@ -41,7 +41,7 @@ public enum ScramMechanism: UInt8, CaseIterable, Sendable {
 
     func code(of text: String, key: [UInt8]) -> [UInt8] { code(of: Array(text.utf8), key: key) }
 
-    /// What stands for a password: made slowly, so that guessing is slow.
+    /// Derives the salted password with PBKDF2, which is slow so that guessing is slow.
     /// - Parameter iterations: at least 1.
     public func salted(_ password: String, salt: [UInt8], iterations: Int32) -> [UInt8] {
         let password = Array(password.utf8CString)
@@ -54,7 +54,7 @@ public enum ScramMechanism: UInt8, CaseIterable, Sendable {
     }
 }
 
-/// What is stored of a user's password: enough to check who logs in, and not to log in with.
+/// The stored form of a user's password. It is enough to verify a client, but not to authenticate as one.
 public struct ScramCredential: Hashable, Sendable {
     public var salt: [UInt8]
     public var iterations: Int32
@@ -75,7 +75,8 @@ public struct ScramCredential: Hashable, Sendable {
             serverKey: mechanism.code(of: "Server Key", key: saltedPassword))
     }
 
-    /// For a user who does not exist: nobody can prove to know it, and who tries to finds out no earlier than with that of somebody who does.
+    /// A fake credential for a user that does not exist. No password matches it, and the exchange fails at the same step as for a real
+    /// user, so a client cannot find out which users exist.
     /// - Parameter secret: the same on all nodes and at all times, and unknown to clients.
     public static func ofNobody(_ user: String, _ mechanism: ScramMechanism, secret: String) -> ScramCredential {
         let salt = ScramMechanism.sha512.code(of: "\(mechanism.name) \(user)", key: Array(secret.utf8)).prefix(24)
@@ -83,15 +84,15 @@ public struct ScramCredential: Hashable, Sendable {
         return ScramCredential(salt: Array(salt), iterations: iterationsAllowed.lowerBound, storedKey: unknown, serverKey: unknown)
     }
 
-    /// With fewer a password is guessed too easily; more would keep clients busy. As in Kafka.
+    /// Kafka's range. Fewer iterations make guessing too easy, and more cost clients too much time.
     public static let iterationsAllowed: ClosedRange<Int32> = 4096...16384
 }
 
 extension ScramCredential: CustomStringConvertible, CustomReflectable {
-    /// Nothing of the keys: they must not stand in a log.
+    /// Omits the keys, which must not appear in a log.
     public var description: String { "\(iterations) iterations" }
     public var customMirror: Mirror { Mirror(self, children: ["iterations": iterations]) }
 }
 
-/// Whether two secrets are equal, in a time that says nothing of where they differ.
+/// Compares two secrets in constant time.
 func isEqual(_ a: [UInt8], _ b: [UInt8]) -> Bool { a.count == b.count && CRYPTO_memcmp(a, b, a.count) == 0 }

@@ -1,11 +1,11 @@
 import COpenSSL
 import Foundation
 
-/// The text of one of SCRAM's messages: attributes with a letter each, `n=alice,r=...`.
+/// A SCRAM message: attributes separated by commas, such as `n=alice,r=...`.
 struct ScramMessage {
     private let attributes: [(name: Substring, value: Substring)]
 
-    /// nil: some part is no attribute.
+    /// - Returns: nil if a part is not of the form `name=value`.
     init?(_ text: Substring) {
         var attributes: [(Substring, Substring)] = []
         for part in Self.parts(of: text) {
@@ -15,15 +15,15 @@ struct ScramMessage {
         self.attributes = attributes
     }
 
-    /// What stands between commas. By bytes: letters would take longer than the hashes of a login.
+    /// Splits at commas. It works on bytes, because splitting by characters would take longer than the hashes of an authentication.
     static func parts(of text: Substring, splitsMax: Int = .max) -> [Substring] {
         text.utf8.split(separator: UInt8(ascii: ","), maxSplits: splitsMax, omittingEmptySubsequences: false).map { Substring($0) }
     }
 
-    /// The names and values behind the first ones, which each message has in an order of its own.
+    /// The optional attributes that follow the first `count` mandatory ones.
     func extensions(behind count: Int) -> ArraySlice<(name: Substring, value: Substring)> { attributes.dropFirst(count) }
 
-    /// The value of an attribute that must stand at this place, and have one.
+    /// The value of the attribute at this position; nil if it has another name or is empty.
     subscript(_ name: Substring, at place: Int) -> Substring? {
         guard attributes.indices.contains(place), attributes[place].name == name, !attributes[place].value.isEmpty else { return nil }
         return attributes[place].value
@@ -34,7 +34,7 @@ struct ScramMessage {
 
     static func text(of bytes: [UInt8]) -> String? { String(validating: bytes, as: UTF8.self) }
 
-    /// Text that nobody can guess and that never was there before: the environment's chance is not for secrets.
+    /// A nonce from OpenSSL's generator. The environment's random numbers are not suitable for secrets.
     static func nonce() -> String {
         base64(
             [UInt8](unsafeUninitializedCapacity: 18) { bytes, count in
@@ -46,10 +46,10 @@ struct ScramMessage {
     static func base64(_ bytes: [UInt8]) -> String { Data(bytes).base64EncodedString() }
     static func bytes(base64 text: Substring) -> [UInt8]? { Data(base64Encoded: String(text)).map(Array.init) }
 
-    /// A user's name, in which commas and equals signs would end it.
+    /// Escapes the commas and equals signs in a user name.
     static func escaped(_ name: String) -> String { replacing(",", in: replacing("=", in: name, with: "=3D"), with: "=2C") }
 
-    /// nil: an equals sign that begins neither.
+    /// - Returns: nil if an equals sign begins neither `=2C` nor `=3D`.
     static func unescaped(_ name: Substring) -> String? {
         guard name.utf8.contains(UInt8(ascii: "=")) else { return String(name) }
         let withCommas = replacing("=2C", in: String(name), with: ",")
@@ -57,7 +57,7 @@ struct ScramMessage {
         return replacing("=3D", in: withCommas, with: "=")
     }
 
-    /// By code points: a comma and an accent behind it are one character.
+    /// Works on Unicode scalars, because a comma followed by a combining accent is one `Character`.
     private static func replacing(_ part: String, in text: String, with other: String) -> String {
         String(text.unicodeScalars.replacing(part.unicodeScalars, with: other.unicodeScalars))
     }

@@ -1,10 +1,10 @@
-/// The server's side of a login by SCRAM.
+/// The server side of SCRAM authentication.
 public struct ScramServer: Sendable {
-    /// What comes next.
+    /// The result of one client message.
     public enum Step: Sendable {
-        /// The client is to answer this.
+        /// A challenge, to which the client must reply.
         case answer([UInt8])
-        /// It has shown that it knows the user's password; this shows it the same of the server.
+        /// The client has proved that it knows the user's password. The bytes are the server's proof.
         case loggedIn(user: String, [UInt8])
     }
 
@@ -25,10 +25,10 @@ public struct ScramServer: Sendable {
 
     public init(_ mechanism: ScramMechanism) { self.mechanism = mechanism }
 
-    /// Takes a message of the client.
+    /// Processes a message from the client.
     /// - Parameters:
-    ///   - credential: what is stored of a user.
-    ///   - token: what is stored of a delegation token, for a client that says that it has one (KIP-48).
+    ///   - credential: looks up a user's credential.
+    ///   - token: looks up a delegation token's credential, for a client that sends `tokenauth=true` (KIP-48).
     public mutating func take(
         _ message: [UInt8], credential: (String) -> ScramCredential?, token: (String) -> ScramCredential?
     ) throws(LoginRefusal) -> Step {
@@ -55,8 +55,8 @@ public struct ScramServer: Sendable {
     private mutating func begin(
         _ text: String, _ serverNonce: String, _ credential: (String) -> ScramCredential?, _ token: (String) -> ScramCredential?
     ) throws(LoginRefusal) -> [UInt8] {
-        // No mechanism with channel binding is offered. `n`: the client does not support it. `y`: it does, and has seen that this server does not
-        // (RFC 5802, section 6).
+        // No mechanism with channel binding is offered. `n`: the client does not support it. `y`: it does, and has seen that this server
+        // does not (RFC 5802, section 6).
         let parts = ScramMessage.parts(of: text[...], splitsMax: 2)
         guard parts.count == 3, parts[0] == "n" || parts[0] == "y", let first = ScramMessage(parts[2]), let name = first["n", at: 0],
             let user = ScramMessage.unescaped(name), let clientNonce = first["r", at: 1]
@@ -69,8 +69,8 @@ public struct ScramServer: Sendable {
         guard let credential = hasToken ? token(user) : credential(user) else { throw refusal }
         let nonce = "\(clientNonce)\(serverNonce)"
         let answer = "r=\(nonce),s=\(ScramMessage.base64(credential.salt)),i=\(credential.iterations)"
-        // librdkafka before 2.6.1, and so the kcat of most distributions, puts its own part before the whole. Kafka 4 no longer logs those in, but
-        // the whole is there, and so is all that keeps a login from being used again.
+        // librdkafka before 2.6.1, and therefore kcat in most distributions, sends its own nonce again before the combined nonce. Kafka 4
+        // rejects that. Accepting it is safe: the combined nonce is still there, and it is what prevents a replay.
         let nonces = [nonce, "\(clientNonce)\(nonce)"]
         // Kafka does not check `c=`, so clients may omit the authorization id there. It can only be the user's own name.
         let headers = ["\(parts[0]),\(parts[1]),", "\(parts[0]),,"]
@@ -86,7 +86,7 @@ public struct ScramServer: Sendable {
             let echoed = last["r", at: 1], echoes.nonces.contains(where: { $0.utf8.elementsEqual(echoed.utf8) }),
             let encoded = last.last("p"), let proof = ScramMessage.bytes(base64: encoded)
         else { throw refusal }
-        // What is signed is the whole talk, but for the proof itself.
+        // The signature covers all messages of the exchange, except the proof itself.
         let talk = "\(messages),\(text.dropLast(encoded.count + 3))"
         let signature = mechanism.code(of: talk, key: credential.storedKey)
         guard proof.count == signature.count,

@@ -1,7 +1,7 @@
 import COpenSSL
 
-/// How a token may be signed, under the names that tokens have for it (RFC 7518, RFC 8037). Those are missing with which no key is needed (`none`), or one that
-/// must stay secret (`HS256`): a key that everybody can read proves nothing then.
+/// The accepted signature algorithms, by their JWT names (RFC 7518, RFC 8037). `none` and the symmetric algorithms such as `HS256` are
+/// omitted on purpose: with those, anybody who can read the published keys could sign a token.
 enum SignatureAlgorithm: String {
     case rs256 = "RS256"
     case rs384 = "RS384"
@@ -16,7 +16,7 @@ enum SignatureAlgorithm: String {
     /// The same under its newer name (RFC 9864).
     case ed25519 = "Ed25519"
 
-    /// What a key must be for it: an RSA key, or one of a curve.
+    /// The type of key that an algorithm needs.
     enum KeyKind: Hashable {
         case rsa
         case curve(EllipticCurve)
@@ -35,7 +35,7 @@ enum SignatureAlgorithm: String {
 
     var isPadded: Bool { self == .ps256 || self == .ps384 || self == .ps512 }
 
-    /// nil: the signature is made of the text itself.
+    /// nil: the algorithm signs the message itself, not a digest.
     var digest: OpaquePointer? {
         switch self {
         case .rs256, .ps256, .es256: EVP_sha256()

@@ -1,13 +1,13 @@
 import COpenSSL
 
-/// A public key, by which a signature is checked.
+/// A public key that verifies signatures.
 ///
-/// Unchecked: what it points to is never changed, and OpenSSL counts who has it.
+/// `@unchecked Sendable`: the OpenSSL key is never modified, and OpenSSL's reference counting is thread-safe.
 final class VerificationKey: @unchecked Sendable {
     let kind: SignatureAlgorithm.KeyKind
     private let key: OpaquePointer
 
-    /// Shorter keys of RSA are guessed by now.
+    /// Shorter RSA keys are no longer considered secure.
     private static let rsaBitsMin: Int32 = 2048
 
     private init?(_ kind: SignatureAlgorithm.KeyKind, _ key: OpaquePointer?) {
@@ -17,7 +17,7 @@ final class VerificationKey: @unchecked Sendable {
 
     deinit { EVP_PKEY_free(key) }
 
-    /// - Returns: nil if the numbers are no key, or one that is too short.
+    /// - Returns: nil if the numbers are not a valid key, or the key is too short.
     static func rsa(modulus: [UInt8], exponent: [UInt8]) -> VerificationKey? {
         let numbers = [modulus, exponent].map { (bytes: [UInt8]) in BN_bin2bn(bytes, Int32(bytes.count), nil) }
         defer { for number in numbers { BN_free(number) } }
@@ -30,10 +30,10 @@ final class VerificationKey: @unchecked Sendable {
         return EVP_PKEY_get_bits(key.key) >= rsaBitsMin ? key : nil
     }
 
-    /// - Returns: nil if that is no point of the curve.
+    /// - Returns: nil if the point is not on the curve.
     static func point(_ x: [UInt8], _ y: [UInt8], on curve: EllipticCurve) -> VerificationKey? {
         guard x.count == curve.bytes, y.count == curve.bytes else { return nil }
-        // 4: both coordinates follow.
+        // The prefix 4 marks an uncompressed point.
         let point = [4] + x + y
         let made = withNames(OSSL_PKEY_PARAM_GROUP_NAME, OSSL_PKEY_PARAM_PUB_KEY) { first, second in
             curve.rawValue.withCString { name in
@@ -52,14 +52,14 @@ final class VerificationKey: @unchecked Sendable {
         VerificationKey(.ed25519, EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nil, bytes, bytes.count))
     }
 
-    /// OpenSSL's builder looks at names and values only when it is done: until then they have to stay where they are.
+    /// OpenSSL's parameter builder keeps pointers to names and values until it finishes, so they must stay valid for all of `body`.
     private static func withNames(
         _ first: String, _ second: String, _ body: (UnsafePointer<CChar>, UnsafePointer<CChar>) -> OpaquePointer?
     ) -> OpaquePointer? {
         first.withCString { first in second.withCString { second in body(first, second) } }
     }
 
-    /// - Parameter fill: says what the key is; false if there is no memory for it.
+    /// - Parameter fill: adds the key's parameters to the builder, and returns false if that fails.
     private static func make(_ type: String, _ fill: (OpaquePointer) -> Bool) -> OpaquePointer? {
         guard let builder = OSSL_PARAM_BLD_new() else { return nil }
         defer { OSSL_PARAM_BLD_free(builder) }
@@ -91,7 +91,7 @@ final class VerificationKey: @unchecked Sendable {
         return EVP_DigestVerify(context, signature, signature.count, text, text.count) == 1
     }
 
-    /// Tokens have the two numbers of such a signature one behind the other; OpenSSL wants them as certificates have them.
+    /// Converts an ECDSA signature from the JWT form (two concatenated numbers) to the DER form that OpenSSL expects.
     private static func structured(_ signature: [UInt8], _ curve: EllipticCurve) -> [UInt8]? {
         guard signature.count == 2 * curve.bytes, let pair = ECDSA_SIG_new() else { return nil }
         defer { ECDSA_SIG_free(pair) }

@@ -1,4 +1,4 @@
-/// What can be done to a resource, under Kafka's numbers.
+/// An ACL operation. The raw values are Kafka's.
 public enum AccessOperation: Int8, CaseIterable, Sendable {
     case all = 2
     case read, write, create, delete, alter, describe, clusterAction, describeConfigs, alterConfigs, idempotentWrite, createTokens
@@ -6,7 +6,7 @@ public enum AccessOperation: Int8, CaseIterable, Sendable {
 }
 
 extension AccessOperation: CustomStringConvertible {
-    /// As Kafka's tools write them.
+    /// The names as Kafka's tools print them.
     private static let names = [
         "All", "Read", "Write", "Create", "Delete", "Alter", "Describe", "ClusterAction", "DescribeConfigs", "AlterConfigs",
         "IdempotentWrite",
@@ -23,7 +23,7 @@ extension AccessOperation: CustomStringConvertible {
     }
 }
 
-/// Some operations, each as the bit of its number, as clients are told of them (KIP-430).
+/// A set of operations with one bit per raw value, as responses report authorized operations (KIP-430).
 public struct OperationSet: OptionSet, Hashable, Sendable {
     public let rawValue: Int32
 
@@ -33,7 +33,7 @@ public struct OperationSet: OptionSet, Hashable, Sendable {
 
     public static let every = OperationSet(rawValue: ~0)
 
-    /// What is allowed to whom `operation` is allowed: who may read a topic may know that it is there. A denial denies no more than it says.
+    /// The operations that an Allow ACL for `operation` grants: Read implies Describe, for example. A Deny ACL implies nothing further.
     static func allowed(by operation: AccessOperation) -> OperationSet {
         switch operation {
         case .all: every
@@ -47,7 +47,7 @@ public struct OperationSet: OptionSet, Hashable, Sendable {
 }
 
 extension ResourceType {
-    /// What can be done to resources of this type.
+    /// The operations that apply to resources of this type.
     public var operations: OperationSet {
         switch self {
         case .topic: OperationSet(.read, .write, .create, .delete, .alter, .describe, .describeConfigs, .alterConfigs)

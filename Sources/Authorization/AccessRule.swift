@@ -1,9 +1,9 @@
 public import KafkaProtocol
 
-/// Who may, or may not, do what, from where: an ACL, as Kafka has it.
+/// A Kafka ACL: it allows or denies a principal an operation on some resources, from some hosts.
 public struct AccessRule: Hashable, Sendable {
     public var resource: ResourcePattern
-    /// `User:alice`, or `User:*` for everybody.
+    /// `User:alice`, or `User:*` for all users.
     public var principal: Name
     /// An address, a range of them (`10.0.0.0/8`), or `*`.
     public var host: Name
@@ -20,7 +20,7 @@ public struct AccessRule: Hashable, Sendable {
         self.permission = permission
     }
 
-    /// The principal of rules for everybody.
+    /// The wildcard principal.
     public static let everybody = Name("User:*")
 }
 
@@ -38,16 +38,16 @@ extension AccessRule: CustomStringConvertible {
     public var description: String { "\(permission) \(operation) on \(resource) to \(principal.text) from \(host.text)" }
 }
 
-/// What a rule is about, under Kafka's numbers.
+/// The type of resource that an ACL applies to. The raw values are Kafka's.
 public enum ResourceType: Int8, CaseIterable, Sendable {
     case topic = 2
     case group, cluster, transactionalID, delegationToken, user
 
-    /// The one name that the resource of type ``cluster`` has.
+    /// The name of the only resource of type ``cluster``.
     public static let clusterName = "kafka-cluster"
 }
 
-/// The resources that a rule covers: one, all whose names begin alike, or (the name `*`) all.
+/// The resources that an ACL covers: one name, all names with a prefix, or all names (`*`).
 public struct ResourcePattern: Hashable, Sendable {
     public var type: ResourceType
     public var name: Name

@@ -1,7 +1,7 @@
 import HashTreeCollections
 public import KafkaProtocol
 
-/// All rules of a cluster. Copies share structure.
+/// All ACLs of a cluster. Copies share structure.
 public struct AccessRules: Sendable {
     private var byPrincipal = TreeDictionary<Name, TreeSet<AccessRule>>()
     public private(set) var count = 0
@@ -20,12 +20,12 @@ public struct AccessRules: Sendable {
         if byPrincipal[rule.principal]?.isEmpty ?? false { byPrincipal[rule.principal] = nil }
     }
 
-    /// Those that name this principal, in no order.
+    /// The ACLs that name exactly this principal, unordered.
     public func rules(of principal: Name) -> some Collection<AccessRule> { byPrincipal[principal] ?? [] }
 
     public var inOrder: [AccessRule] { matching(RuleFilter()) }
 
-    /// Those that a filter means, in order.
+    /// The ACLs that match a filter, sorted.
     public func matching(_ filter: RuleFilter) -> [AccessRule] {
         if let principal = filter.principal { return rules(of: principal).filter(filter.matches).sorted() }
         return byPrincipal.values.flatMap { $0.filter(filter.matches) }.sorted()

@@ -1,23 +1,23 @@
 public import KafkaProtocol
 
-/// Works out what clients may do, for each principal and address once until the rules change. Confined to its core.
+/// Computes what clients may do, and caches the result per principal and address until the ACLs change. Confined to its core.
 public struct Authorizer {
     public struct Settings: Sendable {
         /// Principals that may do everything (`super.users`).
         public var superUsers: Set<Name> = []
-        /// Resources that no rule is about are everybody's (`allow.everyone.if.no.acl.found`).
+        /// Allow access to resources that have no ACL (`allow.everyone.if.no.acl.found`).
         public var sharesUnruled = false
-        /// Nothing is refused, only noted: to see what rules would do.
+        /// A dry run: denials are recorded but not enforced (`authorizer.trial`).
         public var isTrial = false
 
         public init() {}
     }
 
-    /// The rules that name one principal.
+    /// The ACLs that name one principal.
     private struct Named {
-        /// Those that hold everywhere.
+        /// The ACLs for all hosts.
         var table: RuleTable
-        /// The others. Few have any.
+        /// The ACLs for particular hosts, which are rare.
         var local: [AccessRule]
     }
 
@@ -26,7 +26,7 @@ public struct Authorizer {
         var address: String
     }
 
-    /// Clients that are remembered; then it begins anew.
+    /// The maximum number of cached clients. At the limit the cache is cleared.
     private static let clientsMax = 10_000
 
     private let settings: Settings
@@ -37,7 +37,7 @@ public struct Authorizer {
 
     public init(_ settings: Settings) { self.settings = settings }
 
-    /// - Parameter version: which rules they are: other ones have another number.
+    /// - Parameter version: changes whenever `rules` do, which invalidates the cache.
     public mutating func rights(of principal: Name, at address: String, by rules: AccessRules, version: UInt64) -> Rights {
         if settings.superUsers.contains(principal) { return .all }
         if self.version != version || clients.count >= Self.clientsMax {

@@ -1,12 +1,12 @@
 public import KafkaProtocol
 
-/// Why somebody may do something, or may not.
+/// Why an operation is allowed or denied.
 public enum Explanation: Hashable, Sendable {
     case superUser
     case rule(AccessRule)
-    /// There is no rule about the resource, and such are everybody's.
+    /// The resource has no ACL, and `allow.everyone.if.no.acl.found` is set.
     case unruled
-    /// No rule allows it.
+    /// No ACL allows the operation.
     case nothing
 
     public var isAllowed: Bool {
@@ -19,7 +19,7 @@ public enum Explanation: Hashable, Sendable {
 }
 
 extension AccessRule {
-    /// Whether the rule is about this client.
+    /// Whether the ACL's principal and host match this client.
     public func names(_ principal: Name, at address: String) -> Bool {
         (self.principal == principal || self.principal == Self.everybody) && HostRange(host.text).contains(IPAddress(address)?.bytes)
     }
@@ -29,7 +29,7 @@ extension AccessRule {
         return decided.contains(OperationSet(operation))
     }
 
-    /// Finds the rule that decides. Looks at all of them: servers ask ``Rights``, which says the same.
+    /// Finds the deciding ACL by scanning all of them. Nodes use ``Rights``, which gives the same verdict faster.
     public static func explanation(
         for principal: Name, at address: String, _ operation: AccessOperation, on type: ResourceType, _ name: String,
         by rules: [AccessRule],

@@ -1,9 +1,9 @@
-/// The addresses that the host of a rule stands for.
+/// The addresses that an ACL's host matches.
 enum HostRange {
     case every
-    /// Those that begin with so many bits of this one.
+    /// The addresses that share their first `bits` bits with this one.
     case network([UInt8], bits: Int)
-    /// Kafka takes what is no address, and it covers nobody: names are not looked up.
+    /// Kafka accepts a host that is not an address. It matches no client, because host names are not resolved.
     case none
 
     /// - Parameter text: `*`, an address, or a range such as `10.0.0.0/8` and `2001:db8::/32`.

@@ -1,12 +1,12 @@
 import Glibc
 
-/// An address of a host, the same however it is written.
+/// An IP address in binary form, so that different spellings compare equal.
 public struct IPAddress: Hashable, Sendable {
-    /// 4 of IPv4, 16 of IPv6.
+    /// 4 bytes for IPv4, 16 for IPv6.
     public let bytes: [UInt8]
 
-    /// An address of IPv4 stays that where a socket of IPv6 tells it (`::ffff:10.0.0.1`).
-    /// - Returns: nil if the text is no address. Names are not looked up.
+    /// An IPv4-mapped address (`::ffff:10.0.0.1`) becomes the IPv4 address.
+    /// - Returns: nil if the text is not an address. Host names are not resolved.
     public init?(_ text: String) {
         for (family, count) in [(AF_INET, 4), (AF_INET6, 16)] {
             var bytes: [UInt8] = Array(repeating: 0, count: count)

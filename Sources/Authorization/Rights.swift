@@ -1,18 +1,19 @@
 import KafkaProtocol
 
-/// What one principal may do from one address, by the rules of one moment. Denied beats allowed, and what no rule allows is denied.
+/// What one principal may do from one address, under one version of the ACLs. Deny takes precedence over Allow, and an operation that no
+/// ACL allows is denied.
 public final class Rights: Sendable {
-    /// nil: everything.
+    /// nil: everything is allowed.
     private let tables: [RuleTable]?
-    /// What rules there are about resources, whomever they name; nil: it does not matter.
+    /// The ACLs of all principals, to find resources that have none; nil unless `allow.everyone.if.no.acl.found` is set.
     private let covered: RuleTable?
 
-    /// Those of super users, and of everybody where there is no authorisation.
+    /// Allows everything: for super users, and for all clients when authorization is disabled.
     public static let all = Rights(nil)
 
     /// - Parameters:
-    ///   - tables: of the rules that hold for the client.
-    ///   - covered: where resources without any rule are everybody's (`allow.everyone.if.no.acl.found`): all rules.
+    ///   - tables: the ACLs that apply to the client.
+    ///   - covered: all ACLs, if `allow.everyone.if.no.acl.found` is set.
     init(_ tables: [RuleTable]?, covered: RuleTable? = nil) {
         self.tables = tables
         self.covered = covered
@@ -24,7 +25,7 @@ public final class Rights: Sendable {
         operations(on: type, name).contains(OperationSet(operation))
     }
 
-    /// All that may be done to a resource.
+    /// All operations that are allowed on a resource.
     public func operations(on type: ResourceType, _ name: String) -> OperationSet {
         guard let tables else { return .every }
         if let covered, covered.verdict(on: type, name).isSilent { return .every }
@@ -33,7 +34,8 @@ public final class Rights: Sendable {
         return verdict.allowed.subtracting(verdict.denied)
     }
 
-    /// Whether it may be done to some resource of this type, which need not exist: then what must precede it is allowed, too (KIP-679).
+    /// Whether the operation is allowed on at least one resource of this type, which need not exist. For example, a producer that may write
+    /// to some topic may also request a producer id (KIP-679).
     public func allowSomewhere(_ operation: AccessOperation, on type: ResourceType) -> Bool {
         guard let tables else { return true }
         if covered != nil { return !tables.contains { $0.denies(operation, ResourcePattern(type, "*")) } }

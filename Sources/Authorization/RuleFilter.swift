@@ -1,16 +1,16 @@
 public import KafkaProtocol
 
-/// Which rules somebody means. nil: any.
+/// Selects ACLs, as DescribeAcls and DeleteAcls do. A field that is nil matches anything.
 public struct RuleFilter: Sendable {
-    /// How a name is to be understood.
+    /// How the filter's name is matched: Kafka's pattern type.
     public enum Names: Int8, Sendable {
-        /// Rules for exactly this name or beginning.
+        /// Literal and prefixed ACLs with exactly this name.
         case any = 1
-        /// All rules that concern the resource of this name.
+        /// All ACLs that cover the resource with this name.
         case match
-        /// Rules for the resource of this name alone.
+        /// Literal ACLs with exactly this name.
         case literal
-        /// Rules for all that begins with this name.
+        /// Prefixed ACLs with exactly this prefix.
         case prefixed
     }
 
@@ -43,6 +43,6 @@ public struct RuleFilter: Sendable {
 }
 
 extension ResourcePattern {
-    /// How its name is to be understood.
+    /// The pattern type.
     public var names: RuleFilter.Names { isPrefix ? .prefixed : .literal }
 }

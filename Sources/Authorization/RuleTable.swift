@@ -1,6 +1,6 @@
 import KafkaProtocol
 
-/// What some rules say together of every resource: made when they change, so that a look-up takes no longer for many of them.
+/// An index of some ACLs by resource. It is built when the ACLs change, so that a lookup does not scan them.
 struct RuleTable: Sendable {
     struct Verdict: Sendable {
         var allowed: OperationSet = []
@@ -21,18 +21,18 @@ struct RuleTable: Sendable {
         }
     }
 
-    /// A beginning of names, and what the rules for it and for all shorter beginnings of it say.
+    /// A prefix, with the combined verdict of its own ACLs and those of all shorter prefixes of it.
     private struct Prefix: Sendable {
         var name: Name
         var verdict: Verdict
-        /// The longest other one that it begins with.
+        /// The index of the longest other prefix that this one starts with.
         var parent: Int?
     }
 
     private struct Resources: Sendable {
         var everything = Verdict()
         var names: [Name: Verdict] = [:]
-        /// In order of names.
+        /// Sorted by name.
         var prefixes: [Prefix] = []
     }
 
@@ -59,7 +59,7 @@ struct RuleTable: Sendable {
     private static func nested(_ found: [Name: Verdict]) -> [Prefix] {
         var nested: [Prefix] = []
         for (name, verdict) in found.sorted(by: { $0.key < $1.key }) {
-            // What it may begin with stands before it, and so do that one's own beginnings.
+            // In sorted order, the parent is the previous entry or one of that entry's ancestors.
             var parent = nested.indices.last
             while let candidate = parent, !name.text.utf8.starts(with: nested[candidate].name.text.utf8) {
                 parent = nested[candidate].parent
@@ -81,14 +81,14 @@ struct RuleTable: Sendable {
         return verdict
     }
 
-    /// The longest that a name begins with.
+    /// The longest of the prefixes that `name` starts with.
     private static func longest(of prefixes: [Prefix], of name: Name) -> Prefix? {
         var (low, high) = (0, prefixes.count)
         while low < high {
             let middle = (low + high) / 2
             if name < prefixes[middle].name { high = middle } else { low = middle + 1 }
         }
-        // Whatever stands between the one looked for and the name begins with it, too.
+        // Every entry between the wanted prefix and the name also starts with that prefix, so the chain of parents leads to it.
         var candidate = low > 0 ? low - 1 : nil
         while let place = candidate {
             if name.text.utf8.starts(with: prefixes[place].name.text.utf8) { return prefixes[place] }
@@ -97,7 +97,7 @@ struct RuleTable: Sendable {
         return nil
     }
 
-    /// Patterns for which rules allow an operation.
+    /// The patterns on which an ACL allows the operation.
     func allowing(_ operation: AccessOperation, on type: ResourceType) -> [ResourcePattern] {
         let (resources, operation) = (types[Self.place(of: type)], OperationSet(operation))
         let everything = resources.everything.allowed.contains(operation) ? [ResourcePattern(type, "*")] : []
@@ -106,7 +106,7 @@ struct RuleTable: Sendable {
         return everything + names + prefixes.map { ResourcePattern(type, $0.name.text, isPrefix: true) }
     }
 
-    /// Whether an operation is denied on all that a pattern covers.
+    /// Whether the operation is denied on every resource that the pattern covers.
     func denies(_ operation: AccessOperation, _ pattern: ResourcePattern) -> Bool {
         let resources = types[Self.place(of: pattern.type)]
         var denied = resources.everything.denied

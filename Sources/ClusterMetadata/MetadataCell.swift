@@ -1,7 +1,7 @@
 import Synchronization
 
-/// The newest metadata image, published by the core that replays it and read by every core. Readers keep a copy and look at ``version`` (one atomic
-/// load) to see whether it is still the newest.
+/// The newest metadata image. The core that replays the log publishes it, and every core reads it. Readers keep a copy, and compare
+/// ``version`` (one atomic load) to see whether it is current.
 public final class MetadataCell: Sendable {
     private let image = Mutex(MetadataImage())
     private let newest = Atomic<UInt64>(0)

@@ -3,7 +3,7 @@ import KafkaProtocol
 import Replication
 
 extension MetadataImage {
-    /// Applies a committed command. Total: what no longer fits (a topic deleted in between) changes nothing.
+    /// Applies a committed command. It never fails: a command that no longer applies, for example to a deleted topic, changes nothing.
     public mutating func replay(_ command: MetadataCommand, mutant: Mutant? = nil) {
         version += 1
         switch command {
@@ -19,7 +19,7 @@ extension MetadataImage {
             rulesVersion = version
         case .raiseFeatureLevel(let level): featureLevel = max(featureLevel, level)
         case .unregisterNode(let id):
-            // Its settings stay: that it was to leave keeps it from coming back by itself.
+            // The node's settings stay, because `node.state=leaving` prevents it from registering again.
             nodes[id] = nil
             replaySecurityRemoval(of: id)
             rulesVersion = version
@@ -74,7 +74,7 @@ extension MetadataImage {
     }
 
     private mutating func noteLeft(_ former: ShardPlacement?, for placement: ShardPlacement, _ mutant: Mutant?) {
-        // Checkpoints of lower levels do not have it: who started from one would know less than the others.
+        // Checkpoints at lower levels lack this field, so a node that started from one would diverge from the others.
         guard featureLevel >= FeatureLevel.users || mutant == .formerCoordinatorsTrackedEarly else { return }
         let left = (former?.replicas ?? []).filter { !placement.replicas.contains($0) }
         if !left.isEmpty { coordinatorsLeft[placement.first, default: []].formUnion(left) }

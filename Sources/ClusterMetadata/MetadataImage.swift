@@ -6,13 +6,13 @@ public import KafkaProtocol
 public import Quotas
 import Replication
 
-/// What the cluster has agreed on: a cache of the metadata group's log, rebuilt from its checkpoint and the entries after it. Only
-/// ``replay(_:)`` changes it. Copies share structure, so one is published to every core at each change.
+/// The cluster's metadata: the state that results from the metadata log, rebuilt from a checkpoint and the entries after it. Only
+/// ``replay(_:mutant:)`` changes it. Copies share structure, so every change publishes a copy to all cores.
 public struct MetadataImage: Sendable {
-    /// Zero until the cluster was formed.
+    /// Zero until the cluster is bootstrapped.
     public internal(set) var clusterID = KafkaUUID.zero
     public internal(set) var nodes: [NodeID: NodeRecord] = [:]
-    /// What all nodes may do together: see ``FeatureLevel``.
+    /// The cluster's feature level. See `FeatureLevel`.
     public internal(set) var featureLevel = FeatureLevel.first
     public internal(set) var topics = TopicTable()
     public internal(set) var topicNames = TreeDictionary<KafkaUUID, String>()
@@ -20,47 +20,47 @@ public struct MetadataImage: Sendable {
     public internal(set) var collisions = TreeDictionary<String, Int>()
     /// Dynamic broker settings; the key -1 is the cluster-wide default.
     public internal(set) var brokerConfigs: [NodeID: [String: String]] = [:]
-    /// Settings of single consumer groups (KIP-848); groups without any do not stand here.
+    /// Per-group settings (KIP-848). A group without settings has no entry.
     public internal(set) var groupConfigs = NameTable<[String: String]>()
-    /// What is stored of the passwords of those who log in by SCRAM.
+    /// The SCRAM credentials, by user name.
     public internal(set) var users = NameTable<[ScramMechanism: ScramCredential]>()
     /// Delegation tokens, by their ids.
     public internal(set) var tokens = NameTable<DelegationToken>()
-    /// Who may do what.
+    /// The ACLs.
     public internal(set) var rules = AccessRules()
-    /// The ``version`` that brought the newest change of them, or of what the cluster allows without an ACL.
+    /// The ``version`` of the last change to the ACLs, or to what the cluster allows without an ACL.
     public internal(set) var rulesVersion: UInt64 = 0
-    /// The nodes' security settings, and what the cluster demands of them. Since ``FeatureLevel/nodeSecurity``.
+    /// The nodes' security settings, and what the cluster demands of them. Since `FeatureLevel.nodeSecurity`.
     public internal(set) var security = ClusterSecurity()
-    /// How much of something a client may use up in a second.
+    /// The client quotas.
     public internal(set) var quotas = QuotaTable()
-    /// The ``version`` that brought the newest change of them.
+    /// The ``version`` of the last change to the quotas.
     public internal(set) var quotasVersion: UInt64 = 0
     /// The data directories that each node has had, oldest first.
     public internal(set) var directories: [NodeID: [DirectoryRecord]] = [:]
-    /// The replicas that a partition was made with, where it has others now.
+    /// The initial replicas of each partition that has been reassigned.
     public internal(set) var firstReplicas = TreeDictionary<RaftGroupID, [NodeID]>()
-    /// Partitions that are on their way to other replicas, and those that they had before.
+    /// The partitions with a reassignment in progress, and their replicas before it.
     public internal(set) var moves = TreeDictionary<RaftGroupID, [NodeID]>()
-    /// Where the coordinators of consumer groups lie; nil until the controller has placed them.
+    /// The placement of the group coordinator's shards; nil until the controller has placed them.
     public internal(set) var shards: ShardPlacement?
-    /// The same of transactions; nil below ``FeatureLevel/transactions``.
+    /// The placement of the transaction coordinator's shards; nil below `FeatureLevel.transactions`.
     public internal(set) var transactionShards: ShardPlacement?
-    /// Nodes that coordinators have left at some time, by the first of their groups: one that comes back has forgotten whom it voted for. Since
-    /// ``FeatureLevel/users``.
+    /// The nodes that once had, and then lost, replicas of a coordinator's shards, by the id of its first Raft group. Such a node has
+    /// forgotten its votes if it gets them back. Since `FeatureLevel.users`.
     public internal(set) var coordinatorsLeft: [RaftGroupID: Set<NodeID>] = [:]
-    /// All coordinators that there are.
+    /// The placements of all coordinators that exist.
     public var coordinators: [ShardPlacement] { [shards, transactionShards].compactMap { $0 } }
     public internal(set) var nextGroup = RaftGroupID.firstPartition
-    /// 0 is never given out: tools and logs read it as none.
+    /// Producer id 0 is never allocated, because tools and logs treat it as no id.
     public internal(set) var nextProducerID: Int64 = 1
     public internal(set) var partitionCount = 0
-    /// Counts changes; lets a core see cheaply whether its copy is the newest.
+    /// The number of commands replayed. A core compares it to see whether its copy is current.
     public internal(set) var version: UInt64 = 0
 
     public init() {}
 
-    /// The node under whose name cluster-wide broker settings stand.
+    /// The key of the cluster-wide defaults in ``brokerConfigs``.
     public static let clusterDefaults = NodeID(-1)
 
     public func topic(id: KafkaUUID) -> TopicRecord? { topicNames[id].flatMap { topics[$0] } }
@@ -70,7 +70,8 @@ public struct MetadataImage: Sendable {
         return record.partitions[Int(index)]
     }
 
-    /// The members with which a partition's group began, as all of its members must know them: by the data directories that the nodes had then.
+    /// The initial voters of a partition's Raft group, on which all members must agree. Each has the data directory that its node had when
+    /// the partition was created.
     public func firstVoters(of partition: PartitionRecord) -> [VoterID] {
         (firstReplicas[partition.group] ?? partition.replicas).map { node in
             let record = directories[node]?.last { $0.since <= partition.group }
@@ -78,8 +79,9 @@ public struct MetadataImage: Sendable {
         }
     }
 
-    /// The groups whose replica a node keeps, in no order. Also while they move away from it: they may be sent back, and it would come back as a member that
-    /// has forgotten what it acknowledged and whom it voted for, where others still count on both.
+    /// The Raft groups whose replicas a node must keep. That includes partitions that are being reassigned away from it: if the
+    /// reassignment were cancelled after the node had deleted one, the node would be a voter that has forgotten its acknowledgements and
+    /// its votes.
     public func groupsKept(by node: NodeID) -> Set<RaftGroupID> {
         var kept = Set(coordinators.filter { $0.replicas.contains(node) }.flatMap(\.groups))
         for topic in topics.values {
@@ -90,12 +92,12 @@ public struct MetadataImage: Sendable {
         return kept
     }
 
-    /// The member that a node is now; nil if there is no such node.
+    /// The node's current voter id; nil if the node is not registered.
     public func voter(on node: NodeID) -> VoterID? { nodes[node].map { VoterID(node: node, directory: $0.directory) } }
 
-    /// All nodes in order of id.
+    /// All nodes, sorted by id.
     public var nodesInOrder: [NodeRecord] { nodes.values.sorted { $0.id < $1.id } }
 
-    /// All topic names in order of bytes.
+    /// All topic names, sorted.
     public var topicNamesInOrder: [String] { topics.keys.sorted() }
 }

@@ -1,15 +1,15 @@
 public import Environment
 public import Replication
 
-/// A node of the cluster as the metadata group knows it. Replaced whole when the node starts with other facts.
+/// A node's registration. It is replaced as a whole when the node starts with different values.
 public struct NodeRecord: Hashable, Sendable {
     public var id: NodeID
-    /// The identity of its data directory: another one is another voter.
+    /// The id of the node's data directory. With a new directory, the node is a new voter.
     public var directory: UInt64
     public var rack: String?
-    /// Where clients reach it, by listener name; sorted by name.
+    /// The node's advertised addresses, sorted by listener name.
     public var endpoints: [Endpoint]
-    /// The feature levels that its release knows.
+    /// The feature levels that the node's release supports.
     public var features: ClosedRange<Int16>
 
     public init(
@@ -28,7 +28,7 @@ public struct NodeRecord: Hashable, Sendable {
 
 /// An advertised address of a listener.
 public struct Endpoint: Hashable, Sendable {
-    /// The name under which a node's address for other nodes stands among those for clients.
+    /// The listener name of the address that other nodes connect to.
     public static let peers = "PEERS"
 
     public var listener: String

@@ -1,9 +1,9 @@
 public import Environment
 
-/// What an operator wants of a node: its setting `node.state`.
+/// The state that an operator assigns to a node with the setting `node.state`.
 public enum NodeState: String, CaseIterable, Sendable {
     case active
-    /// Leads nothing, as far as others can; keeps its replicas.
+    /// The node keeps its replicas, but leads only where no other node can.
     case drained
     /// Its replicas move to other nodes, and it gets no new ones.
     case leaving
@@ -14,16 +14,16 @@ public enum NodeState: String, CaseIterable, Sendable {
 extension MetadataImage {
     public func state(of node: NodeID) -> NodeState { BrokerConfigs.nodeState.value(in: brokerConfigs[node] ?? [:]) }
 
-    /// Nodes that may get new replicas, in order.
+    /// The nodes that may get new replicas, sorted by id.
     public var nodesForReplicas: [NodeRecord] { nodesInOrder.filter { state(of: $0.id) != .leaving } }
 
-    /// Who shall lead a coordinator shard when all is well: each node its share.
+    /// The preferred leader of a coordinator shard. The shards are spread evenly over the candidates.
     public func preferredLeader(of shard: RaftGroupID) -> NodeID? {
         let replicas = leaderCandidates(among: shards?.replicas ?? [])
         return replicas.isEmpty ? nil : replicas[Int(shard.rawValue % UInt64(replicas.count))]
     }
 
-    /// Who shall lead of these, the first being preferred: nil if none may.
+    /// The first of these replicas that is suited to lead, or else the first that only lacks a listener; nil if there is neither.
     public func leader(among replicas: [NodeID]) -> NodeID? {
         replicas.first { leaderRank(of: $0) == .suited } ?? leaderCandidates(among: replicas).first
     }

@@ -1,13 +1,13 @@
 public import Environment
 
-/// The shards of one kind of coordinator: Raft groups with successive numbers. How many there are stands once and for all.
+/// The shards of one kind of coordinator: Raft groups with consecutive ids. Their number never changes.
 public struct ShardPlacement: Hashable, Sendable {
-    /// The Raft group of the first one.
+    /// The Raft group of the first shard.
     public var first: RaftGroupID
     public var count: UInt16
-    /// The nodes that vote in each of them.
+    /// The voters of every shard.
     public var replicas: [NodeID]
-    /// The members with which the groups began; none: those of the cluster.
+    /// The initial voters of the shards. If empty, they are the nodes that bootstrapped the cluster.
     public var founders: [VoterID]
 
     public init(count: UInt16, replicas: [NodeID], first: RaftGroupID = RaftGroupID(1), founders: [VoterID] = []) {
@@ -17,14 +17,14 @@ public struct ShardPlacement: Hashable, Sendable {
         self.founders = founders
     }
 
-    /// The most that group numbers leave room for.
+    /// The maximum number of shards that fits into the reserved range of Raft group ids.
     public static let countMax: UInt16 = 4095
 
-    /// The groups, in order.
+    /// The Raft groups of the shards, in order.
     public var groups: [RaftGroupID] { (0..<UInt64(count)).map { RaftGroupID(first.rawValue + $0) } }
 
-    /// The shard that coordinates a consumer group or a transactional id. As Kafka finds a partition of `__consumer_offsets`: `String.hashCode` of
-    /// Java, that is of UTF-16 units, without its sign, modulo the count.
+    /// The shard that coordinates a consumer group or a transactional id. The hash is the one that Kafka uses for `__consumer_offsets`:
+    /// Java's `String.hashCode` over UTF-16 units, without the sign bit, modulo the count.
     public func group(for key: String) -> RaftGroupID {
         var hash: UInt32 = 0
         for unit in key.utf16 { hash = hash &* 31 &+ UInt32(unit) }

@@ -2,7 +2,7 @@
 public enum TopicName {
     public static let lengthMax = 249
 
-    /// What is wrong with the name, in words for the client; nil if nothing is.
+    /// The error message for an invalid name; nil if the name is valid.
     public static func problem(_ name: String) -> String? {
         if name.isEmpty { return "Topic name is invalid: it is empty" }
         if name == "." || name == ".." { return "Topic name is invalid: it cannot be \".\" or \"..\"" }
@@ -20,7 +20,7 @@ public enum TopicName {
         String(decoding: name.utf8.map { $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
     }
 
-    /// Whether Kafka keeps the topic for itself. Martlet keeps offsets and transactions elsewhere, so these are names that nobody may take.
+    /// Whether the name is that of one of Kafka's internal topics. Martlet stores their data elsewhere, and reserves the names.
     public static func isInternal(_ name: String) -> Bool {
         ["__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"].contains(name)
     }

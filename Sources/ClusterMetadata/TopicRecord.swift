@@ -1,13 +1,13 @@
 public import Environment
 public import KafkaProtocol
 
-/// A topic. Its name is one that ``TopicName/validate(_:)`` accepts, so it is ASCII and two equal names are equal bytes.
+/// A topic. Its name has passed ``TopicName/problem(_:)``, so it is ASCII, and equal names have equal bytes.
 public struct TopicRecord: Sendable {
     public var name: String
     public var id: KafkaUUID
     /// In order of partition index, from 0, without gaps.
     public var partitions: [PartitionRecord]
-    /// What was set for this topic, Kafka's names, as text that was validated.
+    /// The topic's own settings by name, validated and in canonical form.
     public var configs: [String: String]
 
     public init(name: String, id: KafkaUUID, partitions: [PartitionRecord], configs: [String: String]) {

@@ -3,7 +3,7 @@ import KafkaProtocol
 
 /// Topics by name. Copies share structure.
 ///
-/// A topic is found by exactly its name: `String` alone takes "K", the sign of the kelvin (U+212A), for the letter.
+/// Lookups compare bytes, because `String` treats the Kelvin sign (U+212A) as equal to the letter K.
 public struct TopicTable: Sendable {
     private var records = TreeDictionary<String, TopicRecord>()
 

@@ -1,22 +1,22 @@
-/// What there is so much of a second for a client, under the names that Kafka's tools know.
+/// A type of client quota, which limits a rate per second. The raw values are Kafka's names.
 public enum Quota: String, CaseIterable, Sendable {
-    /// Bytes of requests with records.
+    /// Bytes of Produce requests.
     case producedBytes = "producer_byte_rate"
-    /// Bytes of records in answers.
+    /// Bytes of records in Fetch responses.
     case fetchedBytes = "consumer_byte_rate"
-    /// Time of the core that serves its requests, in percent of it.
+    /// The percentage of one core's time that is spent on the client's requests.
     case requestTime = "request_percentage"
-    /// Partitions made and deleted (KIP-599).
+    /// Partitions created and deleted (KIP-599).
     case partitionChanges = "controller_mutation_rate"
     /// New connections from one address (KIP-612).
     case connections = "connection_creation_rate"
 
-    /// What an entity may have.
+    /// The quotas that apply to this type of entity.
     public static func all(for entity: QuotaEntity) -> [Quota] {
         entity.address == nil ? [.producedBytes, .fetchedBytes, .requestTime, .partitionChanges] : [.connections]
     }
 
-    /// Why a value cannot be a quota, in Kafka's words; nil if it can.
+    /// Kafka's error message for an invalid value; nil if the value is valid.
     public func objection(to value: Double) -> String? {
         guard !value.isNaN, value != .infinity else { return "Quota \(rawValue) must be a number" }
         guard value > 0 else { return "Quota \(rawValue) must be greater than 0" }
@@ -29,6 +29,6 @@ public enum Quota: String, CaseIterable, Sendable {
         }
     }
 
-    /// What a value of 1 comes to: time is counted in seconds.
+    /// The amount per second that a quota value of 1 allows. Request time is charged in seconds.
     var unit: Double { self == .requestTime ? 0.01 : 1 }
 }

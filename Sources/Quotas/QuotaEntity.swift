@@ -1,14 +1,14 @@
 public import KafkaProtocol
 
-/// Whom a quota is for: a user, a client id, both together, or an address.
+/// The subject of a quota: a user, a client id, both together, or an address.
 public struct QuotaEntity: Hashable, Sendable {
     public enum Part: Hashable, Sendable {
-        /// All that have none of their own.
+        /// Applies to all names that have no quota of their own.
         case `default`
         case named(Name)
     }
 
-    /// What a part names, under Kafka's names and in the order in which clients are told.
+    /// The entity types, with Kafka's names, in the order in which responses list them.
     public enum PartType: String, CaseIterable, Sendable {
         case clientID = "client-id"
         case user

@@ -2,14 +2,15 @@ public import Environment
 import KafkaProtocol
 import Synchronization
 
-/// What somebody may use up of something, and with whom it is shared: all that have the same ``payer``.
+/// The quota that applies to a client. All clients with the same ``payer`` share it.
 public struct QuotaLimit: Sendable {
     struct Payer: Hashable, Sendable {
         var quota: Quota
         var entity: QuotaEntity
     }
 
-    /// Bytes of a client id that tell its usage from that of others under a default quota. Clients choose their ids, and the meter keeps them.
+    /// Under a default quota, only this many bytes of a client id distinguish its account. Clients choose their ids, and the meter stores
+    /// them.
     static let clientIDBytesMax = 256
 
     let payer: Payer
@@ -34,18 +35,19 @@ public struct QuotaLimit: Sendable {
         return Payer(quota: payer.quota, entity: entity)
     }
 
-    /// How long it takes until there is so much for use.
+    /// The time that the quota takes to allow this amount.
     public func time(for amount: Double) -> Duration { .nanoseconds(Int64(min(amount / perSecond * 1e9, 1e17))) }
 
-    /// What there is for use in so many seconds.
+    /// The amount that the quota allows in this many seconds.
     public func amount(in seconds: Double) -> Double { perSecond * seconds }
 }
 
-/// What clients have used of their quotas, over all connections of a node. Any thread.
+/// Measures clients' usage against their quotas, over all connections of a node. Thread-safe.
 ///
-/// Everybody has saved up ``saved`` at first. Who has used more owes time: until that has passed, its connections rest.
+/// Each account starts with a credit of ``saved``. A client that uses more than its credit is in debt, and its connections are throttled
+/// until the debt is paid off.
 public final class QuotaMeter: Sendable {
-    /// Who had to rest, and for how long in all.
+    /// An account that was throttled, and its total throttle time.
     public struct Rest: Sendable {
         public var quota: Quota
         public var entity: QuotaEntity
@@ -53,9 +55,9 @@ public final class QuotaMeter: Sendable {
     }
 
     private struct Account {
-        /// When all is paid for that it has used. In the past: it has saved something.
+        /// When the account's debt is paid off. A time in the past means that the account has credit.
         var paid: Instant
-        /// The end of its latest rest. Its connections rest side by side, which counts once.
+        /// The end of the latest throttle. Connections that are throttled at the same time count once.
         var restsUntil: Instant
         var rested = Duration.zero
         /// The quota by which ``paid`` was computed.
@@ -84,7 +86,7 @@ public final class QuotaMeter: Sendable {
         /// The number of accounts at which idle ones are removed.
         var sweepCount = QuotaMeter.sweepCountMin
         var sweptAt: Instant?
-        /// Of the quotas that ``QuotaMeter/adopt(_:version:at:)`` saw last.
+        /// The version of the quotas that ``QuotaMeter/adopt(_:version:at:)`` saw last.
         var version: UInt64 = 0
     }
 
@@ -93,7 +95,7 @@ public final class QuotaMeter: Sendable {
     /// At the limit, further clients under a default quota share one account.
     private let accountsMax: Int
 
-    /// How much may be saved: Kafka looks at the use of so long a time.
+    /// The maximum credit of an account, which is the burst that an idle client may use. It corresponds to Kafka's quota windows.
     public let saved: Duration
 
     private let state = Mutex(State())
@@ -115,10 +117,10 @@ public final class QuotaMeter: Sendable {
         }
     }
 
-    /// Who is remembered.
+    /// The number of accounts.
     var payerCount: Int { state.withLock(\.accounts.count) }
 
-    /// Who had to rest since the start, the longest first.
+    /// The accounts that were throttled since the node started, longest total time first.
     public var rests: [Rest] {
         let rested = state.withLock { state in
             state.accounts.compactMap { payer, account in
@@ -128,8 +130,8 @@ public final class QuotaMeter: Sendable {
         return rested.sorted { ($1.time, $0.entity, $0.quota.rawValue) < ($0.time, $1.entity, $1.quota.rawValue) }
     }
 
-    /// Notes a use that has happened.
-    /// - Returns: how long its client is to rest; zero if it may go on.
+    /// Records usage that has already happened.
+    /// - Returns: the client's throttle time; zero if it is within its quota.
     public func charge(_ amount: Double, to limit: QuotaLimit, at now: Instant) -> Duration {
         state.withLock { state in
             let payer = payer(of: limit, in: &state, at: now)
@@ -141,15 +143,15 @@ public final class QuotaMeter: Sendable {
         }
     }
 
-    /// Takes back a charge for something that did not happen.
+    /// Reverses a charge for something that did not happen.
     public func refund(_ amount: Double, to limit: QuotaLimit, at now: Instant) { _ = charge(-amount, to: limit, at: now) }
 
-    /// How long a client is to rest for what it has used.
+    /// The client's throttle time for its usage so far.
     public func owed(to limit: QuotaLimit, at now: Instant) -> Duration { charge(0, to: limit, at: now) }
 
-    /// Notes a use that is about to happen, unless too little is saved for it.
-    /// - Parameter needed: what must be saved; below zero: so much may be owed.
-    /// - Returns: nil, or how long it takes until enough is saved: then nothing is noted but the rest.
+    /// Records usage that is about to happen, if the account has enough credit.
+    /// - Parameter needed: the required credit. A negative value allows that much debt.
+    /// - Returns: nil if the usage is recorded. Otherwise the time until the account has enough credit, which is recorded as throttle time.
     public func take(_ amount: Double, of limit: QuotaLimit, ifSaved needed: Duration, at now: Instant) -> Duration? {
         state.withLock { state in
             let payer = payer(of: limit, in: &state, at: now)
@@ -172,7 +174,7 @@ public final class QuotaMeter: Sendable {
         return state.accounts.count < accountsMax ? limit.payer : limit.overflowPayer
     }
 
-    /// Removes the accounts that have saved all they may, because a new account is the same.
+    /// Removes the accounts that have full credit, because they equal a new account.
     private func sweep(_ state: inout State, at now: Instant) {
         let earliest = now + (Duration.zero - saved)
         state.accounts = state.accounts.filter { $0.value.paid > earliest || $0.value.rested > .zero }

@@ -8,7 +8,7 @@ public struct QuotaTable: Sendable {
     public init() {}
 
     public var isEmpty: Bool { values.isEmpty }
-    /// Entities that have quotas.
+    /// The number of entities that have quotas.
     public var count: Int { values.count }
 
     public subscript(_ entity: QuotaEntity) -> [Quota: Double] {
@@ -16,12 +16,12 @@ public struct QuotaTable: Sendable {
         set { values[entity] = newValue.isEmpty ? nil : newValue }
     }
 
-    /// Those that a filter means, in order.
+    /// The entities that match a filter, sorted.
     public func matching(_ filter: QuotaFilter = QuotaFilter()) -> [(entity: QuotaEntity, quotas: [Quota: Double])] {
         values.filter { filter.matches($0.key) }.map { ($0.key, $0.value) }.sorted { $0.entity < $1.entity }
     }
 
-    /// What counts for a client: the first that is set, a user's before those of client ids, names before defaults, as in Kafka.
+    /// The quota that applies to a client. As in Kafka, a user's quota takes precedence over a client id's, and a name over a default.
     public func limit(_ quota: Quota, user: Name, clientID: Name) -> QuotaLimit? {
         let (user, clientID) = (QuotaEntity.Part.named(user), QuotaEntity.Part.named(clientID))
         func find(_ source: QuotaEntity) -> QuotaLimit? {
@@ -37,7 +37,7 @@ public struct QuotaTable: Sendable {
         return nil
     }
 
-    /// The same of an address.
+    /// The quota that applies to an address.
     public func limit(_ quota: Quota, address: Name) -> QuotaLimit? {
         let address = QuotaEntity.Part.named(address)
         for part in [address, .default] {
@@ -48,16 +48,16 @@ public struct QuotaTable: Sendable {
     }
 }
 
-/// Which quotas somebody asks for.
+/// Selects quota entities, as DescribeClientQuotas does.
 public struct QuotaFilter: Sendable {
     public enum Match: Sendable {
         case exactly(QuotaEntity.Part)
         case any
     }
 
-    /// By what a part names; what is not here may be anything.
+    /// The condition for each entity type. A type without a condition matches anything, unless ``isStrict`` is set.
     public var parts: [QuotaEntity.PartType: Match] = [:]
-    /// Only entities without any part that is not asked for.
+    /// Whether to exclude entities that have a type without a condition.
     public var isStrict = false
 
     public init() {}

@@ -1,13 +1,14 @@
-/// The topic of an earlier cluster with whose archived records a new one begins: `archive.origin`.
+/// The value of `archive.origin`: the topic of an earlier cluster from whose archived records a new topic is restored.
 public struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
-    /// As Kafka writes it.
+    /// The earlier topic's id, in Kafka's base64 form.
     public var topicID: String
-    /// The newest leader epoch of the topic's partitions: those of the new one are later, so that consumers find that theirs are known.
+    /// The highest leader epoch of the earlier topic's partitions. The new topic's epochs are higher, so the epochs that consumers remember
+    /// stay valid.
     public var epoch: Int32
 
     public init(topicID: String, epoch: Int32) { (self.topicID, self.epoch) = (topicID, epoch) }
 
-    /// nil if the text is none.
+    /// - Returns: nil if the text is not of the form `TOPIC-ID:EPOCH`.
     public init?(_ text: String) {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         let isPlain = parts[0].utf8.allSatisfy {

@@ -1,7 +1,7 @@
-// Settings that mean nothing here, and are taken and told all the same: Kafka's tools set them, and files that were written for Kafka have them.
+// Settings that are accepted and reported but have no effect. Kafka's tools set them, and files that were written for Kafka contain them.
 
 extension BrokerConfigs {
-    /// When each may change is as in Kafka.
+    /// Each is dynamic or static as it is in Kafka.
     static let stored: [ConfigDefinition] =
         TopicConfigs.all.compactMap { topic in
             topic.config.effect == .stored ? topic.brokerName.map { topicDefault(topic, $0) } : nil
@@ -65,7 +65,7 @@ extension BrokerConfigs {
             "In Kafka, the size of a socket's send buffer, in bytes. Martlet leaves it to the operating system."),
     ]
 
-    /// Of what is not served yet: groups of KIP-848, streams groups.
+    /// Settings of KIP-848 groups, which are not supported yet, and of Kafka's transaction state topic.
     private static let coming: [ConfigDefinition] = [
         start(
             "group.coordinator.rebalance.protocols", .list, "classic", .listOf(["classic", "consumer", "streams", "share"]),

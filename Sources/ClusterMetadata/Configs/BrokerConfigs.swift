@@ -1,20 +1,20 @@
-/// The settings of a node: those of Kafka 4.2 that mean something here, and those that its tools ask for. Also what the static file may contain.
-/// What there is stands in ``sections``.
+/// The broker settings: those of Kafka 4.2 that have an effect in Martlet, and those that Kafka's tools expect. The configuration file
+/// accepts them too. ``sections`` lists them.
 public enum BrokerConfigs {
-    /// Settings that concern the same.
+    /// Related settings, as the documentation groups them.
     public struct Section: Sendable {
         public var title: String
         public var configs: [ConfigDefinition]
     }
 
-    /// In order of name.
+    /// Sorted by name.
     public static let all: [ConfigDefinition] = sections.flatMap(\.configs).sorted { $0.name < $1.name }
 
     private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
 
     public static func definition(_ name: String) -> ConfigDefinition? { byName[name] }
 
-    /// What is wrong with a value for a node's setting, in words that name key, value and what is allowed; nil if nothing is.
+    /// Checks a value for a broker setting. Returns nil if it is valid.
     public static func validate(key: String, value: String) -> ConfigProblem? {
         do throws(ConfigProblem) {
             _ = try normalized(key, value)
@@ -24,7 +24,7 @@ public enum BrokerConfigs {
         }
     }
 
-    /// What is wrong with settings taken together; nil if nothing is. Each alone is valid.
+    /// Checks the constraints between settings that are each valid. Returns nil if they hold.
     public static func problem(together configs: [String: String]) -> ConfigProblem? {
         let (perAddress, overrides) = (maxConnectionsPerIP, maxConnectionsPerIPOverrides)
         if perAddress.value(in: configs) == 0, ConfigKind.list(overrides.value(in: configs)).isEmpty {
@@ -35,7 +35,7 @@ public enum BrokerConfigs {
         return ConfigProblem(low.name, String(least), allowed: "at most \(high.name) (\(most))")
     }
 
-    /// The value in its plain form.
+    /// Validates a value, and returns its canonical form.
     public static func normalized(_ name: String, _ value: String) throws(ConfigProblem) -> String {
         guard let definition = byName[name] else { throw ConfigProblem(unknown: name, of: "node") }
         return try definition.normalized(value)

@@ -1,36 +1,36 @@
-/// One setting: what it is called, what it may be, what it is when nobody says. The table of topics' settings is ``TopicConfigs``, that of nodes'
-/// ``BrokerConfigs``; both carry Kafka 4.2's names.
+/// A setting's name, type, default and allowed values. ``TopicConfigs`` and ``BrokerConfigs`` are the tables of definitions, and both use
+/// the names of Kafka 4.2.
 public struct ConfigDefinition: Sendable {
     /// What Martlet does with a setting.
     public enum Effect: Sendable {
-        /// Acted on.
+        /// The setting has an effect.
         case honoured
-        /// Kept and told, since Kafka's tools set it; it has no meaning here.
+        /// The setting is stored and reported, because Kafka's tools set it, but has no effect.
         case stored
     }
 
-    /// When a node's setting may change.
+    /// When and how a broker setting can be changed.
     public enum Update: Sendable {
-        /// While the node runs, by AlterConfigs: for one node, or for all that have none of their own.
+        /// By AlterConfigs, for one node or as the cluster's default. The configuration file may also set it.
         case dynamic
-        /// While the node runs, and for one node alone; it has no place in the file.
+        /// Only by AlterConfigs, and only for one node.
         case ofNode
-        /// While the nodes run, and only for all of them together; it has no place in the file.
+        /// Only by AlterConfigs, and only for the whole cluster.
         case ofCluster
-        /// Only in the file or on the command line, at the next start.
+        /// Only in the configuration file or on the command line. A change needs a restart.
         case atStart
     }
 
     public var name: String
     public var kind: ConfigKind
-    /// nil: not set unless somebody sets it.
+    /// nil: the setting has no default.
     public var defaultValue: String?
     public var rule: ConfigRule
     public var effect: Effect
     public var update: Update
-    /// Sentences for people.
+    /// The description in DescribeConfigs and in the documentation.
     public var documentation: String
-    /// Told of a topic or node only where it is set: so Kafka treats some of its settings, and its tools expect the others to be all there are.
+    /// Whether DescribeConfigs omits the setting unless it is set. Kafka does that for some settings, and its tools expect the same list.
     public var isToldOnlyWhenSet = false
 
     public init(
@@ -46,20 +46,20 @@ public struct ConfigDefinition: Sendable {
         self.documentation = documentation
     }
 
-    /// Never told to anybody.
+    /// Whether the value is a secret, which is never reported.
     public var isSensitive: Bool { kind == .password }
 
-    /// What a number counts; nil if things, or if this is no number.
+    /// The unit of a number; nil for a plain count, and for other types.
     public var unit: ConfigUnit? { kind.isNumber ? ConfigUnit(settingNamed: name) : nil }
 
-    /// What is allowed, in words; nil if any text is.
+    /// A description of the allowed values; nil if any text is allowed.
     public var allowed: String? {
         guard kind.isNumber else { return rule.allowed ?? kind.allowed }
         guard let values = rule.allowed else { return unit.map { "a number of \($0)" } ?? "a number" }
         return "\(unit?.description ?? "a number"), \(values)"
     }
 
-    /// The value in its plain form, which all readers of settings understand.
+    /// Validates a value, and returns the canonical form that is stored and that keys parse.
     public func normalized(_ value: String) throws(ConfigProblem) -> String {
         let text = ConfigKind.trimmed(value)
         switch kind {
@@ -93,10 +93,10 @@ public struct ConfigDefinition: Sendable {
     }
 }
 
-/// A setting that cannot be, and why, in words that name key, value and what is allowed.
+/// Why a setting is invalid. The message names the setting, its value and the allowed values.
 public struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible {
     public var message: String
-    /// For a client that set it: with the words of Kafka's brokers, which scripts look for.
+    /// The message for a client. It uses Kafka's wording, because scripts match it.
     public var answer: String
 
     public init(_ name: String, _ value: String, allowed: String) {
@@ -104,11 +104,11 @@ public struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible 
         answer = "Invalid value \(value) for configuration \(name): expected \(allowed)"
     }
 
-    /// What cannot be said of a single value.
+    /// A problem that is not about a single value.
     init(_ text: String) { (message, answer) = (text, text) }
 
-    /// There is no such setting.
-    /// - Parameter kind: of what it would be one.
+    /// An unknown setting.
+    /// - Parameter kind: the type of resource, such as "topic".
     public init(unknown name: String, of kind: String) {
         message = "\(name) is not a \(kind) setting"
         answer = "Unknown \(kind) config name: \(name)"

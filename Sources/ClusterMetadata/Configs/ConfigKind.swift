@@ -1,11 +1,11 @@
-/// The type of a setting's value, numbered as DescribeConfigs tells it (KIP-569).
+/// The type of a setting's value. The raw values are those of DescribeConfigs (KIP-569).
 public enum ConfigKind: Int8, Sendable {
     case boolean = 1
     case string, int, short, long, double, list, `class`, password
 
     public var isNumber: Bool { [.short, .int, .long, .double].contains(self) }
 
-    /// What every value of this kind is, in words; nil if any text will do.
+    /// A description of this type's values; nil if any text is allowed.
     var allowed: String? {
         switch self {
         case .boolean: "true or false"
@@ -15,7 +15,7 @@ public enum ConfigKind: Int8, Sendable {
         }
     }
 
-    /// What fits the kinds that are numbers.
+    /// The range of an integer type.
     var range: ClosedRange<Int64> {
         switch self {
         case .short: Int64(Int16.min)...Int64(Int16.max)
@@ -24,7 +24,7 @@ public enum ConfigKind: Int8, Sendable {
         }
     }
 
-    /// Without the white space around it.
+    /// Removes leading and trailing white space.
     static func trimmed(_ text: String) -> String {
         func isSpace(_ character: Character) -> Bool { character.isWhitespace }
         var rest = text[...]
@@ -33,7 +33,7 @@ public enum ConfigKind: Int8, Sendable {
         return String(rest)
     }
 
-    /// The elements of a list as it is written: separated by commas, white space around them ignored.
+    /// Splits a comma-separated list, and trims each element.
     public static func list(_ text: String) -> [String] {
         guard !trimmed(text).isEmpty else { return [] }
         return text.split(separator: ",", omittingEmptySubsequences: false).map { trimmed(String($0)) }

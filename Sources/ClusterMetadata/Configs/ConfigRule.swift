@@ -1,14 +1,14 @@
-/// What values a setting may have, beyond being of its ``ConfigKind``.
+/// A constraint on a setting's values, in addition to its ``ConfigKind``.
 public enum ConfigRule: Hashable, Sendable {
     case any
     case notEmpty
     case atLeast(Int64)
     case within(Int64, Int64)
-    /// A number that stands for "the codec's default", or one within the bounds.
+    /// One special number, such as -1, or a number within the bounds.
     case either(Int64, orWithin: Int64, Int64)
     /// A fraction from 0 to 1.
     case fraction
-    /// Exactly one of these, letter by letter.
+    /// One of these strings. The comparison is case-sensitive.
     case oneOf([String])
     /// A list of these.
     case listOf([String])
@@ -16,10 +16,10 @@ public enum ConfigRule: Hashable, Sendable {
     case throttledReplicas
     /// Pairs `address:number` separated by commas; see ``addressCount(_:)``.
     case addressCounts
-    /// A ``NamespacedName``, or nothing.
+    /// A ``NamespacedName``, or the empty string.
     case namespacedName
 
-    /// What is allowed, in words; nil if everything is.
+    /// A description of the allowed values; nil if there is no constraint.
     var allowed: String? {
         switch self {
         case .any: nil
@@ -70,7 +70,7 @@ public enum ConfigRule: Hashable, Sendable {
         return parts.count == 2 && parts.allSatisfy { !$0.isEmpty && UInt32($0) != nil }
     }
 
-    /// Reads `10.0.0.1:200` or `::1:200`. Names of hosts are no addresses: nobody would look them up.
+    /// Parses `10.0.0.1:200` or `::1:200`. Host names are rejected, because they would never be resolved.
     public static func addressCount(_ text: String) -> (address: String, count: Int)? {
         guard let colon = text.lastIndex(of: ":"), let count = Int(text[text.index(after: colon)...]), count >= 0 else { return nil }
         let address = text[..<colon]

@@ -1,13 +1,13 @@
-/// What the number of a setting counts.
+/// The unit of a numeric setting.
 public enum ConfigUnit: String, Sendable, CustomStringConvertible {
     case bytes, milliseconds, minutes, hours
 
     public var description: String { rawValue }
 
-    /// Kafka's names end in their units.
+    /// Kafka's setting names end in their unit.
     init?(settingNamed name: String) {
         switch name.split(separator: ".").last {
-        // Kafka counts characters there.
+        // Despite its name, Kafka counts characters for this setting.
         case "bytes" where name != BrokerConfigs.offsetMetadataMaxBytes.name: self = .bytes
         case "ms": self = .milliseconds
         case "minutes": self = .minutes

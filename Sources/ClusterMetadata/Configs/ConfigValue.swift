@@ -1,13 +1,13 @@
 public import Environment
 
-/// Where a setting's value comes from, numbered as DescribeConfigs tells it (KIP-226).
+/// Where a setting's value comes from. The raw values are those of DescribeConfigs (KIP-226).
 public enum ConfigSource: Int8, Sendable {
     case topic = 1
     case node, clusterDefault, `static`, `default`
     case nodeLogger, clientMetrics, group
 }
 
-/// A setting as it stands, and all that would stand in for it, in order of precedence.
+/// A setting's current value, and its synonyms in order of precedence.
 public struct ConfigValue: Sendable {
     public struct Synonym: Hashable, Sendable {
         public var name: String
@@ -23,7 +23,7 @@ public struct ConfigValue: Sendable {
 }
 
 extension MetadataImage {
-    /// The settings of a topic in order of name, as one node sees them. `own` are the topic's.
+    /// A topic's settings as one node sees them, sorted by name. `own` are the values that the topic sets.
     public func describe(topicConfigs own: [String: String], node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let settings = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
         return TopicConfigs.all.filter { !$0.config.isToldOnlyWhenSet || own[$0.config.name] != nil }.map { definition in
@@ -42,7 +42,7 @@ extension MetadataImage {
         }
     }
 
-    /// The settings of a node in order of name.
+    /// A node's settings, sorted by name.
     public func describe(brokerConfigsOf node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let settings = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
         let told = BrokerConfigs.all.filter { !$0.isToldOnlyWhenSet || settings.explicitText($0.name) != nil }
@@ -53,7 +53,7 @@ extension MetadataImage {
         }
     }
 
-    /// All settings of a group in order of name. A group without any has the defaults.
+    /// A group's settings, sorted by name. A group that sets none has the defaults.
     public func describe(groupConfigsOf group: String, node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let own = groupConfigs[group] ?? [:]
         return GroupConfigs.all(in: self, node: node, staticConfigs: staticConfigs).map { definition in
@@ -66,7 +66,7 @@ extension MetadataImage {
         }
     }
 
-    /// What the cluster's default for all nodes sets, in order of name.
+    /// The cluster-wide dynamic defaults, sorted by name.
     public func describeClusterDefaults() -> [ConfigValue] {
         (brokerConfigs[Self.clusterDefaults] ?? [:]).sorted { $0.key < $1.key }.compactMap { name, value in
             BrokerConfigs.definition(name).map { definition in
@@ -76,7 +76,7 @@ extension MetadataImage {
         }
     }
 
-    /// Where a node's setting was set; nil if nowhere.
+    /// Where a broker setting is set; nil if it is not set.
     private func source(ofBroker name: String, node: NodeID, staticConfigs: [String: String]) -> ConfigSource? {
         if brokerConfigs[node]?[name] != nil { return .node }
         if brokerConfigs[Self.clusterDefaults]?[name] != nil { return .clusterDefault }

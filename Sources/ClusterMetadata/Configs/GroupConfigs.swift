@@ -1,14 +1,15 @@
 public import Environment
 
-/// The settings that a single group may have (KIP-848 and its successors), under Kafka 4.2's names. Their defaults and bounds are settings of nodes.
+/// The per-group settings of Kafka 4.2 (KIP-848 and its successors). None has an effect yet. Broker settings supply the defaults and bounds
+/// of the `consumer.*` settings.
 public enum GroupConfigs {
     private struct Entry: Sendable {
         var config: ConfigDefinition
-        /// The nodes' settings with the default, the smallest and the largest value.
+        /// The names of the broker settings that hold the default, the minimum and the maximum.
         var broker: (value: String, low: String, high: String)?
     }
 
-    /// All of them in order of name, as one node sees them.
+    /// All definitions as one node sees them, sorted by name.
     public static func all(in image: MetadataImage, node: NodeID, staticConfigs: [String: String]) -> [ConfigDefinition] {
         entries.map { resolved($0, image, node, staticConfigs) }
     }
@@ -19,7 +20,7 @@ public enum GroupConfigs {
         entries.first { $0.config.name == name }.map { resolved($0, image, node, staticConfigs) }
     }
 
-    /// What is wrong with a group's settings taken together; nil if nothing is.
+    /// Checks the constraints between a group's settings. Returns nil if they hold.
     public static func problem(together configs: [String: String]) -> ConfigProblem? {
         for kind in ["consumer", "share", "streams"] {
             guard let session = configs["\(kind).session.timeout.ms"].flatMap({ Int64($0) }),

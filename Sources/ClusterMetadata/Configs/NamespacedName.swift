@@ -1,12 +1,12 @@
-/// A topic of SeaweedMQ: `NAMESPACE/NAME`.
+/// The name of a SeaweedMQ topic: `NAMESPACE/NAME`.
 public struct NamespacedName: Hashable, Sendable {
     public var namespace: String
     public var name: String
 
-    /// Each part is a directory's name there.
+    /// SeaweedMQ uses each part as a directory name.
     private static let bytesMax = 249
 
-    /// - Returns: nil for anything else.
+    /// - Returns: nil if the text is not a valid name.
     public init?(_ text: String) {
         let parts = text.split(separator: "/", omittingEmptySubsequences: false)
         guard parts.count == 2,

@@ -1,13 +1,13 @@
 import Replication
 
 extension TopicConfigs {
-    /// What is wrong with a topic's settings that concern the archive (KIP-405); nil if nothing is.
+    /// Checks a topic's tiered storage settings (KIP-405). Returns nil if they are valid.
     ///
     /// - Parameters:
-    ///   - former: those that the topic had; nil for a new one.
-    ///   - hasArchive: whether the cluster has one.
+    ///   - former: the topic's settings before the change; nil for a new topic.
+    ///   - hasArchive: whether tiered storage is configured.
     ///   - level: the cluster's feature level.
-    ///   - fallback: what a setting is when it is not set.
+    ///   - fallback: returns the value of a setting that the topic does not set.
     static func archiveProblem(
         _ configs: [String: String], after former: [String: String]? = nil, hasArchive: Bool, level: Int16, fallback: (String) -> String?
     ) -> ConfigProblem? {
@@ -38,7 +38,7 @@ extension TopicConfigs {
                 "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list, until the "
                     + "cluster has feature level \(FeatureLevel.compactedArchive).")
         }
-        // It has no retention by which the local one could be measured.
+        // A topic that is only compacted has no total retention to compare the local retention with.
         if policy == ["compact"] { return nil }
         for (localKey, totalKey) in [(localRetentionBytes, retentionBytes), (localRetentionMilliseconds, retentionMilliseconds)] {
             let (local, total, kept, most) = (localKey.name, totalKey.name, value(localKey), value(totalKey))

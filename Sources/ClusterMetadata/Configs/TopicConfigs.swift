@@ -1,22 +1,22 @@
-/// Every setting that a topic of Kafka 4.2 has, and what later releases brought against hostile records.
+/// The topic settings: all of Kafka 4.2, a later release's limit on decompressed records, and Martlet's own.
 public enum TopicConfigs {
     /// A topic's setting, and where its default comes from.
     public struct Definition: Sendable {
         public var config: ConfigDefinition
-        /// The nodes' setting that stands in when the topic has none; nil: only the default does.
+        /// The broker setting that applies when the topic sets no value; nil if there is none.
         public var brokerName: String?
-        /// Older nodes' settings in other units, which count when `brokerName` is not set: name and milliseconds of a unit.
+        /// Broker settings in coarser units, which apply when `brokerName` is not set. `unit` is in milliseconds.
         public var coarser: [(name: String, unit: Int64)] = []
     }
 
-    /// In order of name.
+    /// Sorted by name.
     public static let all: [Definition] = (honoured + withoutEffect).sorted { $0.config.name < $1.config.name }
 
     private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.config.name, $0) })
 
     public static func definition(_ name: String) -> Definition? { byName[name] }
 
-    /// What is wrong with a value for a topic's setting; nil if nothing is.
+    /// Checks a value for a topic setting. Returns nil if it is valid.
     public static func validate(key: String, value: String) -> ConfigProblem? {
         do throws(ConfigProblem) {
             _ = try normalized(key, value)
@@ -26,13 +26,13 @@ public enum TopicConfigs {
         }
     }
 
-    /// The value in its plain form.
+    /// Validates a value, and returns its canonical form.
     public static func normalized(_ name: String, _ value: String) throws(ConfigProblem) -> String {
         guard let definition = byName[name] else { throw ConfigProblem(unknown: name, of: "topic") }
         return try definition.config.normalized(value)
     }
 
-    /// What is wrong with a topic's settings taken together; nil if nothing is. Each alone is valid.
+    /// Checks the constraints between settings that are each valid. Returns nil if they hold.
     public static func problem(together configs: [String: String]) -> ConfigProblem? {
         let (low, high) = (minCompactionLagMilliseconds, maxCompactionLagMilliseconds)
         if let least = low.parse(configs[low.name]), let most = high.parse(configs[high.name]), least > most {

@@ -1,8 +1,8 @@
-/// A topic's settings as the log needs them: resolved from the topic's own, the brokers' dynamic and static ones, and Kafka's defaults.
+/// A topic's effective settings: its own values, or else the dynamic or static broker settings, or else the defaults.
 public struct TopicSettings: Hashable, Sendable {
     public enum Cleanup: Hashable, Sendable {
         case delete, compact, compactAndDelete
-        /// The empty list: nothing goes by itself.
+        /// The empty list: records are neither deleted nor compacted.
         case keep
 
         public var deletes: Bool { self == .delete || self == .compactAndDelete }
@@ -12,23 +12,23 @@ public struct TopicSettings: Hashable, Sendable {
 
     /// `cleanup.policy`.
     public var cleanup: Cleanup
-    /// `retention.ms`; nil keeps for ever.
+    /// `retention.ms`; nil: no limit.
     public var retentionMilliseconds: Int64?
-    /// `retention.bytes` of a partition; nil keeps everything.
+    /// `retention.bytes`, per partition; nil: no limit.
     public var retentionBytes: Int64?
     /// `segment.bytes`.
     public var segmentBytes: Int64
     /// `segment.ms`.
     public var segmentMilliseconds: Int64
-    /// `max.message.bytes`: of a batch.
+    /// `max.message.bytes`, per record batch.
     public var messageBytesMax: Int
-    /// `max.decompressed.message.bytes`: of one record in a compressed batch.
+    /// `max.decompressed.message.bytes`, per record in a compressed batch.
     public var decompressedRecordBytesMax: Int
     /// `message.timestamp.type`.
     public var timestampType: TimestampType
-    /// `message.timestamp.before.max.ms`; nil: any age.
+    /// `message.timestamp.before.max.ms`; nil: no limit.
     public var timestampBeforeMax: Int64?
-    /// `message.timestamp.after.max.ms`; nil: any.
+    /// `message.timestamp.after.max.ms`; nil: no limit.
     public var timestampAfterMax: Int64?
     /// `compression.type`; nil keeps what the producer chose. Otherwise `uncompressed`, `gzip`, `snappy`, `lz4`, `zstd`.
     public var compression: String?
@@ -47,15 +47,15 @@ public struct TopicSettings: Hashable, Sendable {
 
     /// `remote.storage.enable`.
     public var isArchived: Bool
-    /// Not `remote.log.copy.disable`.
+    /// The inverse of `remote.log.copy.disable`.
     public var archiveTakesRecords: Bool
-    /// `local.retention.ms`; nil keeps them on the nodes for as long as in the archive.
+    /// `local.retention.ms`; nil: records stay on the nodes for as long as in the archive.
     public var localRetentionMilliseconds: Int64?
     /// `local.retention.bytes`.
     public var localRetentionBytes: Int64?
     /// `archive.origin`
     public var archiveOrigin: ArchiveOrigin?
-    /// `seaweedmq.topic`; nil: it is not published.
+    /// `seaweedmq.topic`; nil: the topic is not published.
     public var published: NamespacedName?
 
     /// - Parameter resolved: returns the text of a setting by name. A setting without a valid text has its key's default.

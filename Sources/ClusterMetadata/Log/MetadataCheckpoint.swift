@@ -2,9 +2,9 @@ public import Coordination
 public import Environment
 public import Raft
 
-/// The metadata image in a file, so that the journal may forget the entries before it.
+/// The metadata image in a file. It lets the journal drop the entries that it covers.
 public struct MetadataCheckpoint: Sendable {
-    /// The last entry in it, and the members in force there.
+    /// The last entry that the image includes, and the Raft configuration at that entry.
     public var mark: SnapshotMark
     public var image: MetadataImage
 
@@ -15,10 +15,10 @@ public struct MetadataCheckpoint: Sendable {
 
     private static let magic: UInt64 = 0x4D41_5254_4C45_544D  // "MARTLETM"
 
-    /// Writes it in the place of the old one; durable when it returns.
+    /// Replaces the previous checkpoint. The new one is durable when this returns.
     public func write(to disk: any Disk, directory: String) throws(DiskError) {
         try ImageCheckpoint(mark: mark, image: image.encoded).write(to: disk, directory: directory, magic: Self.magic)
-        // The directory itself may be new: without this its name could be lost with the power, and the checkpoint with it.
+        // The directory itself may be new. Without this sync, a power loss could lose its entry, and the checkpoint with it.
         try disk.syncDirectory("")
     }
 

@@ -5,7 +5,7 @@ public import NIOCore
 
 extension MetadataCommand {
     private static let versions = FormatVersions(since: 1)
-    /// Of `registerNode`. 2 added the feature levels.
+    /// The versions of `registerNode`. Version 2 added the feature levels.
     private static let nodeVersions = FormatVersions(since: 1, 1)
 
     private enum Kind: UInt8 {
@@ -16,8 +16,8 @@ extension MetadataCommand {
         case setQuotas, setToken, registerSecurity
     }
 
-    /// Kind, version, then the fields.
-    /// - Parameter level: the cluster's feature level, which says in which version.
+    /// Encodes the kind, the version and then the fields.
+    /// - Parameter level: the cluster's feature level, which selects the version.
     public func encoded(at level: Int16) -> ByteBuffer {
         var writer = EntryWriter()
         func begin(_ kind: Kind, _ versions: FormatVersions = Self.versions) {
@@ -112,7 +112,7 @@ extension MetadataCommand {
         return writer.buffer
     }
 
-    /// - Throws: on an unknown kind or version: written by a newer node; this one must stop.
+    /// - Throws: on an unknown kind or version. A newer release wrote the entry, and this node must stop.
     public init(decoding bytes: ByteBuffer) throws(EntryCodingError) {
         var reader = EntryReader(bytes)
         let rawKind: UInt8 = try reader.int()

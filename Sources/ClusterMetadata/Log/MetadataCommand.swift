@@ -4,27 +4,27 @@ public import Environment
 public import KafkaProtocol
 public import Quotas
 
-/// One entry of the metadata group's log. Decided by the leader against its image, validated before it is proposed; replayed by everybody
-/// without further conditions but those that keep replay total (a topic deleted meanwhile is no error).
+/// An entry of the metadata log. A command is validated before it is proposed, so replay applies it unconditionally. A command whose target
+/// is gone, such as a deleted topic, changes nothing.
 public enum MetadataCommand: Sendable {
     case formCluster(id: KafkaUUID)
     case registerNode(NodeRecord)
-    /// Since ``FeatureLevel/nodeSecurity``.
+    /// Since `FeatureLevel.nodeSecurity`.
     case registerSecurity(NodeID, NodeSecurity)
-    /// Every node knows this level by now: see ``FeatureLevel``.
+    /// All nodes support this feature level.
     case raiseFeatureLevel(Int16)
-    /// The node is gone for good.
+    /// The node is decommissioned.
     case unregisterNode(NodeID)
-    /// How many there are stands once and for all; where they lie can change.
+    /// Places the group coordinator's shards. Their number is fixed, but their replicas can change.
     case placeShards(ShardPlacement)
-    /// The same for those of transactions. Since ``FeatureLevel/transactions``.
+    /// Places the transaction coordinator's shards. Since `FeatureLevel.transactions`.
     case placeTransactionShards(ShardPlacement)
     case createTopic(TopicRecord)
     case deleteTopic(id: KafkaUUID)
     case addPartitions(topic: KafkaUUID, [PartitionRecord])
-    /// Other replicas for partitions: their leaders bring the members of their groups there.
+    /// Starts reassignments. Each partition's leader then changes the members of its Raft group.
     case moveReplicas(topic: KafkaUUID, [ReplicaMove])
-    /// Groups of partitions that have come to the replicas they shall have.
+    /// Ends the reassignments of partitions whose Raft groups have reached their target replicas.
     case endMoves([RaftGroupID])
     /// nil removes a setting.
     case setTopicConfigs(topic: KafkaUUID, [ConfigUpdate])
@@ -32,21 +32,21 @@ public enum MetadataCommand: Sendable {
     case setBrokerConfigs(node: NodeID, [ConfigUpdate])
     /// nil removes a setting; a group without settings has no entry.
     case setGroupConfigs(group: String, [ConfigUpdate])
-    /// nil: the user can no longer log in by that mechanism. Since ``FeatureLevel/users``.
+    /// nil deletes the user's credential for that mechanism. Since `FeatureLevel.users`.
     case setCredential(user: String, ScramMechanism, ScramCredential?)
-    /// Since ``FeatureLevel/rules``, as the next one.
+    /// Adds ACLs. This command and the next exist since `FeatureLevel.rules`.
     case addRules([AccessRule])
     case removeRules([AccessRule])
-    /// nil: it has no such quota any more. Since ``FeatureLevel/quotas``.
+    /// nil removes a quota. Since `FeatureLevel.quotas`.
     case setQuotas(QuotaEntity, [Quota: Double?])
-    /// nil: it has ended. Since ``FeatureLevel/tokens``.
+    /// nil deletes the token. Since `FeatureLevel.tokens`.
     case setToken(id: String, DelegationToken?)
-    /// Producer ids below `next` are given out, the newest block to `node`.
+    /// All producer ids below `next` are allocated. The newest block belongs to `node`.
     case allocateProducerIDs(node: NodeID, next: Int64)
 }
 
 extension MetadataCommand {
-    /// Neither makes space nor is needed for a node to come up: refused on a disk that is all but full.
+    /// Whether the command is rejected on a nearly full disk: it frees no space, and no node needs it in order to start.
     var growsTheCluster: Bool {
         switch self {
         case .createTopic, .addPartitions, .setGroupConfigs, .allocateProducerIDs, .setCredential, .addRules, .setQuotas: true
@@ -58,7 +58,7 @@ extension MetadataCommand {
     }
 }
 
-/// The replicas that a partition shall have; the first is the preferred leader.
+/// A partition's target replicas. The first is the preferred leader.
 public struct ReplicaMove: Hashable, Sendable {
     public var partition: Int32
     public var replicas: [NodeID]

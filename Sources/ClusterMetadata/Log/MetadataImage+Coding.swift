@@ -6,14 +6,15 @@ public import NIOCore
 import Replication
 
 extension MetadataImage {
-    /// 2 added the coordinator shards; 3 the directories that nodes had, and what has moved; 4 feature levels; 5 the coordinators of
-    /// transactions; 6 users, and whom coordinators have left; 7 rules; 8 quotas and
-    /// delegation tokens; 9 the nodes' security settings.
+    /// Version 2 added the coordinator shards; 3 the nodes' data directories and reassignments; 4 feature levels; 5 the transaction
+    /// coordinator's shards; 6 users and the former replicas of shards; 7 ACLs; 8 quotas and delegation tokens; 9 the nodes' security
+    /// settings.
     private static let versions = FormatVersions(
         since: 1, 1, 1, 1, FeatureLevel.transactions, FeatureLevel.users, FeatureLevel.rules, FeatureLevel.quotas,
         FeatureLevel.nodeSecurity)
 
-    /// The image as it stands in a checkpoint, in the version of the feature level that it has come to. Equal images give equal bytes: everything goes in order.
+    /// The image as a checkpoint stores it, in the format version of its feature level. Collections are sorted, so equal images give equal
+    /// bytes.
     public var encoded: ByteBuffer {
         var writer = EntryWriter()
         let format = Self.versions.written(at: featureLevel)

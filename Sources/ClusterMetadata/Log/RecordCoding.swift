@@ -5,7 +5,7 @@ import Environment
 import KafkaProtocol
 import Quotas
 
-// How the records that stand in commands and in the image are written.
+// The encoding of the records that commands and the image share.
 
 extension EntryWriter {
     mutating func node(_ node: NodeRecord) {
@@ -90,7 +90,7 @@ extension EntryWriter {
 }
 
 extension EntryReader {
-    /// - Parameter hasFeatures: older records end without the feature levels, which were not there.
+    /// - Parameter hasFeatures: false for older versions, which end before the feature levels.
     mutating func node(hasFeatures: Bool) throws(EntryCodingError) -> NodeRecord {
         let id = NodeID(try int())
         let directory: UInt64 = try int()

@@ -1,8 +1,8 @@
 import Environment
 
 extension MetadataDelta {
-    /// What is different in another image, which came as a whole and not command by command. In order of topic names.
-    /// Deleted topics are not named: that is no news any more.
+    /// The difference between two images, for a snapshot that replaces the image as a whole. Partitions are in order of topic name.
+    /// `topicsDeleted` stays empty, because the deletions may be long past.
     init(from old: MetadataImage, to new: MetadataImage) {
         let oldGroups = Set(old.topics.values.flatMap { $0.partitions.map(\.group) })
         let newGroups = Set(new.topics.values.flatMap { $0.partitions.map(\.group) })

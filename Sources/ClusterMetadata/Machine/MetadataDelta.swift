@@ -1,7 +1,7 @@
 public import Environment
 public import KafkaProtocol
 
-/// What a run of commands changed, for those who act on it: the cores that own partitions.
+/// What a batch of commands changed. The cores use it to open, close and reconfigure their replicas.
 public struct MetadataDelta: Sendable {
     public struct Created: Sendable {
         public var topic: KafkaUUID
@@ -12,18 +12,18 @@ public struct MetadataDelta: Sendable {
 
     public var created: [Created] = []
     public var removed: [RaftGroupID] = []
-    /// Partitions that shall have other replicas.
+    /// Partitions whose target replicas changed.
     public var moved: [Created] = []
-    /// Names of topics deleted just now.
+    /// The names of the topics that these commands deleted.
     public var topicsDeleted: [String] = []
     public var shardsPlaced = false
-    /// The replicas that coordinators had before, by the first of their groups; none: they are new.
+    /// The previous replicas of each coordinator's shards, by the id of its first Raft group. New shards have no entry.
     public var formerShardReplicas: [RaftGroupID: [NodeID]] = [:]
     /// Topics whose settings changed.
     public var topicsConfigured: Set<KafkaUUID> = []
-    /// Broker settings changed: every topic may resolve to others.
+    /// Broker settings changed, so the effective settings of any topic may have changed.
     public var brokersConfigured = false
-    /// Nodes came, went or have other facts, or the feature level was raised.
+    /// A node was added, removed or changed its registration, or the feature level was raised.
     public var nodesChanged = false
 
     public init() {}

@@ -5,28 +5,28 @@ public import NIOCore
 public import Raft
 public import Replication
 
-/// The metadata group's state machine. Confined to the core that owns the group.
+/// The metadata group's state machine. Confined to the core that owns the Raft group.
 ///
-/// While this node leads it is the controller: operations are decided on the image as it will be once everything proposed is committed, and answered
-/// when it is.
+/// While this node leads the group, it is the controller. It decides each operation on the pending image, which includes all proposed
+/// commands, and responds when they are committed.
 public final class MetadataMachine: StateMachine {
     public static let directory = "metadata"
 
-    /// Set once, right after the replica was added to its core; the replica owns this.
+    /// Set once, right after the replica is added to its core. The replica owns this machine.
     public unowned var replica: Replica!
     public private(set) var image: MetadataImage
     private let cell: MetadataCell
     let environment: any NodeEnvironment
-    /// Asks another node's controller: node, number of the question, question.
+    /// Sends a request to the controller on another node. The arguments are the node, the request's number and its bytes.
     let ask: (NodeID, UInt64, ByteBuffer) -> Void
-    /// Operations that another node has to take up.
+    /// Operations that wait for the controller on another node.
     var delegation = Delegation()
     private let changed: (MetadataDelta, MetadataImage) -> Void
     private let roleChange: (GroupRole) -> Void
     private let mutant: Mutant?
     private var leadership: Leadership?
     /// When to checkpoint a change of users, tokens or ACLs; nil if none is waiting. A node that restarts without a majority knows only its
-    /// checkpoint, and admits the operator who recovers the cluster by it.
+    /// checkpoint, and uses that to admit the operator who recovers the cluster.
     public private(set) var checkpointDue: Instant?
     private var lastAccessChange = LogIndex.zero
 
@@ -34,17 +34,17 @@ public final class MetadataMachine: StateMachine {
     private static let checkpointDelay: Duration = .milliseconds(500)
 
     private struct Leadership {
-        /// The image once all that was proposed is committed.
+        /// The image with all proposed commands applied.
         var pending: MetadataImage
         var lastProposed: LogIndex
         var waiting = Deque<(index: LogIndex, done: (Result<Void, MetadataError>) -> Void)>()
     }
 
     /// - Parameters:
-    ///   - cell: every new image is published there.
-    ///   - changed: told what each run of entries changed, after it was published.
-    ///   - roleChange: told when this node became or ceased to be the controller.
-    ///   - ask: sends a question to another node's machine (``asked(_:reply:)``); its answer is given to ``answered(_:_:)``.
+    ///   - cell: receives every new image.
+    ///   - changed: called with the changes of each batch of entries, after the image is published.
+    ///   - roleChange: called when this node becomes or ceases to be the controller.
+    ///   - ask: sends a request to another node's machine (``asked(_:reply:)``). The response goes to ``answered(_:_:)``.
     public init(
         image: MetadataImage, cell: MetadataCell, environment: any NodeEnvironment, mutant: Mutant? = nil,
         changed: @escaping (MetadataDelta, MetadataImage) -> Void, roleChange: @escaping (GroupRole) -> Void,
@@ -64,15 +64,15 @@ public final class MetadataMachine: StateMachine {
 
     // MARK: - Operations
 
-    /// Decides on an operation, replicates its commands, and answers once they and everything that the decision saw are committed. Where another node
-    /// leads, it takes the commands up; `decide` may then be called more than once.
+    /// Decides an operation and replicates its commands. Calls `done` once they, and all commands that the decision saw, are committed. If
+    /// another node is the controller, the commands are forwarded to it, and `decide` may be called more than once.
     public func perform<Value>(
         _ decide: @escaping (MetadataImage) -> MetadataDecision<Value>, done: @escaping (Result<Value, MetadataError>) -> Void
     ) {
         guard let image = leadership?.pending else { return delegate(decide, done: done) }
         let decision = decide(image)
         do throws(ProposalRefused) {
-            // What is left of the disk's reserve then is for what makes space.
+            // On a nearly full disk, the remaining reserve is kept for commands that free space.
             if decision.commands.contains(where: \.growsTheCluster) { try replica.canPropose(bytes: 0, onFullDisk: true) }
             for command in decision.commands { try propose(command) }
         } catch {
@@ -80,7 +80,8 @@ public final class MetadataMachine: StateMachine {
         }
         let seen = leadership?.lastProposed ?? .zero
         guard decision.commands.isEmpty, mutant != .controllerUnconfirmed else { return answer(decision.value, after: seen, done) }
-        // Another node may lead by now. The commit of an earlier proposal does not rule that out: its acknowledgements may predate this request.
+        // Another node may lead by now. The commit of an earlier proposal does not rule that out: its acknowledgements may predate this
+        // request.
         let term = replica.term
         replica.confirmLeadership { [unowned self] confirmed in
             guard confirmed, isLeading, replica.term == term else { return done(.failure(.notController(leader: replica.leader?.node))) }
@@ -88,7 +89,7 @@ public final class MetadataMachine: StateMachine {
         }
     }
 
-    /// Answers once the entry at `index` is applied.
+    /// Responds once the entry at `index` is applied.
     private func answer<Value>(_ value: Value, after index: LogIndex, _ done: @escaping (Result<Value, MetadataError>) -> Void) {
         guard index > replica.applied else { return done(.success(value)) }
         // Later operations may have been queued while leadership was being confirmed.
@@ -126,8 +127,8 @@ public final class MetadataMachine: StateMachine {
         return entries.count
     }
 
-    /// The index alone tells whose entries they are: what another leader puts in the place of ours is applied only after it was journaled here, and the
-    /// turn that hands it to the journal tells us that we do not lead (``roleChanged(_:at:)``).
+    /// Completes the waiting operations by index alone. That is safe: if another leader overwrites this node's entries,
+    /// ``roleChanged(_:at:)`` fails the waiting operations in the turn that journals the new entries, before they are applied.
     private func answer(through index: LogIndex) {
         while let first = leadership?.waiting.first, first.index <= index {
             leadership?.waiting.removeFirst()
@@ -188,12 +189,12 @@ public final class MetadataMachine: StateMachine {
         }
     }
 
-    /// The image of another member takes the place of ours.
+    /// Replaces the image with a snapshot from another member.
     private func adopt(_ next: MetadataImage) {
         let delta = MetadataDelta(from: image, to: next)
         delegation.jumped()
         image = next
-        // Installing it has written a checkpoint.
+        // Installing the snapshot has written a checkpoint.
         checkpointDue = nil
         cell.publish(image)
         if !delta.isEmpty { changed(delta, image) }
@@ -202,7 +203,7 @@ public final class MetadataMachine: StateMachine {
     public func remove(at now: Instant) { violated("the metadata Raft group must never be removed") }
 }
 
-/// What an operation came to: commands to be replicated (none: nothing to change), and the value to answer with.
+/// The result of deciding an operation: the commands to replicate, if any, and the value for the response.
 public struct MetadataDecision<Value> {
     public var commands: [MetadataCommand]
     public var value: Value

@@ -1,20 +1,20 @@
 public import Environment
 
-/// What has settings.
+/// A resource that has settings.
 public enum ConfigTarget: Hashable, Sendable {
     case topic(String)
     case node(NodeID)
-    /// All nodes that do not say otherwise.
+    /// The defaults for all nodes.
     case clusterDefaults
     /// A consumer group.
     case group(String)
 }
 
-/// Changes to the settings of one resource; all of them happen or none.
+/// Changes to the settings of one resource, which are applied atomically.
 public struct ConfigAlteration: Sendable {
     public var resource: ConfigTarget
     public var operations: [ConfigOperation]
-    /// AlterConfigs: what is not named goes back to its default. IncrementalAlterConfigs: it stays (KIP-339).
+    /// True for AlterConfigs, which resets the settings that it omits. False for IncrementalAlterConfigs, which keeps them (KIP-339).
     public var replacesAll: Bool
 
     public init(resource: ConfigTarget, operations: [ConfigOperation], replacesAll: Bool) {
@@ -25,14 +25,14 @@ public struct ConfigAlteration: Sendable {
 }
 
 public struct ConfigOperation: Hashable, Sendable {
-    /// Numbered as IncrementalAlterConfigs has them.
+    /// The raw values are those of IncrementalAlterConfigs.
     public enum Verb: Int8, Sendable {
         case set = 0
-        /// Back to the default.
+        /// Resets the setting to its default.
         case delete
-        /// Adds elements to a list, those that are there already once.
+        /// Adds the elements that a list does not have yet.
         case append
-        /// Takes elements from a list.
+        /// Removes elements from a list.
         case subtract
     }
 

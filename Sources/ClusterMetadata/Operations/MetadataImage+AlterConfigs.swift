@@ -1,12 +1,12 @@
 public import Environment
 
 extension MetadataImage {
-    /// Decides on changes to settings, each resource by itself.
+    /// Decides changes to settings. Each resource succeeds or fails independently.
     ///
-    /// - Parameter node: the node that decides, with its static settings: defaults that a list is appended to, and bounds of groups' settings,
-    ///   come from there.
-    /// - Parameter hasArchive: whether that node has one.
-    /// - Returns: for each, in order, why it was refused; nil if it was not.
+    /// - Parameter node: the deciding node. Its settings supply the default of a list that is appended to, and the bounds of group
+    ///   settings.
+    /// - Parameter hasArchive: whether that node has tiered storage.
+    /// - Returns: an error or nil for each resource, in request order.
     public func alterConfigs(
         _ wanted: [ConfigAlteration], node: NodeID, staticConfigs: [String: String], hasArchive: Bool = false, limits: MetadataLimits,
         validateOnly: Bool = false
@@ -21,7 +21,7 @@ extension MetadataImage {
         for alteration: ConfigAlteration, _ node: NodeID, _ staticConfigs: [String: String], _ hasArchive: Bool, _ limits: MetadataLimits
     ) throws(OperationError) -> MetadataCommand? {
         let table = try table(of: alteration.resource, node, staticConfigs, hasArchive, limits)
-        // Tools that replace all know nothing of what is Martlet's own: a node that was drained must not come back by that.
+        // A tool that replaces all settings does not know Martlet's own. Keep those, or the request would reactivate a drained node.
         var configs = table.current.filter { name, _ in
             let update = table.definition(name)?.update
             return !alteration.replacesAll || update == .ofNode || update == .ofCluster
@@ -32,7 +32,7 @@ extension MetadataImage {
                 throw OperationError(.invalidRequest, "The request has duplicate config keys: \(operation.name)")
             }
             let value = try table.value(after: operation, limits)
-            // An older node may have left a setting that this one does not know: it may go.
+            // A delete also works for an unknown setting, which another release may have stored.
             configs[operation.name] = value
         }
         if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
@@ -90,14 +90,14 @@ extension MetadataImage {
     }
 }
 
-/// The settings that one kind of resource may have, and those that this one has.
+/// The definitions of the settings of one type of resource, and the current values of one such resource.
 private struct ConfigTable {
     let kind: String
-    /// Whether what is set here counts for all nodes.
+    /// Whether the resource is the cluster-wide defaults.
     var isForAll = false
     let current: [String: String]
     let definition: (String) -> ConfigDefinition?
-    /// What a setting is when it is not set.
+    /// Returns the value of a setting that the resource does not set.
     let fallback: (String) -> String?
     let problemTogether: ([String: String]) -> ConfigProblem?
     let command: ([ConfigUpdate]) -> MetadataCommand

@@ -1,9 +1,9 @@
 public import Environment
 
-/// More partitions for a topic.
+/// A request to add partitions to a topic.
 public struct PartitionIncrease: Sendable {
     public var topic: String
-    /// How many there shall be in all.
+    /// The new total number of partitions.
     public var count: Int32
     /// The replicas of each new partition; nil: placed by ``ReplicaPlacement``.
     public var assignments: [[NodeID]]?
@@ -16,8 +16,8 @@ public struct PartitionIncrease: Sendable {
 }
 
 extension MetadataImage {
-    /// Decides on more partitions, each topic by itself. Later ones see the earlier ones.
-    /// - Returns: for each, in order, the new partitions or why there are none.
+    /// Decides requests to add partitions. Each topic succeeds or fails independently, and later ones see the effect of earlier ones.
+    /// - Returns: the new partitions or an error for each topic, in request order.
     public func createPartitions(
         _ wanted: [PartitionIncrease], limits: MetadataLimits, validateOnly: Bool = false
     ) -> MetadataDecision<[Result<[PartitionRecord], OperationError>]> {

@@ -1,10 +1,10 @@
 public import Environment
 
 extension MetadataImage {
-    /// Decides on new topics, each by itself. Later ones see the earlier ones.
+    /// Decides the creation of topics. Each succeeds or fails independently, and later ones see the effect of earlier ones.
     ///
-    /// - Parameter validateOnly: decide and answer, but change nothing.
-    /// - Returns: for each topic, in order, what it became or why it did not.
+    /// - Parameter validateOnly: whether to return the results without any commands.
+    /// - Returns: the new record or an error for each topic, in request order.
     public func createTopics(
         _ wanted: [TopicCreation], defaults: TopicDefaults, limits: MetadataLimits, validateOnly: Bool = false
     ) -> MetadataDecision<[Result<TopicRecord, OperationError>]> {
@@ -52,7 +52,7 @@ extension MetadataImage {
         return TopicRecord(name: topic.name, id: topic.id, partitions: partitions, configs: configs)
     }
 
-    /// The `position`-th group not used yet. Groups are 64 bits wide and given out one by one: they do not run out.
+    /// The unused Raft group id at this position, counted from 0. The ids are 64 bits wide and sequential, so they do not run out.
     func group(after position: Int) -> RaftGroupID { RaftGroupID(nextGroup.rawValue + UInt64(position)) }
 
     func tooMany(_ count: Int, _ limits: MetadataLimits) -> OperationError {
@@ -94,7 +94,7 @@ extension MetadataImage {
                 "The target replication factor of \(replicationFactor) cannot be reached: the cluster has \(placement.nodeCount) nodes that accept replicas"
             )
         }
-        // Counting on from the groups given out so far spreads small topics as evenly as large ones.
+        // Continuing from the number of partitions created so far spreads small topics as evenly as large ones.
         let first = Int(nextGroup.rawValue - RaftGroupID.firstPartition.rawValue)
         return (0..<count).map { placement.replicas(replicationFactor, position: first + $0) }
     }
@@ -119,7 +119,7 @@ extension MetadataImage {
         return ordered
     }
 
-    /// Replicas chosen by hand: nodes that exist, each once, as many as the other partitions have.
+    /// Checks a manual assignment: registered nodes, no duplicates, and `count` replicas.
     /// - Parameter current: the partition's present replicas. A node that is being decommissioned may keep a replica, but gets no new one.
     func check(_ replicas: [NodeID], count: Int, current: [NodeID] = []) throws(OperationError) {
         guard !replicas.isEmpty else {

@@ -1,7 +1,7 @@
 extension MetadataImage {
-    /// Decides on changes one after the other, each by itself, on the image as those before it leave it.
-    /// - Parameter command: what a change comes to; nil: nothing changes.
-    /// - Returns: for each, why it was refused; nil if it was not.
+    /// Decides changes in order. Each succeeds or fails independently, and sees the effect of the earlier ones.
+    /// - Parameter command: returns the command for a change, or nil if nothing changes.
+    /// - Returns: an error or nil for each change.
     func decide<Change>(
         _ changes: [Change], validateOnly: Bool = false,
         _ command: (MetadataImage, Change) throws(OperationError) -> MetadataCommand?
@@ -21,7 +21,8 @@ extension MetadataImage {
         return MetadataDecision(validateOnly ? [] : commands, outcomes)
     }
 
-    /// - Parameter what: is to be stored, and unknown to nodes that know only lower levels.
+    /// Throws if the cluster's feature level is below `level`.
+    /// - Parameter what: names the data for the error message.
     func require(_ level: Int16, toStore what: String) throws(OperationError) {
         guard featureLevel < level else { return }
         throw OperationError(.tooEarly, "\(what) can be stored once every node is upgraded (martlet cluster status)")

@@ -1,7 +1,7 @@
 public import Environment
 public import KafkaProtocol
 
-/// A topic named in one of the two ways that requests have.
+/// Identifies a topic by name or by id.
 public enum TopicSelector: Hashable, Sendable {
     case name(String)
     case id(KafkaUUID)
@@ -15,8 +15,8 @@ extension MetadataImage {
         }
     }
 
-    /// Until when what was committed to topics of these names belongs to deleted ones: until now, or until there were new topics. Left out where a topic
-    /// does not tell when it was made.
+    /// For each name of a deleted topic, the time up to which committed offsets belong to the deleted topic: now, or just before the topic
+    /// was created again. A name is omitted if the new topic's id does not contain its creation time.
     public func ends(ofDeleted topics: Set<String>, at now: WallTime) -> [String: WallTime] {
         var ends: [String: WallTime] = [:]
         for name in topics {
@@ -29,8 +29,8 @@ extension MetadataImage {
         return ends
     }
 
-    /// Decides on the end of topics, each by itself.
-    /// - Returns: for each, in order, what it was or why it stays.
+    /// Decides the deletion of topics. Each succeeds or fails independently.
+    /// - Returns: the deleted record or an error for each topic, in request order.
     public func deleteTopics(_ wanted: [TopicSelector]) -> MetadataDecision<[Result<TopicRecord, OperationError>]> {
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { selector -> Result<TopicRecord, OperationError> in

@@ -2,16 +2,17 @@ public import Environment
 public import Replication
 
 extension FeatureLevel {
-    /// By which name Kafka's tools know the cluster's feature level.
+    /// The feature name under which Kafka's tools see the cluster's feature level.
     public static let name = "martlet.version"
-    /// By which clients learn how transactions go.
+    /// The feature from which clients learn which transaction protocol to use.
     public static let transactionName = "transaction.version"
-    /// Partitions and groups join transactions by themselves, and each transaction has an epoch of its own (KIP-890). Clients that know less go the older way.
+    /// KIP-890: partitions and groups join transactions implicitly, and each transaction has its own epoch. Older clients still use the
+    /// earlier protocol.
     public static let transactionVersion: Int16 = 2
 }
 
 extension MetadataImage {
-    /// The newest level that every node knows, if that is beyond the cluster's.
+    /// The highest level that all nodes support, if it is above the cluster's.
     public var nextFeatureLevel: Int16? {
         guard let newest = nodes.values.map(\.features.upperBound).min(), newest > featureLevel,
             nodes.values.allSatisfy({ $0.features.contains(newest) })
@@ -19,13 +20,13 @@ extension MetadataImage {
         return newest
     }
 
-    /// Why a node of some release cannot be part of the cluster; nil if it can.
+    /// Why a node that supports these levels cannot join the cluster; nil if it can.
     public func objection(to node: NodeID, knowing features: ClosedRange<Int16>) -> String? {
         featureObjection(to: node, knowing: features.lowerBound, features.upperBound, at: featureLevel)
     }
 
-    /// Decides on an operator's wish for a feature level. The controller raises it by itself, so that there is seldom anything left to do.
-    /// - Returns: why it cannot be; nil if it is so, or will be.
+    /// Decides an UpdateFeatures request. The controller raises the level automatically, so there is rarely anything to do.
+    /// - Returns: an error, or nil if the cluster has the level or will have it.
     public func updateFeature(_ name: String, to level: Int16) -> MetadataDecision<OperationError?> {
         func refuse(_ message: String) -> MetadataDecision<OperationError?> {
             MetadataDecision([], OperationError(.invalidFeatureLevel, message))

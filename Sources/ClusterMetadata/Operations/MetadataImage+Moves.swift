@@ -1,10 +1,10 @@
 public import Environment
 
-/// Other replicas for a partition.
+/// A request to reassign a partition.
 public struct PartitionMove: Sendable {
     public var topic: String
     public var partition: Int32
-    /// nil: back to those it had before a move that is under way.
+    /// nil cancels the reassignment in progress.
     public var replicas: [NodeID]?
 
     public init(topic: String, partition: Int32, replicas: [NodeID]?) {
@@ -15,9 +15,9 @@ public struct PartitionMove: Sendable {
 }
 
 extension MetadataImage {
-    /// Decides on moves of partitions, each by itself.
-    /// - Parameter changesFactor: whether a partition may get more or fewer replicas than it has.
-    /// - Returns: for each, in order, why it was refused; nil if it was not.
+    /// Decides partition reassignments. Each succeeds or fails independently.
+    /// - Parameter changesFactor: whether a reassignment may change the replication factor.
+    /// - Returns: an error or nil for each partition, in request order.
     public func movePartitions(_ wanted: [PartitionMove], changesFactor: Bool = true) -> MetadataDecision<[OperationError?]> {
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { move -> OperationError? in
@@ -83,7 +83,7 @@ extension MetadataImage {
         return MetadataDecision([.unregisterNode(node)], nil)
     }
 
-    /// Replicas that stand on a node, or shall, those of coordinators among them.
+    /// The number of current or target replicas on a node, including those of coordinator shards.
     public func holdings(of node: NodeID) -> Int {
         partitionsHeld(by: node) + coordinators.reduce(0) { $0 + ($1.replicas.contains(node) ? Int($1.count) : 0) }
     }

@@ -1,7 +1,7 @@
 public import Environment
 
-// What an operation would count towards `controller_mutation_rate`. Each is checked by itself, because the quota may reject other operations of
-// the same request. Placing one partition stands for placing all, so that a check costs no more than the request's size.
+// What an operation would count towards `controller_mutation_rate`. Each is checked by itself, because the quota may reject other
+// operations of the same request. Placing one partition stands for placing all, so that a check costs no more than the request's size.
 extension MetadataImage {
     /// - Returns: the partitions that the topic would have; 0 if it would be rejected.
     public func partitionsCreated(by topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits) -> Int {

@@ -1,15 +1,15 @@
 public import Environment
 import Replication
 
-// What the controller does by itself, again and again, until nothing is left to do.
+// The changes that the controller makes on its own. It plans repeatedly, until no command results.
 
 extension MetadataImage {
-    /// Moves begun by one plan: each costs a copy of the partition.
+    /// The limit of concurrent reassignments up to which a plan starts new ones. Each copies a partition.
     private static let movesMax = 20
 
-    /// How the cluster comes nearer to how it shall be: at the newest feature level that all nodes know, coordinators on three nodes where there are as many,
-    /// nothing on nodes that leave.
-    /// - Parameter living: nodes that are heard from; others get nothing new.
+    /// The next commands towards the desired state: the highest feature level that all nodes support, coordinator shards on three nodes if
+    /// there are that many, and no replicas on nodes that are leaving.
+    /// - Parameter living: the nodes that are responsive. Other nodes get no new replicas.
     public func plan(living: Set<NodeID>) -> [MetadataCommand] {
         let targets = nodesForReplicas.map(\.id).filter(living.contains)
         var commands = nextFeatureLevel.map { [MetadataCommand.raiseFeatureLevel($0)] } ?? []
@@ -21,7 +21,8 @@ extension MetadataImage {
         return commands + departures(targets)
     }
 
-    /// Coordinators of transactions stand where those of consumer groups do. nil: that is so, or there shall be none yet.
+    /// The placement that puts the transaction coordinator's shards on the same nodes as the group coordinator's; nil if they are there
+    /// already, or cannot be created yet.
     public var nextTransactionShards: ShardPlacement? {
         guard featureLevel >= FeatureLevel.transactions, let shards, shards.replicas != transactionShards?.replicas else { return nil }
         if var placement = transactionShards {
@@ -33,7 +34,7 @@ extension MetadataImage {
         return ShardPlacement(count: shards.count, replicas: shards.replicas, first: .firstOfTransactions, founders: founders)
     }
 
-    /// One node more or less at a time: the groups follow, and must be able to.
+    /// The next replicas of the coordinator shards. A step replaces or removes at most one node, so that the Raft groups can follow.
     private func coordinators(_ current: [NodeID], _ targets: [NodeID]) -> [NodeID] {
         let others = targets.filter { !current.contains($0) }
         let leaving = current.filter { nodes[$0] == nil || state(of: $0) == .leaving }
@@ -48,7 +49,7 @@ extension MetadataImage {
     /// Whether the metadata and the coordinators may lose a voter that no other node replaces. This is the last step of a removal, so a
     /// removal that cannot finish never takes it.
     private func mayShrink(_ current: [NodeID], leaving: [NodeID]) -> Bool {
-        // Fewer than three only where there are no more nodes: one that is away for a moment is waited for.
+        // Go below three voters only if the cluster has no other node. Wait for a node that is temporarily unavailable.
         let isLast = nodesForReplicas.allSatisfy { current.contains($0.id) }
         guard current.count > (isLast ? leaving.count : 3), leaving.allSatisfy({ partitionsHeld(by: $0) == 0 }) else { return false }
         let lowersTolerance =
@@ -56,7 +57,8 @@ extension MetadataImage {
         return !lowersTolerance || leaving.contains { nodes[$0] == nil || allowsLowerFaultTolerance($0) }
     }
 
-    /// The node that takes over a replica: in a rack that the partition's other replicas do not use if possible, and with the fewest replicas.
+    /// The node that takes over a replica: in a rack that the partition's other replicas do not use if possible, and with the fewest
+    /// replicas.
     private func successor(of leaving: NodeID, in replicas: [NodeID], among targets: [NodeID], _ load: [NodeID: Int]) -> NodeID? {
         let racks = Set(replicas.filter { $0 != leaving }.compactMap { nodes[$0]?.rack })
         func rank(_ node: NodeID) -> (Int, Int, NodeID) {

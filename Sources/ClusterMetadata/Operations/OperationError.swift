@@ -1,4 +1,4 @@
-/// Why an operation on the cluster's metadata was refused, and what a client is told. The gateway turns it into a code of Kafka's.
+/// Why a metadata operation was rejected, with the message for the client. The gateway maps it to a Kafka error code.
 public struct OperationError: Error, Hashable, Sendable {
     public enum Kind: Hashable, Sendable {
         case invalidTopicName
@@ -10,25 +10,25 @@ public struct OperationError: Error, Hashable, Sendable {
         case invalidAssignment
         case invalidConfig
         case invalidRequest
-        /// A move that is to be taken back is not under way.
+        /// There is no reassignment to cancel.
         case noMove
         case unknownNode
         case invalidFeatureLevel
         case unknownUser
-        /// A request changes a user twice: which of it counts would be chance.
+        /// A request changes the same user twice.
         case repeatedUser
-        /// A password that must not be stored so.
+        /// The credential is invalid, for example because of its iteration count.
         case unacceptableCredential
         case unknownMechanism
         case unknownToken
-        /// It is another's.
+        /// The principal is not the token's owner, requester or renewer.
         case foreignToken
         case expiredToken
-        /// Some node is too old for it.
+        /// The cluster's feature level is too low.
         case tooEarly
         /// `delete.topic.enable` is false.
         case deletionDisabled
-        /// More than a limit of the cluster allows.
+        /// The operation would exceed a limit of the cluster.
         case limitExceeded
     }
 

@@ -1,12 +1,12 @@
 public import Environment
 
-/// Where the replicas of new partitions go: round robin over the nodes, so that leaders and replicas spread evenly. Where nodes have racks,
-/// neighbours in the round are of different racks, so that a partition's replicas stand in as many racks as they can.
+/// Places the replicas of new partitions round-robin, so that leaders and replicas spread evenly. Racks alternate in the round, so that a
+/// partition's replicas are in as many racks as possible.
 public struct ReplicaPlacement: Sendable {
     /// The nodes in the order of the round, and each one's rack.
     private let round: [(node: NodeID, rack: String?)]
 
-    /// - Parameter nodes: those that may carry replicas.
+    /// - Parameter nodes: the nodes that may get replicas.
     public init(_ nodes: [NodeRecord]) {
         var byRack: [String: [NodeRecord]] = [:]
         for node in nodes.sorted(by: { $0.id < $1.id }) { byRack[node.rack ?? "", default: []].append(node) }
@@ -19,10 +19,10 @@ public struct ReplicaPlacement: Sendable {
 
     public var nodeCount: Int { round.count }
 
-    /// The replicas of the partition that is the `position`-th to be placed, counted over all topics; the first is the preferred leader.
+    /// The replicas of the partition at `position`, counted over all topics. The first is the preferred leader.
     ///
-    /// Each time the round has been gone through, the followers stand one place further from their leader, so that a dead node's load goes to
-    /// all others and not to one.
+    /// After each full round, the followers shift one place further from their leader. The load of a failed node then spreads over all
+    /// other nodes.
     /// - Returns: empty if there are fewer nodes than `count`.
     public func replicas(_ count: Int, position: Int) -> [NodeID] {
         guard count > 0, count <= round.count else { return [] }
@@ -31,7 +31,7 @@ public struct ReplicaPlacement: Sendable {
         let shift = others > 0 ? (position / round.count) % others : 0
         let candidates = (0..<others).map { round[(leader + 1 + (shift + $0) % others) % round.count] }
         var chosen = [round[leader]]
-        // First those that bring a new rack, then whoever comes next.
+        // Prefer nodes in racks that are not used yet. Then fill up in order.
         for candidate in candidates where chosen.count < count && candidate.rack != nil {
             if !chosen.contains(where: { $0.rack == candidate.rack }) { chosen.append(candidate) }
         }

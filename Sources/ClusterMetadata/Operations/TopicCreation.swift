@@ -1,10 +1,10 @@
 public import Environment
 public import KafkaProtocol
 
-/// A topic as somebody wants it.
+/// A request to create a topic.
 public struct TopicCreation: Sendable {
     public var name: String
-    /// Drawn by chance by whoever asks, so that the decision needs no chance.
+    /// The caller generates the id, so that the decision needs no random numbers.
     public var id: KafkaUUID
     /// -1: the cluster's default.
     public var partitions: Int32
@@ -27,7 +27,7 @@ public struct TopicCreation: Sendable {
     }
 }
 
-/// A partition's replicas, chosen by hand; the first is the preferred leader.
+/// A manual assignment of a partition's replicas. The first is the preferred leader.
 public struct ManualAssignment: Hashable, Sendable {
     public var partition: Int32
     public var replicas: [NodeID]
@@ -38,15 +38,15 @@ public struct ManualAssignment: Hashable, Sendable {
     }
 }
 
-/// What a new topic gets that does not say.
+/// The values for a new topic whose request does not specify them.
 public struct TopicDefaults: Hashable, Sendable {
     /// `num.partitions`
     public var partitions: Int32
     /// `default.replication.factor`
     public var replicationFactor: Int16
-    /// Whether the node that decides has an archive.
+    /// Whether the deciding node has tiered storage.
     public var hasArchive = false
-    /// Settings that others are measured by.
+    /// The defaults of the settings that the validation of tiered storage reads.
     var configs: [String: String] = [:]
 
     public init(partitions: Int32, replicationFactor: Int16) {

@@ -3,13 +3,15 @@ import KafkaProtocol
 
 /// The security settings that each node has registered, and what the cluster demands of every node as a result.
 ///
-/// The demands follow from the registrations during replay, so no node can observe one without the other. A change of these rules therefore needs a
-/// new feature level.
+/// The demands follow from the registrations during replay, so no node can observe one without the other. A change of these rules therefore
+/// needs a new feature level.
 ///
-/// - The first demands are those of the majority, once every node has registered. That happens in a new cluster, and at the end of an upgrade.
-/// - Later, a demand is added when all nodes meet it. One node cannot lock the others out, and a rolling restart never excludes a node.
-///   A new listener needs only a majority, because a node that lacks it still serves clients.
-/// - ACL enforcement, authentication and the protection of a listener end only with ``downgradeSetting``, or when the cluster's only node restarts without them.
+/// - The first demands are those of the majority, once every node has registered. That happens in a new cluster, and at the end of an
+///   upgrade.
+/// - Later, a demand is added when all nodes meet it. One node cannot lock the others out, and a rolling restart never excludes a node. A
+///   new listener needs only a majority, because a node that lacks it still serves clients.
+/// - ACL enforcement, authentication and the protection of a listener end only with ``downgradeSetting``, or when the cluster's only node
+///   restarts without them.
 public struct ClusterSecurity: Hashable, Sendable {
     /// The dynamic setting that lets weaker nodes serve during a rolling restart.
     public static let downgradeSetting = BrokerConfigs.securityDowngradeEnable.name

@@ -3,19 +3,19 @@ public import Environment
 public import KafkaProtocol
 import Replication
 
-/// A name and password that somebody gives to programs for a while, so that they need not know his own (KIP-48).
+/// A temporary credential that a user gives to programs, so that they do not need the user's own password (KIP-48).
 public struct DelegationToken: Sendable {
     public var id: String
-    /// As whom its bearer logs in (`User:alice`).
+    /// The principal as which the token authenticates, such as `User:alice`.
     public var owner: Name
-    /// Who made it.
+    /// The principal that created the token.
     public var requester: Name
-    /// Who else may prolong and end it.
+    /// Further principals that may renew and expire the token.
     public var renewers: [Name]
     public var issued: WallTime
-    /// When it ends if nobody prolongs it.
+    /// When the token expires unless it is renewed.
     public var expires: WallTime
-    /// When it ends whatever anybody does.
+    /// The end of the token's maximum lifetime, which renewal cannot extend.
     public var expiresAtLatest: WallTime
     /// See ``TokenSecret/fingerprint(of:)``.
     public var fingerprint: [UInt8]
@@ -34,14 +34,14 @@ public struct DelegationToken: Sendable {
 }
 
 extension MetadataImage {
-    /// Tokens that a cluster may have. Few enough to be looked through. Requesters divide them by `FairShare`.
+    /// The maximum number of tokens in a cluster, small enough for a linear search. Requesters divide it by `FairShare`.
     public static let tokensMax = 10_000
-    /// Bytes of the names in a token.
+    /// The maximum total bytes of the principal names in a token.
     private static let tokenNamesBytesMax = 4096
     private static let tokenRenewersMax = 100
 
-    /// Decides on a new token. Those that have expired go.
-    /// - Returns: why it was refused; nil if it was not.
+    /// Decides the creation of a token, and deletes the expired ones.
+    /// - Returns: an error, or nil if the token is created.
     public func createToken(_ token: DelegationToken) -> MetadataDecision<OperationError?> {
         do throws(OperationError) {
             try require(FeatureLevel.tokens, toStore: "tokens")
@@ -70,10 +70,10 @@ extension MetadataImage {
         }
     }
 
-    /// Decides when a token ends.
+    /// Decides the renewal or expiry of a token.
     /// - Parameters:
-    ///   - fingerprint: of the password that somebody shows.
-    ///   - end: nil: now.
+    ///   - fingerprint: the fingerprint of the password that the client presented.
+    ///   - end: the new expiry time. nil deletes the token.
     public func changeToken(
         _ fingerprint: [UInt8], by principal: Name, at now: WallTime, to end: WallTime?
     ) -> MetadataDecision<Result<WallTime, OperationError>> {

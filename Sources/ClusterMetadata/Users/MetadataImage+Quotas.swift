@@ -2,7 +2,7 @@ import KafkaProtocol
 public import Quotas
 import Replication
 
-/// Quotas of one entity as they are to be, by the names that a request has for them; nil: it is to have none.
+/// Changes to the quotas of one entity, by their names in the request. nil removes a quota.
 public struct QuotaChange: Sendable {
     public var entity: QuotaEntity
     public var values: [String: Double?]
@@ -14,13 +14,13 @@ public struct QuotaChange: Sendable {
 }
 
 extension MetadataImage {
-    /// Entities with quotas that a cluster may have.
+    /// The maximum number of entities with quotas in a cluster.
     public static let quotasMax = 100_000
-    /// Bytes of a name.
+    /// The maximum bytes of a user name, client id or address.
     private static let nameBytesMax = 4096
 
-    /// Decides on changes of quotas, each entity by itself.
-    /// - Returns: for each, why it was refused; nil if it was not.
+    /// Decides changes to quotas. Each entity succeeds or fails independently.
+    /// - Returns: an error or nil for each entity.
     public func alterQuotas(_ changes: [QuotaChange], validateOnly: Bool) -> MetadataDecision<[OperationError?]> {
         decide(changes, validateOnly: validateOnly) { (image, change) throws(OperationError) in try image.command(for: change) }
     }
@@ -31,7 +31,7 @@ extension MetadataImage {
         var values: [Quota: Double?] = [:]
         for (name, value) in change.values.sorted(by: { $0.key < $1.key }) {
             guard let quota = Quota(rawValue: name), allowed.contains(quota) else {
-                // There is nothing to take back.
+                // Removing a quota that cannot exist is not an error.
                 if value == nil { continue }
                 throw OperationError(.invalidRequest, "Invalid configuration key \(name)")
             }

@@ -2,7 +2,7 @@ public import Authorization
 import KafkaProtocol
 import Replication
 
-/// A rule as a request names it, with its numbers.
+/// An ACL as CreateAcls sends it, with raw values that are not validated yet.
 public struct WantedRule: Sendable {
     public var resourceType: Int8
     public var resourceName: String
@@ -22,13 +22,13 @@ public struct WantedRule: Sendable {
 }
 
 extension MetadataImage {
-    /// Rules that a cluster may have.
+    /// The maximum number of ACLs in a cluster.
     public static let rulesMax = 100_000
-    /// Bytes of each name in a rule.
+    /// The maximum bytes of an ACL's resource name, principal and host, each.
     private static let partBytesMax = 4096
 
-    /// Decides on new rules, each by itself. One that is there already is as good as made.
-    /// - Returns: for each, why it was refused; nil if it was not.
+    /// Decides the creation of ACLs. Each succeeds or fails independently, and creating one that exists succeeds.
+    /// - Returns: an error or nil for each ACL.
     public func createRules(_ wanted: [WantedRule]) -> MetadataDecision<[OperationError?]> {
         var added: Set<AccessRule> = []
         let outcomes = wanted.map { wanted -> OperationError? in
@@ -48,8 +48,8 @@ extension MetadataImage {
         return MetadataDecision(added.isEmpty ? [] : [.addRules(added.sorted())], outcomes)
     }
 
-    /// Decides on the removal of all that some filters mean.
-    /// - Returns: for each filter, what it means; several may mean the same.
+    /// Decides the deletion of all ACLs that match the filters.
+    /// - Returns: the matching ACLs for each filter. An ACL may match several filters.
     public func deleteRules(_ filters: [RuleFilter]) -> MetadataDecision<[[AccessRule]]> {
         let found = filters.map(rules.matching)
         let removed = Set(found.joined())

@@ -2,10 +2,10 @@ import Authentication
 import KafkaProtocol
 import Replication
 
-/// A change to what a user logs in with.
+/// A change to a user's SCRAM credential.
 public struct CredentialChange: Sendable {
     public var user: String
-    /// As the request numbers it.
+    /// The raw value from the request.
     public var mechanism: Int8
     /// nil: the user's credential is deleted.
     public var credential: NewCredential?
@@ -17,7 +17,7 @@ public struct CredentialChange: Sendable {
     }
 }
 
-/// A password as it comes from whoever sets it: salted there, so that nobody else learns it.
+/// A password as the client sends it. The client has salted it, so the node never learns the password itself.
 public struct NewCredential: Sendable {
     public var salt: [UInt8]
     public var saltedPassword: [UInt8]
@@ -31,13 +31,14 @@ public struct NewCredential: Sendable {
 }
 
 extension MetadataImage {
-    /// Users that a cluster may have.
+    /// The maximum number of SCRAM users in a cluster.
     public static let usersMax = 100_000
-    /// Bytes of a user's name, and of a salt.
+    /// The maximum bytes of a user name, a salt and a salted password, each.
     private static let partBytesMax = 1024
 
-    /// Decides on changes to users' credentials, each user by itself. As in Kafka, a request changes one credential of a user at most.
-    /// - Returns: for each user, in order of first mention, why the change was refused; nil if it was not.
+    /// Decides changes to credentials. Each user succeeds or fails independently. As in Kafka, a request may change at most one credential
+    /// of a user.
+    /// - Returns: an error or nil for each user, in order of first appearance.
     public func alterCredentials(_ changes: [CredentialChange]) -> MetadataDecision<[(user: String, refusal: OperationError?)]> {
         var counts = NameTable<Int>()
         for change in changes { counts[change.user, default: 0] += 1 }
