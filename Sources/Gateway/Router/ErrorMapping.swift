@@ -14,6 +14,8 @@ extension ErrorCode {
             case .notLeader, .outcomeUnknown: .notLeaderOrFollower
             case .offsetOutOfRange: .offsetOutOfRange
             case .outOfOrderSequence: .outOfOrderSequenceNumber
+            // librdkafka recovers from this code, and treats OUT_OF_ORDER_SEQUENCE_NUMBER as fatal.
+            case .sequenceReused: .unknownProducerId
             case .staleProducerEpoch: .invalidProducerEpoch
             case .transactionUnknown, .invalidTransactionState: .invalidTxnState
             case .outcomeAwaited: .concurrentTransactions

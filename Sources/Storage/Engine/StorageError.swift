@@ -11,6 +11,8 @@ public enum StorageError: Error, Equatable, Sendable {
     /// A batch of an idempotent producer came before those that precede it, which were refused: while another node came to lead, or for want of room.
     /// Retriable.
     case earlierBatchAwaited
+    /// A transactional batch has sequence numbers that a finished transaction used. The producer must abort, and get a new epoch.
+    case sequenceReused
     case staleProducerEpoch(current: Int16, got: Int16)
     /// The first batch of a transaction here: its coordinator is to be asked whether there is one.
     case transactionUnknown

@@ -98,6 +98,15 @@ import Testing
         #expect(try append(by: 7, sequence: 1, transaction: 2).map { $0.map(\.baseOffset) } == .success(3))
     }
 
+    @Test func aSequenceNumberOfAFinishedTransactionIsNoRetry() throws {
+        _ = try append(by: 7, transaction: 1)
+        #expect(try append(by: 7, transaction: 1).map { $0.map(\.baseOffset) } == .success(0), "a retry within its transaction")
+        end(7, commits: false)
+        #expect(try append(by: 7, transaction: 2) == .failure(.sequenceReused))
+        #expect(try append(by: 7, sequence: 1, transaction: 2).map { $0.map(\.baseOffset) } == .success(2))
+        #expect(try append(by: 7, transaction: 2) == .failure(.sequenceReused), "also after a later batch has opened the transaction")
+    }
+
     /// The simulator's seed 400530: a producer whose next epoch had written nothing yet was taken for one that is silent.
     @Test func whatIsKnownOfAProducerOutlivesTheEndOfItsTransaction() throws {
         _ = try append(by: 7, transaction: 1)

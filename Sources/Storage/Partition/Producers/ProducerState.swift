@@ -15,6 +15,9 @@ public struct ProducerState: Hashable, Sendable {
             self.lastOffset = lastOffset
             self.timestamp = timestamp
         }
+
+        /// Sequence numbers wrap from `Int32.max` to 0.
+        func contains(_ sequence: Int32) -> Bool { (sequence &- firstSequence) & .max <= (lastSequence &- firstSequence) & .max }
     }
 
     /// Kafka keeps five: a producer has at most five requests in flight.
@@ -59,6 +62,15 @@ public struct ProducerState: Hashable, Sendable {
         guard let newest = batches.last else { return first == 0 ? .append : .outOfOrder(expected: 0) }
         let expected = Self.following(newest.lastSequence)
         return first == expected ? .append : .outOfOrder(expected: expected)
+    }
+
+    /// Whether the sequence number is in one of the remembered batches that precede the producer's last transaction marker.
+    ///
+    /// No producer waits for the retry of such a batch, because it ends a transaction only when it has no request in flight. But an abort makes
+    /// librdkafka use the numbers of its unacknowledged batches again. To acknowledge the new batch as a duplicate would lose its records.
+    func finishedTransactionUsed(sequence: Int32, epoch batchEpoch: Int16) -> Bool {
+        guard batchEpoch == epoch else { return false }
+        return batches.contains { $0.firstOffset < markerOffset && $0.contains(sequence) }
     }
 
     /// Notes an appended batch.
