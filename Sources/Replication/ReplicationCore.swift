@@ -28,6 +28,8 @@ public final class ReplicationCore {
     public var closedReplicas: [RaftGroupID: LogPosition] = [:]
     /// For the groups led here, the nodes that should have an in-sync replica but do not, as of the last steering pass.
     public internal(set) var lacking: SyncTable.Lacking = [:]
+    /// The groups that this node has begun to lead in the current turn.
+    public private(set) var newlyLed: [RaftGroupID] = []
     /// The cluster's feature level, set by the code that reads the metadata.
     public var featureLevel = FeatureLevel.first
     let limits: Limits
@@ -167,6 +169,7 @@ public final class ReplicationCore {
     /// - Returns: when the next turn is due; nil if only an event can bring work.
     public func turn(at now: Instant) -> Instant? {
         isBeforeItsPart = true
+        if !newlyLed.isEmpty { newlyLed = [] }
         inbox.drain(for: self)
         tickIfDue(at: now)
         retryStalled(at: now)
@@ -293,6 +296,7 @@ public final class ReplicationCore {
             leaders.announce(replica.group, LeaderTable.Leader(node: leader.node, term: raft.term))
             if leader == voter {
                 leaderNews.fresh.insert(replica.group)
+                newlyLed.append(replica.group)
                 tally.electionsWon[GroupKind(replica.group), default: 0] += 1
             }
         } else if raft.leader == nil {

@@ -22,6 +22,9 @@ public final class SyncTable: Sendable {
             return []
         }
 
+        /// Whether any node reports a lagging replica of the group, even a former leader.
+        public func mentions(_ group: RaftGroupID) -> Bool { told.values.contains { $0.contains { $0[group] != nil } } }
+
         /// Counts the under-replicated groups for which `isCounted` is true, according to their current leaders.
         public func count(_ isCounted: (RaftGroupID) -> Bool, ledBy leader: (RaftGroupID) -> NodeID?) -> Int {
             told.reduce(0) { sum, said in
