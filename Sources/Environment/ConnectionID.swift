@@ -1,4 +1,4 @@
-/// A client connection of a node: the core it lives on for ever, and a number that core never gives twice.
+/// Identifies a client connection on a node: the core that owns it for its lifetime, and a serial number that the core never reuses.
 public struct ConnectionID: Hashable, Comparable, Sendable, CustomStringConvertible {
     private let rawValue: UInt64
 
@@ -9,9 +9,9 @@ public struct ConnectionID: Hashable, Comparable, Sendable, CustomStringConverti
         rawValue = UInt64(UInt16(truncatingIfNeeded: core)) << 48 | (serial & 0xFFFF_FFFF_FFFF)
     }
 
-    /// The core on which the connection lives.
+    /// The core that owns the connection.
     public var core: Int { Int(rawValue >> 48) }
-    /// Its number on that core.
+    /// The connection's serial number on that core.
     public var serial: UInt64 { rawValue & 0xFFFF_FFFF_FFFF }
 
     public static func < (a: ConnectionID, b: ConnectionID) -> Bool { a.rawValue < b.rawValue }

@@ -1,5 +1,5 @@
 extension Disk {
-    /// A small file as a whole; nil if it has more than `max` bytes.
+    /// Reads a small file in full. Returns nil if it is larger than `max` bytes.
     public func contents(_ path: String, max: Int) throws(DiskError) -> [UInt8]? {
         let file = try open(path, .read)
         let size = try file.size()

@@ -1,11 +1,11 @@
 extension Disk {
-    /// Gives a file new contents as a whole: written aside (under its name and `.tmp`), synced, renamed over the old, and the name synced.
-    /// Whatever stops it leaves the old contents (or no file, if there was none) or the new, never a mixture; when it returns the new are durable.
+    /// Atomically replaces a file: writes `path.tmp`, syncs it, renames it to `path`, and syncs the directory. A crash or an error leaves
+    /// either the old contents (or no file, if there was none) or the new contents. On return the new contents are durable.
     ///
-    /// The file's directory exists. Whether the directory's own name is durable is the caller's to know.
+    /// The file's directory must exist. The caller is responsible for making that directory's own entry durable.
     public func replace(_ path: String, with bytes: UnsafeRawBufferPointer) throws(DiskError) {
         let temporary = path + ".tmp"
-        // One may have been left by a crash, and be longer.
+        // A crash may have left a longer temporary file behind.
         let file = try open(temporary, .create)
         try file.write(at: 0, [bytes])
         if try file.size() > Int64(bytes.count) { try file.truncate(to: Int64(bytes.count)) }
@@ -15,7 +15,7 @@ extension Disk {
         try syncDirectory(directory)
     }
 
-    /// The same for bytes in an array.
+    /// Atomically replaces a file with the bytes of an array.
     public func replace(_ path: String, with bytes: [UInt8]) throws(DiskError) {
         try bytes.withUnsafeBufferPointer { (raw) throws(DiskError) in try replace(path, with: UnsafeRawBufferPointer(raw)) }
     }

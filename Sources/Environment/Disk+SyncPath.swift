@@ -1,5 +1,5 @@
 extension Disk {
-    /// Makes durable the names in a directory, and those that lead to it from the data directory.
+    /// Syncs a directory and all of its ancestors up to the data directory.
     public func syncPath(_ directory: String) throws(DiskError) {
         var path = directory[...]
         while !path.isEmpty {

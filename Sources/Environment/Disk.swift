@@ -1,10 +1,10 @@
 /// The disk of a node: a flat set of paths below one data directory.
 ///
-/// Every call is synchronous and may block; the journal and the checkpoints call it from a lane (see ``Lane``), partition logs write
+/// Every call is synchronous and may block. The journal and the checkpoints call it from a worker thread (``Lane``). Partition logs write
 /// to the page cache from their core. Paths are relative to the data directory, with `/` between components.
 ///
-/// What a crash leaves: of a file's bytes written since its last successful ``DiskFile/sync()`` any part, torn anywhere; of a directory's
-/// creations, renames and removals since its last ``syncDirectory(_:)`` any prefix.
+/// After a crash, any subset of the bytes written since a file's last successful ``DiskFile/sync()`` may survive, torn at any point. Any
+/// prefix of the creations, renames and removals since a directory's last ``syncDirectory(_:)`` may survive.
 public protocol Disk: Sendable {
     /// Creates the directory and its parents; no error if it exists.
     func createDirectory(_ path: String) throws(DiskError)
@@ -15,23 +15,23 @@ public protocol Disk: Sendable {
     func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile
     /// Removes a file, or an empty directory.
     func remove(_ path: String) throws(DiskError)
-    /// Atomically gives `from` the name `to`, replacing what was there.
+    /// Atomically renames `from` to `to`, replacing any existing file.
     func rename(_ from: String, to: String) throws(DiskError)
-    /// Makes the names in a directory durable.
+    /// Makes a directory's entries durable.
     func syncDirectory(_ path: String) throws(DiskError)
     /// Bytes that can still be written.
     func freeBytes() throws(DiskError) -> Int64
-    /// Bytes of the whole volume, whoever uses them.
+    /// The size of the volume, including space that other programs use.
     func totalBytes() throws(DiskError) -> Int64
-    /// Whether what files of a directory hold can be written over when no space is left. Not where the file system copies on write, unless it can be asked to do
-    /// otherwise for the files that are made there from now on: then it is.
+    /// Whether files in the directory can be overwritten when the disk is full. False on a copy-on-write file system, unless copy-on-write
+    /// can be disabled for new files in the directory. In that case this call disables it.
     func keepsSpace(ofFilesIn directory: String) throws(DiskError) -> Bool
 }
 
 public enum OpenMode: Sendable {
     case read
     case readWrite
-    /// Read and write; made empty if missing, kept if there.
+    /// Read and write. Creates the file if it is missing, and does not truncate an existing one.
     case create
 }
 
@@ -41,15 +41,15 @@ public protocol DiskFile: AnyObject, Sendable {
     func size() throws(DiskError) -> Int64
     /// Reads up to `into.count` bytes; fewer only at the end of the file.
     func read(at offset: Int64, into: UnsafeMutableRawBufferPointer) throws(DiskError) -> Int
-    /// Writes all the pieces one after another from `offset` (gathered in one system call where it can be), growing the file as needed.
+    /// Writes the pieces consecutively from `offset`, in one system call if possible. Grows the file as needed.
     func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError)
     func truncate(to size: Int64) throws(DiskError)
-    /// Makes all that was written durable (`fdatasync`). After an error the file's state is unknown: the node must stop, never sync again.
+    /// Makes all writes durable (`fdatasync`). After an error the file's state is unknown: the node must stop and must not retry the sync.
     func sync() throws(DiskError)
-    /// Has the system write these bytes to the disk now, and waits for it. They are not durable before a ``sync()``, which then has little left to do: so much
-    /// written at once would hold up the syncs of other files.
+    /// Starts writeback of this range and waits for it. The bytes are durable only after ``sync()``, which then has little left to do.
+    /// Flushing everything in one sync would delay the syncs of other files.
     func writeOut(from offset: Int64, count: Int) throws(DiskError)
-    /// Whether the system has these bytes in memory, as far as it tells: who reads them does not wait for the disk.
+    /// Whether the OS reports this range as in the page cache, so that reading it does not block on the disk.
     func isInMemory(from offset: Int64, count: Int) -> Bool
     /// Advises the system that these bytes will not be read again soon.
     func dropFromMemory(from offset: Int64, count: Int)
@@ -67,7 +67,7 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
         case notFound
         case noSpace
         case syncFailed
-        /// The process may have no more files open.
+        /// The process has reached its limit of open files.
         case tooManyFiles
         /// Anything else, with its errno.
         case io(Int32)

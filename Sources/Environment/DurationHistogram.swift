@@ -1,21 +1,21 @@
-/// How long things took, counted in fixed classes: as cheap as a counter, and the same classes everywhere, so that they can be added.
+/// A histogram of durations. It is as cheap as a counter. All instances have the same fixed buckets, so they can be added.
 public struct DurationHistogram: Equatable, Sendable {
-    /// The upper ends of the classes but the last, which has none; in nanoseconds.
+    /// The buckets' upper bounds in nanoseconds. The last bucket has no bound.
     public static let bounds: [Int64] = [
         250_000, 500_000, 1_000_000, 2_500_000, 5_000_000, 10_000_000, 25_000_000, 50_000_000, 100_000_000, 250_000_000, 500_000_000,
         1_000_000_000, 2_500_000_000, 5_000_000_000, 10_000_000_000, 30_000_000_000, 60_000_000_000,
     ]
 
-    /// How many fell into each class.
+    /// The number of samples in each bucket.
     public private(set) var counts = Array(repeating: UInt64(0), count: bounds.count + 1)
-    /// Of all together, in nanoseconds.
+    /// The sum of all samples, in nanoseconds.
     public private(set) var sum: Int64 = 0
 
     public init() {}
 
     public var count: UInt64 { counts.reduce(0, +) }
 
-    /// - Parameter times: how many took that long.
+    /// - Parameter times: the number of samples with this duration.
     public mutating func note(nanoseconds: Int64, times: Int = 1) {
         var place = 0
         while place < Self.bounds.count, nanoseconds > Self.bounds[place] { place += 1 }

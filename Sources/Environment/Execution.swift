@@ -1,58 +1,58 @@
-/// What runs on one core of a node, one turn at a time. Confined to its core: nothing else touches it.
+/// The work that runs on one core of a node, one turn at a time. Only that core may access it.
 public protocol CoreBody: AnyObject {
-    /// Drains the inbox, decides, writes, answers.
-    /// - Returns: when it wants a turn even if nobody wakes it; nil if never.
+    /// Runs one turn: drains the inbox, makes decisions, submits writes and sends responses.
+    /// - Returns: when the next turn is due if nothing wakes the core earlier; nil if there is no deadline.
     func turn(at now: Instant) -> Instant?
 }
 
-/// Wakes cores. Any thread.
+/// Wakes cores. Thread-safe.
 public protocol CoreHost: Sendable {
-    /// How many cores there are; they are numbered from 0.
+    /// The number of cores. They are numbered from 0.
     var coreCount: Int { get }
-    /// Gives core `core` a turn soon. Many calls before that turn are one turn.
+    /// Schedules a turn on `core`. Multiple calls before that turn are coalesced.
     func wake(core: Int)
 }
 
-/// A queue of blocking work with a thread of its own: jobs run one at a time, in order. In the simulator a job takes simulated time, and a
-/// crash can come before it.
+/// A worker thread for blocking work. Jobs run one at a time, in order. In the simulator a job takes simulated time, and the node may crash
+/// before the job runs.
 public protocol Lane: Sendable {
     func run(_ job: @escaping @Sendable () -> Void)
 }
 
-/// Everything a node has of the world. Implemented by `Platform` (the machine) and by `Simulator` (a seed).
+/// A node's only access to the outside world. `Platform` implements it with the real machine, `Simulator` deterministically from a seed.
 public protocol NodeEnvironment: Sendable {
     var clock: any Clock { get }
     var disk: any Disk { get }
     var cores: any CoreHost { get }
-    /// Journal writes and syncs: nothing else may wait there.
+    /// Reserved for journal writes and syncs.
     var journalLane: any Lane { get }
     /// Checkpoints, retention, deletion.
     var backgroundLane: any Lane { get }
-    /// Compaction: nothing else may wait there.
+    /// Reserved for compaction.
     var cleaningLane: any Lane { get }
-    /// Reads for clients and for other nodes, which shall not wait behind syncs. Here jobs may run side by side and end in another order.
+    /// Reads for clients and peers, which must not queue behind syncs. Jobs may run concurrently and finish out of order.
     var readLane: any Lane { get }
-    /// What clients show of themselves is checked here: a thousand that log in at once hold up nobody else.
+    /// Verifies client credentials, so that a burst of authentications does not delay other work.
     var loginLane: any Lane { get }
     /// Produced batches that are too much work for a core are decompressed and validated here. At least one.
     var validationLanes: [any Lane] { get }
     /// The largest batches are decompressed here, one at a time, which bounds the memory that they take.
     var largeBatchLane: any Lane { get }
-    /// Where records are archived; nil: nowhere.
+    /// The object store for tiered storage; nil if there is none.
     var archive: (any ObjectStore)? { get }
-    /// What is sent to the archive. Here, too, jobs may run side by side.
+    /// Uploads to the archive. Jobs may run concurrently.
     var archivingLane: any Lane { get }
-    /// What is read from the archive: the same.
+    /// Downloads from the archive. Jobs may run concurrently.
     var retrievalLane: any Lane { get }
-    /// A generator for the part named; another for each call.
+    /// Returns a new random generator for the named component on each call.
     func random(for part: String) -> SeededRandom
-    /// The node cannot go on safely (a failed sync, a broken journal): tells why and stops it. In the simulator the node crashes.
+    /// Reports the reason and stops a node that cannot continue safely (a failed sync, a corrupt journal). The simulator crashes the node.
     func crash(_ reason: String)
     func log(_ level: LogLevel, _ message: @autoclosure () -> String)
 }
 
 extension NodeEnvironment {
-    /// Where nothing is compacted for long.
+    /// The default suits environments without long compactions.
     public var cleaningLane: any Lane { backgroundLane }
     public var loginLane: any Lane { readLane }
     public var validationLanes: [any Lane] { [readLane] }

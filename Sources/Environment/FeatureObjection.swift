@@ -1,5 +1,5 @@
-/// Why a node whose release knows the feature levels from `oldest` to `newest` cannot be part of a cluster that has `level`; nil if it can. Said alike by
-/// who greets it and by who reads the cluster's metadata.
+/// Explains why a node that supports feature levels `oldest` to `newest` cannot join a cluster at `level`. Returns nil if it can. The peer
+/// handshake and the metadata check share this message.
 public func featureObjection(to node: NodeID, knowing oldest: Int16, _ newest: Int16, at level: Int16) -> String? {
     if oldest <= level, level <= newest { return nil }
     let known = oldest == newest ? "level \(newest)" : "levels \(oldest) to \(newest)"

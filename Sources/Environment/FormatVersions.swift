@@ -1,27 +1,27 @@
-/// The versions in which releases have written some kind of record or image, and the feature level that each came with.
+/// The versions of one record or image format, and the feature level that introduced each.
 ///
-/// Every version is read for ever: which one it is stands in the bytes. Which one is written is said by the cluster's feature level, so that every node that may
-/// come to read it can, also one that goes back to the release before.
+/// The bytes carry their version, and every version stays readable forever. The cluster's feature level selects the version to write, so
+/// that every node can read it, even after a rollback to the previous release.
 ///
-/// This is how a version is added:
-/// 1. The release brings a feature level, one for all that is new in it: the next number in `FeatureLevel.known`, with a line that says what it is.
-/// 2. That level is appended to the `FormatVersions` of the format: `FormatVersions(since: 1, 2)`. Its place there is the version's number.
-/// 3. The writer writes new fields `if version >= 2`; the reader reads them under the same condition, and has a value that means "not known" for older bytes.
-/// 4. Who decides (a leader, never `replay`) puts something new into a record only where the cluster has the level (`Decision.featureLevel`,
-///    `Replica.featureLevel`): followers get what the written version holds, and nothing else.
-/// 5. The recorded bytes of older versions stay in the tests, which read them; those of the new version come beside them.
+/// To add a version:
+/// 1. Add the next number to `FeatureLevel.known`, with a line that describes it. A release has one level for all of its new features.
+/// 2. Append that level to the format's list: `FormatVersions(since: 1, 2)`. Its position in the list is the version number.
+/// 3. Write and read the new fields only `if version >= 2`. For older bytes, the reader uses a value that means "unknown".
+/// 4. On the leader (never in `replay`), put new data into a record only if the cluster has the level (`Decision.featureLevel`,
+///    `Replica.featureLevel`). Followers get only what the written version holds.
+/// 5. Keep the recorded bytes of older versions in the tests, and add those of the new version.
 public struct FormatVersions: Sendable {
     private let levels: [Int16]
 
-    /// - Parameter levels: those that version 1, version 2 and so on came with, in order. Clusters begin with level 1.
+    /// - Parameter levels: the feature levels that introduced version 1, version 2 and so on. The first must be 1.
     public init(since levels: Int16...) {
         invariant(levels.first == 1 && levels == levels.sorted(), "every feature level must have a format version to write")
         self.levels = levels
     }
 
-    /// The version to write in a cluster of this level: the newest that had come by then.
+    /// The newest version that a cluster at this feature level supports.
     public func written(at level: Int16) -> Int { levels.lastIndex { $0 <= level }.map { $0 + 1 } ?? 1 }
 
-    /// The level that a version came with. nil: a newer release wrote it.
+    /// The feature level that introduced a version; nil if the version is from a newer release.
     public func level(of version: Int) -> Int16? { levels.indices.contains(version - 1) ? levels[version - 1] : nil }
 }

@@ -6,8 +6,8 @@ public struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var description: String { "\(rawValue)" }
 }
 
-/// A Raft group: 0 is the cluster's metadata, 1...4095 coordinate consumer groups; then come partitions, numbered as they are made and never used again; those
-/// from 2^48 on coordinate transactions.
+/// Identifies a Raft group. 0 holds the cluster's metadata, and 1...4095 are for group coordinator shards. Partitions are numbered from
+/// 4096 in order of creation, and their ids are never reused. Transaction coordinator shards are numbered from 2^48.
 public struct RaftGroupID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var rawValue: UInt64
     public init(_ rawValue: UInt64) { self.rawValue = rawValue }
@@ -19,8 +19,8 @@ public struct RaftGroupID: Hashable, Comparable, Sendable, CustomStringConvertib
     public var description: String { "\(rawValue)" }
 }
 
-/// A Raft voter or learner: a node *and* the random identity of its data directory, so that a node that comes back with an empty or foreign
-/// disk is somebody else and cannot vote twice.
+/// A Raft voter or learner: a node id plus the random id of its data directory. A node that returns with an empty or different disk is a
+/// new voter, so it cannot vote twice.
 public struct VoterID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var node: NodeID
     public var directory: UInt64

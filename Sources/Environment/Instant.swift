@@ -18,7 +18,7 @@ public struct Instant: Hashable, Comparable, Sendable {
         return Instant(nanoseconds: b < .zero ? .min : .max)
     }
 
-    /// The earlier of two times that may be none.
+    /// The earlier of two optional instants; nil only if both are nil.
     public static func earliest(_ a: Instant?, _ b: Instant?) -> Instant? {
         guard let a else { return b }
         guard let b else { return a }

@@ -1,9 +1,9 @@
 import Synchronization
 
-/// Limits the rate of one kind of log line that clients can cause. Any thread.
+/// Limits the rate of one kind of log line that clients can cause. Thread-safe.
 public final class LogLimiter: Sendable {
     private struct State {
-        /// When the lines logged so far are paid for, at one line per interval.
+        /// When the burst allowance will be full again. Each logged line adds one interval.
         var paid: Instant?
         var omitted = 0
     }

@@ -1,132 +1,132 @@
-/// A known fault that a test can switch on, to show that its checkers would catch it. Production code never sets one.
+/// A deliberate bug that a test can enable, to prove that its checkers catch it. Production code never enables one.
 public enum Mutant: String, CaseIterable, Sendable {
     /// Raft sends a vote before it is on disk.
     case voteNotSynced
-    /// A leader answers or commits before its own journal has synced.
+    /// A leader responds or commits before its own journal has synced.
     case answerBeforeSync
     /// Raft counts replicas for an entry of an older term (Raft §5.4.2, figure 8).
     case commitOlderTerm
-    /// A torn tail of the journal is taken as valid.
+    /// A torn tail of the journal is accepted as valid.
     case tornTailAccepted
-    /// A member that left a group, and comes again without its log, votes as any other.
+    /// A member that left a Raft group and rejoins without its log votes like any other member.
     case newcomerVotes
-    /// Two votes in one term.
+    /// A voter votes twice in one term.
     case doubleVote
     /// An append's conflict check is skipped: a follower keeps a conflicting suffix.
     case conflictKept
-    /// A read is answered without asking whether the leader still leads.
+    /// A leader serves a read without confirming its leadership.
     case readUnconfirmed
-    /// What follows the refused first batch of a producer is stored before it.
+    /// After a producer's first batch is rejected, its later batches are stored ahead of it.
     case refusedBeginningForgotten
     /// Producer sequence state is not part of the image.
     case dedupTableForgotten
     /// Log start offset moves without an entry in the log.
     case logStartUnlogged
-    /// A partition's checkpoint names bytes of its segments that were never synced.
+    /// A partition's checkpoint refers to segment bytes that were never synced.
     case segmentNotSynced
-    /// What a segment has beyond the last checkpoint is kept when it is opened, though the journal brings it again.
+    /// Opening a segment keeps the data past the last checkpoint, although journal replay appends it again.
     case segmentTailKept
     /// Records are served from a segment file without being verified.
     case damagedRecordsServed
     /// A repair accepts records from a replica that is less compacted, which brings back values that were replaced.
     case repairRevivesRecords
-    /// A snapshot is taken as whole when the first piece of its records has come.
+    /// A snapshot counts as complete once the first chunk of its records has arrived.
     case snapshotSuffixLost
-    /// An installed snapshot is answered before its data are on disk.
+    /// A follower acknowledges an installed snapshot before its data is on disk.
     case installNotSynced
     /// Entries in the journal that conflict with the checkpoint's mark are kept when the group is opened.
     case staleSuffixKept
-    /// A coordinator answers when its decision is in the log, not when it is committed.
+    /// A coordinator responds once its decision is appended to the log, before it is committed.
     case answerBeforeQuorum
     /// Commits, syncs and heartbeats of another generation are accepted.
     case skipGenerationFence
-    /// A new coordinator does not watch the sessions of members that it has from the log.
+    /// A new coordinator does not start session timers for the members that it restores from the log.
     case sessionNotRebuilt
-    /// A member that joins without an id is taken for another of the same client id.
+    /// A member that joins without a member id is mistaken for another with the same client id.
     case memberDedupedByClientID
-    /// Who joins while the leader assigns is parked, and no rebalance begins.
+    /// A member that joins while the group leader computes the assignment is parked, and no rebalance starts.
     case lateJoinerOrphaned
-    /// Members that go are not removed in the log.
+    /// The removal of a member is not written to the log.
     case leaveUnlogged
-    /// A static member's old client goes on being heard after it was replaced.
+    /// A static member's old client is not fenced after it was replaced.
     case staticNotFenced
-    /// A commit of an old generation, or of one who is no member, is accepted.
+    /// An offset commit from an old generation or from a non-member is accepted.
     case zombieCommitAccepted
     /// Committed offsets never expire.
     case expiryForgotten
-    /// Offsets expire whether or not the group has members, as while it rebalances (KAFKA-13636).
+    /// Offsets expire even if the group has members, for example during a rebalance (KAFKA-13636).
     case expiryWhileMembers
     /// A group's deletion is not logged.
     case deletedGroupResurrects
     /// A new coordinator begins without the committed offsets.
     case offsetsNotRebuilt
-    /// An operation on the metadata that changes nothing is answered without asking whether this node still leads.
+    /// The controller responds to a no-op metadata operation without confirming its leadership.
     case controllerUnconfirmed
-    /// A coordinator answers what logs nothing without asking whether it still leads.
+    /// A coordinator responds to a request that logs nothing without confirming its leadership.
     case coordinatorUnconfirmed
     /// Blocks of producer ids are given out without an entry in the log.
     case producerIDsUnlogged
-    /// Producer state is not taken from a partition's checkpoint.
+    /// Producer state is not restored from a partition's checkpoint.
     case producersNotRestored
-    /// A fetch session keeps to what a partition was first asked from.
+    /// A fetch session ignores updates to a partition's fetch offset.
     case sessionChangeForgotten
-    /// A fetch session does not name a partition whose records are no news to it.
+    /// An incremental fetch response omits a partition that has records but is otherwise unchanged.
     case sessionRecordsKeptBack
-    /// What a full disk refuses is acknowledged.
+    /// A write that failed on a full disk is acknowledged.
     case fullDiskAcknowledged
-    /// Committed entries that find no space are taken as applied.
+    /// Committed entries that cannot be applied for lack of disk space count as applied.
     case stalledEntriesDropped
-    /// A partition without a majority tells its end as it knows it.
+    /// A partition without a majority reports its local end offset, which may be stale.
     case caretakerTellsEnd
-    /// A replica that follows gives its readers what has come, committed or not.
+    /// A follower serves uncommitted records to consumers.
     case followerReadsAhead
-    /// Who reads committed records gets those of transactions without an outcome, too.
+    /// A `read_committed` consumer gets records of open transactions.
     case undecidedRead
-    /// Who reads committed records is not told which transactions were aborted.
+    /// A `read_committed` consumer does not get the list of aborted transactions.
     case abortedNotTold
     /// A read ignores the segments' indexes of aborted transactions.
     case abortIndexIgnored
     /// An aborted transaction that continues past the end of an archived object is not listed again after it was left to the indexes.
     case archivedAbortsForgotten
-    /// A partition writes the outcome of a transaction each time it is told.
+    /// A partition writes a transaction marker again for each retry.
     case markerWrittenTwice
-    /// A batch that comes after its transaction has ended begins another.
+    /// A batch that arrives after its transaction has ended starts a new transaction.
     case lateTransactionalBatchTaken
-    /// The coordinator of a transactional id goes on hearing who was replaced.
+    /// The transaction coordinator keeps accepting requests from a fenced producer.
     case fencedProducerHeard
-    /// Who is told of a commit again hears that the transaction was aborted.
+    /// A retried commit gets the response that the transaction was aborted.
     case outcomeForgotten
-    /// Offsets of a transaction count before it has an outcome.
+    /// Transactional offsets take effect before their transaction commits or aborts.
     case offsetsCountEarly
-    /// A new leader takes a producer that it does not know at any sequence.
+    /// A new leader accepts an unknown producer at any sequence number.
     case beginningAtFormerLeaderForgotten
-    /// Who takes part in a transaction without a record of it hears no outcome.
+    /// A participant that was carried over into a transaction without a log record gets no marker.
     case carriedForgotten
-    /// Records of a transaction are written before the outcome of the last.
+    /// A transaction's records are written before the previous transaction's marker.
     case outcomeOvertaken
-    /// A leader refuses readers who know of more than it does.
+    /// A leader rejects consumers whose fetch offset is past the end that it knows.
     case leaderRefusesAhead
-    /// A replica removes tombstones though another may still have what they delete.
+    /// A replica removes tombstones although another replica may still have the records that they delete.
     case tombstonesGoAlone
-    /// Compaction takes the newest record of a key, too.
+    /// Compaction also removes the newest record of a key.
     case newestRecordCleaned
-    /// Batches move up into the holes that compaction made before them.
+    /// Compaction shifts the offsets of batches down into the gaps before them.
     case cleanedOffsetsMove
-    /// A connection keeps the rights that it began with.
+    /// A connection keeps its initial ACLs and ignores later changes.
     case rightsKept
-    /// The same of its quotas.
+    /// A connection keeps its initial quotas and ignores later changes.
     case quotasKept
     /// Replicas drop records that are not in the archive yet.
     case unarchivedDropped
-    /// An object that the store has not taken counts as archived.
+    /// An object whose upload failed counts as archived.
     case unsentCountsAsArchived
-    /// A new cluster takes objects that were sent and never logged for a part of the partition.
+    /// A restore treats objects that were uploaded but never logged as part of the partition.
     case leftoversRestored
-    /// Tombstones go when all replicas are compacted, though the archive still has what they delete.
+    /// Tombstones are removed once all replicas are compacted, although the archive still has the records that they delete.
     case tombstonesGoBeforeArchive
-    /// What another system has in its memory counts as stored there.
+    /// Published records count as stored while the other system has them only in memory.
     case publishedTooEarly
-    /// The files of deleted partitions stay.
+    /// The files of deleted partitions are not removed.
     case deletedFilesKept
     /// The health verdict treats drained and leaving nodes as active.
     case healthIgnoresNodeState

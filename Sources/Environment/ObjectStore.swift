@@ -1,27 +1,28 @@
 public import NIOCore
 
-/// A store of objects that outlives this cluster's machines: SeaweedFS, or another that speaks S3.
+/// An object store that outlives the cluster's machines: SeaweedFS or any other S3-compatible store.
 ///
-/// Every call waits for the network: it is for a lane. After ``ObjectStoreError/unavailable(_:)`` it may have been carried out all the same.
+/// Every call blocks on the network, so call it from a ``Lane``. A call that throws ``ObjectStoreError/unavailable(_:)`` may still have
+/// taken effect.
 public protocol ObjectStore: Sendable {
-    /// Makes an object.
-    /// - Throws: ``ObjectStoreError/exists`` if there is one of that name: it stays as it is.
+    /// Creates an object.
+    /// - Throws: ``ObjectStoreError/exists`` if the name is in use. The existing object is unchanged.
     func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError)
-    /// Makes an object, or puts it in the place of the one that has its name.
+    /// Creates or overwrites an object.
     func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError)
     /// All bytes of an object.
     func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer
-    /// So many of its last bytes, or all if it has fewer.
+    /// The last `bytes` bytes of an object, or the entire object if it is shorter.
     func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer
-    /// The names that begin like this, in the order of their bytes: so many as the store tells at a time.
-    /// - Parameter after: those behind this one; nil: from the first.
+    /// One page of the names with this prefix, in byte order. The store chooses the page size.
+    /// - Parameter after: list only the names after this one; nil starts at the first.
     func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String]
-    /// An object that is not there is as good as removed.
+    /// Succeeds even if the object does not exist.
     func remove(_ name: String) throws(ObjectStoreError)
 }
 
 extension ObjectStore {
-    /// All names that begin like this, in the order of their bytes.
+    /// All names with this prefix, in byte order.
     public func names(_ prefix: String) throws(ObjectStoreError) -> [String] {
         var names: [String] = []
         while case let page = try list(prefix, after: names.last), !page.isEmpty { names += page }
@@ -32,9 +33,9 @@ extension ObjectStore {
 public enum ObjectStoreError: Error, Hashable, Sendable, CustomStringConvertible {
     case exists
     case notFound
-    /// The store does not do it, whenever it is asked: settings or rights are wrong.
+    /// A permanent error: the settings or permissions are wrong.
     case refused(String)
-    /// It cannot be reached, or has too much to do. Later it may.
+    /// A retriable error: the store is unreachable or overloaded.
     case unavailable(String)
 
     public var description: String {

@@ -1,5 +1,5 @@
-/// A small, fast, seeded generator (SplitMix64). Every choice by chance draws from one of these, given by the environment, so that the
-/// simulator can repeat a run. Not for secrets.
+/// A small, fast, seeded generator (SplitMix64). Every random choice uses one that the environment provides, so that the simulator can
+/// reproduce a run. Not for secrets.
 public struct SeededRandom: RandomNumberGenerator, Sendable {
     private var state: UInt64
 
@@ -16,6 +16,6 @@ public struct SeededRandom: RandomNumberGenerator, Sendable {
     /// True with the given probability (0...1).
     public mutating func chance(_ probability: Double) -> Bool { Double.random(in: 0..<1, using: &self) < probability }
 
-    /// A generator of its own for a part of the program, so that a change in one part does not shift the draws of another.
+    /// Derives an independent generator for one component, so that a change in that component does not shift the random draws of another.
     public mutating func fork() -> SeededRandom { SeededRandom(seed: next()) }
 }

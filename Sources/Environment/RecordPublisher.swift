@@ -1,17 +1,17 @@
 public import NIOCore
 
-/// Passes the records of partitions on to another system's topics, for clients that read them there: SeaweedMQ.
+/// Forwards the records of partitions to topics in another system (SeaweedMQ), for clients that consume them there.
 public protocol RecordPublisher: Sendable {
-    /// Begins to publish a partition. There is one stream for a partition at a time; a topic that is missing there is made.
-    /// - Parameter events: called on any thread, one after the other.
+    /// Starts publishing a partition, and creates the target topic if it is missing. A partition has one stream at a time.
+    /// - Parameter events: called serially, on any thread.
     func open(_ partition: PublishedPartition, events: @escaping @Sendable (PublishingEvent) -> Void) -> any PublishingStream
 }
 
-/// Records on their way. All calls return at once, on any thread, but not on two at a time.
+/// A stream of records to publish. Calls do not block. They may come from any thread, but not concurrently.
 public protocol PublishingStream: AnyObject, Sendable {
-    /// Sends records behind all before them.
+    /// Sends records, ordered after all records sent earlier.
     func send(_ records: [PublishedRecord])
-    /// Ends it. No event follows, and nothing is known of what was not told to be stored.
+    /// Closes the stream. No more events follow. Records that were not reported as stored may or may not have been stored.
     func close()
 }
 
@@ -20,7 +20,7 @@ public struct PublishedPartition: Hashable, Sendable {
     public var namespace: String
     public var topic: String
     public var partition: Int32
-    /// How many the topic has.
+    /// The topic's number of partitions.
     public var partitionCount: Int32
 
     public init(namespace: String, topic: String, partition: Int32, partitionCount: Int32) {
@@ -40,12 +40,12 @@ public struct PublishedRecord: Hashable, Sendable {
     }
 }
 
-/// What becomes of records that were sent.
+/// Reports the progress of sent records.
 public enum PublishingEvent: Hashable, Sendable {
     /// All records before this offset have arrived, and may still be lost.
     case taken(before: Int64)
-    /// All records before this offset are on disk there.
+    /// The other system has all records before this offset on disk.
     case stored(before: Int64)
-    /// The stream has ended, for this reason. What was not stored may be lost: it has to be sent again, from there on.
+    /// The stream failed for this reason. Records that were not stored may be lost, so resend from the last stored offset.
     case broken(String)
 }

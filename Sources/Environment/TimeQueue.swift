@@ -1,8 +1,8 @@
-/// Things by the time they are for, earliest first; those for the same time in the order in which they were added: a binary heap.
+/// A priority queue ordered by time, implemented as a binary heap. Elements with the same time come out in insertion order.
 ///
-/// Inlinable, since its elements are of other rooms: unspecialised, their types would be looked up at run time.
+/// Inlinable because the element types come from other modules. Without specialization, they would be looked up at run time.
 public struct TimeQueue<Element> {
-    /// What the heap moves about: the elements themselves stay in their slots, since moving some of them would mean counting references.
+    /// The heap moves only these entries. Elements stay in their slots, because moving them could cause reference counting.
     @usableFromInline
     struct Entry {
         @usableFromInline var time: Instant
@@ -29,7 +29,7 @@ public struct TimeQueue<Element> {
 
     @inlinable public var count: Int { heap.count }
 
-    /// Nil if there is nothing.
+    /// The earliest time; nil if the queue is empty.
     @inlinable public var nextTime: Instant? { heap.first?.time }
 
     @inlinable
@@ -53,7 +53,7 @@ public struct TimeQueue<Element> {
         }
     }
 
-    /// Takes out the first, if it is for `time` or before.
+    /// Removes and returns the earliest element if it is due at or before `time`.
     @inlinable
     public mutating func popFirst(through time: Instant) -> (time: Instant, element: Element)? {
         guard let first = heap.first, first.time <= time else { return nil }
@@ -66,7 +66,7 @@ public struct TimeQueue<Element> {
         return (first.time, element)
     }
 
-    /// Costs as much as adding all that stay.
+    /// Costs as much as adding all remaining elements again.
     @inlinable
     public mutating func removeAll(where isGone: (Instant, Element) -> Bool) {
         var staying: [Entry] = []
@@ -74,11 +74,11 @@ public struct TimeQueue<Element> {
             guard let element = elements[entry.slot] else { violated("an element in the heap must exist in its slot") }
             if isGone(entry.time, element) { _ = take(entry.slot) } else { staying.append(entry) }
         }
-        // What is in order is a heap.
+        // A sorted array is a valid heap.
         heap = staying.sorted { $0.isBefore($1) }
     }
 
-    /// Moved out, not copied.
+    /// Moves the element out of its slot without copying it.
     @inlinable
     mutating func take(_ slot: Int) -> Element? {
         var element: Element?

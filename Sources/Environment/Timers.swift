@@ -1,4 +1,4 @@
-/// Deadlines of one core, with cheap cancelling. Confined to its core.
+/// The timers of one core. Cancellation is cheap. Only that core may access them.
 public struct Timers {
     public typealias ID = UInt64
 
@@ -9,7 +9,7 @@ public struct Timers {
 
     public init() {}
 
-    /// How many are set.
+    /// The number of pending timers.
     public var count: Int { actions.count }
 
     /// The next deadline; nil if none is set. May be that of a cancelled timer.
@@ -23,17 +23,17 @@ public struct Timers {
         return id
     }
 
-    /// False once it has fired or was cancelled.
+    /// False once the timer has fired or was cancelled.
     public func isSet(_ id: ID) -> Bool { actions[id] != nil }
 
-    /// No effect if it has fired.
+    /// Has no effect if the timer has fired.
     public mutating func cancel(_ id: ID) {
         guard actions.removeValue(forKey: id) != nil else { return }
-        // Long polls set and cancel many: drop the dead before they outnumber the living.
+        // Long polls set and cancel many timers. Purge the cancelled ones once they outnumber the pending ones.
         if queue.count > 64, queue.count > 2 * actions.count { queue.removeAll { [actions] _, id in actions[id] == nil } }
     }
 
-    /// Takes out what is due. The caller runs the actions (which may set timers).
+    /// Removes the timers that are due and returns their actions. The caller runs the actions, which may set timers.
     public mutating func due(at now: Instant) -> [() -> Void] {
         var due: [() -> Void] = []
         while let (_, id) = queue.popFirst(through: now) {

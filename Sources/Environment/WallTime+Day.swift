@@ -2,7 +2,7 @@ extension WallTime {
     /// The day in UTC and the Gregorian calendar, for example `2027-01-31`.
     public var day: String {
         let days = milliseconds / 86_400_000 - (milliseconds % 86_400_000 < 0 ? 1 : 0)
-        // Years begin in March here, so that a leap day is a year's last.
+        // Count years from March, so that a leap day is the last day of its year.
         let shifted = days + 719_468
         let era = shifted / 146_097
         let dayOfEra = shifted % 146_097

@@ -1,12 +1,12 @@
-/// Turns the bytes of files that people wrote into text, whichever program saved them.
+/// Decodes hand-edited text files, regardless of which editor saved them.
 public enum WrittenText {
-    /// Stands in a decoded text for bytes that could not be read.
+    /// Replaces bytes that could not be decoded.
     public static let unreadable: Unicode.Scalar = "\u{FFFD}"
 
-    /// Reads UTF-8, and UTF-16 as Windows writes it. Byte-order marks are left out, every line ends with `\n`.
+    /// Decodes UTF-8, and UTF-16 as Windows writes it. Removes byte-order marks and normalizes line endings to `\n`.
     ///
-    /// A file in one of Windows' older encodings does not say which one it is, so its letters outside of ASCII become ``unreadable``. That does no harm in a
-    /// comment. Callers check the names and values that they use with ``isReadable(_:)``.
+    /// A file in a legacy Windows code page does not identify its encoding, so its non-ASCII characters become ``unreadable``. That is
+    /// harmless in a comment. Callers check the names and values that they use with ``isReadable(_:)``.
     public static func decode(_ bytes: [UInt8]) -> String {
         switch unitsOfTwoBytes(bytes) {
         case nil: withPlainLines(String(decoding: bytes, as: UTF8.self))
@@ -19,8 +19,8 @@ public enum WrittenText {
 
     private enum ByteOrder { case bigEndian, littleEndian }
 
-    /// The order of the two bytes of each unit of UTF-16; nil for UTF-8. The byte-order mark tells it. Without one the first letter does: if it is ASCII, its
-    /// other byte is zero, and text in UTF-8 has no zeros.
+    /// The byte order of UTF-16 text; nil for UTF-8. Uses the byte-order mark, or else the first character: an ASCII character in UTF-16
+    /// has a zero byte, and UTF-8 text has none.
     private static func unitsOfTwoBytes(_ bytes: [UInt8]) -> ByteOrder? {
         guard bytes.count >= 2 else { return nil }
         switch (bytes[0], bytes[1]) {
@@ -44,7 +44,7 @@ public enum WrittenText {
             case UInt8(ascii: "\r"):
                 new.append(UInt8(ascii: "\n"))
                 if index + 1 < old.count, old[index + 1] == UInt8(ascii: "\n") { index += 1 }
-            // Byte-order marks are also in the middle, where files were joined.
+            // Concatenated files also have byte-order marks in the middle.
             case 0xEF where index + 2 < old.count && old[index + 1] == 0xBB && old[index + 2] == 0xBF: index += 2
             case let byte: new.append(byte)
             }
