@@ -1,16 +1,16 @@
 public import Environment
 
 extension Simulation {
-    /// Whether whole nodes are expected to show a fault. The others need a coincidence that only the simulations of a single part reach often
-    /// enough: Raft's own shows `commitOlderTerm` and `newcomerVotes`.
+    /// Whether the cluster simulation is expected to catch a mutant. The others need a coincidence that only a component's simulation or a
+    /// scripted test reaches often enough. Raft's own simulation catches `commitOlderTerm` and `newcomerVotes`.
     public static func catches(_ mutant: Mutant) -> Bool {
         switch mutant {
         case .commitOlderTerm, .newcomerVotes: false
-        // A scripted test shows this.
+        // A scripted test catches this.
         case .repairRevivesRecords: false
-        // `SlowDiskTests` and `ErasureTests` show these.
+        // `SlowDiskTests` and `ErasureTests` catch these.
         case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
-        // Scripted regression tests show these.
+        // Scripted regression tests catch these.
         case .learnerNeverAsksForLeader, .fetchedHeadEvicted, .staleHeadRequestedAgain, .snapshotsFetchedByGroupID,
             .lostSnapshotRecordsAwaited, .checkpointNameNotSynced, .epochEntryNotCounted, .emptyPartitionAcceptsAnySequence,
             .reassignedReplicaNotOpened, .replicaDeletedDuringReassignment, .formerCoordinatorsTrackedEarly, .staleACLsServed,
@@ -21,7 +21,7 @@ extension Simulation {
         }
     }
 
-    /// Some faults show only when several unlikely things meet; this makes them likely.
+    /// Tunes the profile for a mutant. Some mutants show only when several unlikely events coincide.
     static func weather(for mutant: Mutant?, _ profile: inout Profile) {
         guard let mutant else { return }
         profile.duration = .seconds(15)
@@ -42,7 +42,7 @@ extension Simulation {
             profile.loss = 0.05
             profile.limits.raft.electionTicks = 3
         case .readUnconfirmed:
-            // A leader that stood still while another was elected, with requests waiting for it.
+            // A leader is paused, with requests queued for it, while another is elected.
             profile.resize(to: 3)
             profile.misfortunes = [.pause, .isolate, .freeze]
             profile.faultPause = .milliseconds(1500)
@@ -69,7 +69,7 @@ extension Simulation {
             profile.downMax = .milliseconds(50)
             profile.disk.flipChance = 0.3
         case .snapshotSuffixLost, .installNotSynced:
-            // Nodes are down one at a time, long enough to need a snapshot, and lose their power again.
+            // Nodes go down one at a time, long enough to need a snapshot, and then lose power again.
             profile.resize(to: 3)
             profile.misfortunes = [.powerLoss]
             profile.faultPause = .milliseconds(1200)
@@ -82,8 +82,8 @@ extension Simulation {
             profile.producePause = .milliseconds(10)
             profile.retentionBytes = nil
         case .staleSuffixKept:
-            // Who led alone for a moment has more entries that conflict than the others have committed since; it gets a snapshot, and is stopped before its
-            // journal knows.
+            // A briefly isolated leader has more conflicting entries than the others have committed since. It installs a snapshot, and is
+            // killed before its journal records that.
             profile.resize(to: 3)
             profile.misfortunes = [.isolate, .isolate, .kill]
             profile.faultPause = .milliseconds(800)
@@ -128,7 +128,7 @@ extension Simulation {
             profile.producePause = .milliseconds(200)
             profile.traffic.idempotentProducers = 24
         case .refusedBeginningForgotten:
-            // New producers come while leaders change.
+            // New producers start while leaders change.
             profile.resize(to: 3)
             profile.misfortunes = [.kill, .isolate, .fullDisk]
             profile.faultPause = .milliseconds(800)
@@ -152,7 +152,7 @@ extension Simulation {
             profile.traffic.groups.members = 4
             profile.traffic.groups.goingChance = 0.005
         case .answerBeforeQuorum:
-            // Power goes while the journal writes what was answered already.
+            // The power fails while the journal is writing a decision that was already acknowledged.
             profile.resize(to: 1)
             profile.misfortunes = [.powerLoss, .kill]
             profile.faultPause = .milliseconds(500)
@@ -161,7 +161,7 @@ extension Simulation {
             profile.traffic.groups.committers = 4
             profile.traffic.groups.operationsMax = 1000
         case .sessionNotRebuilt:
-            // Coordinators change all the time; who dies without a word is missed by nobody but them.
+            // Coordinators change constantly, and only their session timers can detect a crashed member.
             profile.resize(to: 3)
             profile.misfortunes = [.kill]
             profile.faultPause = .seconds(1)
@@ -172,13 +172,13 @@ extension Simulation {
             profile.traffic.groups.members = 2
             profile.traffic.groups.goingChance = 0.003
         case .leaveUnlogged:
-            // The next generation would name the members anyway: groups must be left empty.
+            // Groups must become empty. Otherwise the next generation's record would correct the member list anyway.
             profile.faultPause = .seconds(5)
             profile.traffic.groups.groups = 2
             profile.traffic.groups.members = 1
             profile.traffic.groups.goingChance = 0.005
         case .lateJoinerOrphaned:
-            // Any other rebalance would take the late one in.
+            // Avoid other rebalances, which would admit the late member.
             profile.faultPause = nil
             profile.delayMax = .milliseconds(30)
             profile.limits.groups.joinWaitMax = .milliseconds(5)
@@ -193,7 +193,7 @@ extension Simulation {
         case .expiryWhileMembers: profile.traffic.groups.keepers = 2
         case .expiryForgotten, .deletedGroupResurrects, .offsetsNotRebuilt: profile.traffic.groups.admins = 2
         case .caretakerTellsEnd:
-            // Two of three are down most of the time, and the third has heard of their last commits late or never.
+            // Two of three nodes are down most of the time, and the third learns of their last commits late or never.
             profile.resize(to: 3)
             profile.misfortunes = [.kill]
             profile.faultPause = .milliseconds(400)
@@ -202,7 +202,7 @@ extension Simulation {
             profile.producePause = .milliseconds(5)
             profile.consumers = 6
         case .followerReadsAhead:
-            // Who led alone for a moment follows again, with entries that nobody else has.
+            // A briefly isolated leader becomes a follower again, with entries that no other replica has.
             profile.resize(to: 3)
             profile.misfortunes = [.isolate]
             profile.faultPause = .seconds(2)
@@ -218,7 +218,7 @@ extension Simulation {
             profile.syncMax = .milliseconds(50)
             profile.traffic.rackConsumers = 4
         case .tombstonesGoAlone:
-            // Some replicas are behind when the others compact, and get the rest in pieces, from whoever leads then.
+            // Some replicas lag while the others compact, and then catch up in chunks from whichever node leads.
             profile.resize(to: 3)
             profile.misfortunes = [.kill, .isolate]
             profile.faultPause = .milliseconds(800)
@@ -253,7 +253,8 @@ extension Simulation {
             profile.traffic.transactors = 4
             profile.traffic.hasTransformers = false
         case .carriedForgotten:
-            // The fault needs no failure to show. A transformer would wait for its offsets forever, and that hang would hide the lost records.
+            // The fault needs no failure to show. A transformer would wait for its offsets forever, and that hang would hide the lost
+            // records.
             profile.faultPause = nil
             profile.delayMax = .milliseconds(2)
             profile.syncMax = .milliseconds(2)
@@ -311,7 +312,7 @@ extension Simulation {
         (profile.traffic.groups.admins, profile.traffic.groups.keepers) = (0, 0)
     }
 
-    /// Leaders that stand still or are cut off while others are elected. They go on answering clients, who ask all nodes alike and do not wait for long.
+    /// Leaders are paused or isolated while others are elected. They keep responding to clients, which try all nodes and time out quickly.
     private static func standStill(_ profile: inout Profile) {
         profile.resize(to: 3)
         profile.misfortunes = [.freeze, .isolate]

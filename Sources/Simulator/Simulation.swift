@@ -5,32 +5,32 @@ import NIOCore
 import Replication
 import Storage
 
-/// One simulated life of a cluster, from its first start through its faults to the calm after them.
+/// One simulated run of a cluster: startup, a period of faults, and the calm period after them.
 public struct Simulation: Sendable {
     public var seed: UInt64
-    /// A known fault in every node, to see it caught.
+    /// A deliberate bug to enable on every node, to test that the checks catch it.
     public var mutant: Mutant?
-    /// How many nodes; nil: the seed decides.
+    /// The number of nodes; nil lets the seed decide.
     public var nodes: Int?
-    /// Gets every line of the trace.
+    /// Receives every line of the trace.
     public var printer: (@Sendable (String) -> Void)?
 
     public init(seed: UInt64) { self.seed = seed }
 
-    /// What a run that did not fail came to.
+    /// The result of a successful run.
     public struct Report: Sendable {
-        /// Of everything that happened: the same for the same seed, in every process.
+        /// A hash of the entire trace. The same seed gives the same hash in every process.
         public var traceHash: UInt64
         public var events: Int
         /// Batches acknowledged to the clients.
         public var acknowledged: Int
-        /// Answers to the clients that speak the protocol.
+        /// The number of responses to clients that speak the Kafka protocol.
         public var answers: Int
-        /// What has happened, and how often.
+        /// How often each event occurred.
         public var coverage: [Coverage: Int]
     }
 
-    /// A failure and what came before it.
+    /// A failure and the trace that led to it.
     public struct Failed: Error, Sendable {
         public var failure: SimulationFailure
         public var traceHash: UInt64
@@ -59,13 +59,13 @@ public struct Simulation: Sendable {
 }
 
 extension SimulatedWorld {
-    /// The whole story.
+    /// Runs the simulation: the faults, the recovery and the final checks.
     func live() throws(SimulationFailure) {
         try endureFaults()
         try finish()
     }
 
-    /// From the first start until all has leaders again.
+    /// Starts the nodes, injects faults, and then waits until the controller and the partitions have leaders again.
     func endureFaults() throws(SimulationFailure) {
         for index in nodes.indices { queue.post(after: Int64.random(in: 0...200_000_000, using: &faultRandom), .start(node: index)) }
         queue.post(after: 1, .audit)
@@ -79,25 +79,25 @@ extension SimulatedWorld {
         try recover()
     }
 
-    /// Nothing happens in it any more, and it keeps nothing.
+    /// Stops the simulation and releases its events and nodes.
     func end() {
         queue.close()
         for node in nodes { node.forget() }
     }
 
-    /// Five election timeouts, and what restarts and clients take.
+    /// Five election timeouts, plus time for restarts and clients.
     private var recoveryTime: Int64 { 5 * 2 * Int64(profile.limits.raft.electionTicks) * 50_000_000 + 500_000_000 }
 
     private func recover() throws(SimulationFailure) {
-        // The faults may have come before the topics: they are made now. With one disk gone a quorum needs both others; one that is behind must first
-        // get its snapshot, piece by piece.
+        // If the faults prevented creating the topics, allow time for that. After a lost disk, a quorum needs both other nodes, and one
+        // that lags must first fetch a snapshot chunk by chunk.
         let end = queue.now + recoveryTime * (groups.isEmpty ? 2 : 1) + (hasLostDisk ? 20_000_000_000 : 0)
         var entries: UInt64 = 0
         repeat {
             try run(until: queue.now + 500_000_000)
             guard let problem = missingLeader else { return }
             if queue.now >= end {
-                // Where each message takes one entry, and all of them are to come, it goes on for as long as some do.
+                // Catching up is slow at one entry per message, so keep waiting while the logs grow.
                 let before = entries
                 entries = entriesHeld
                 if entries > before, queue.now < end + 120_000_000_000 { continue }
@@ -107,12 +107,12 @@ extension SimulatedWorld {
         } while true
     }
 
-    /// Of all groups, on all nodes.
+    /// The sum of the last log indexes of all Raft groups on all nodes.
     private var entriesHeld: UInt64 {
         nodes.flatMap { $0.alive?.cores ?? [] }.flatMap { $0.replication.inspect(all: true, atMost: .max) }.reduce(0) { $0 + $1.last }
     }
 
-    /// What each node knows of the groups that somebody finds without a leader, for whoever reads the trace.
+    /// Writes to the trace each node's view of the Raft groups for which some node knows no leader.
     func noteGroupsInNeed() {
         let known = nodes.map { node in (node.alive?.cores ?? []).flatMap { $0.replication.inspect(all: true, atMost: .max) } }
         let inNeed = Set(known.joined().filter { $0.leader == nil }.map(\.group))
@@ -137,7 +137,7 @@ extension SimulatedWorld {
         for client in clients { client.finish() }
         let first = clients.count
         for group in groups { add { Producer(index: $0, group: group, isIdempotent: false, batchesMax: 1, random: $1) } }
-        // Everything outstanding goes through, and a new batch in each partition. A reader with small answers over a slow network takes its time.
+        // Outstanding work must finish, and each partition must accept a new batch. Small fetches over a slow network take long.
         let end = queue.now + 120_000_000_000
         while queue.now < end {
             try run(until: queue.now + 200_000_000)
@@ -166,7 +166,7 @@ extension SimulatedWorld {
         try HealthCheck(self).run()
     }
 
-    /// The controller raises it when it looks at the cluster next, once all nodes have told what they know.
+    /// Waits for the controller to raise the feature level. It does so at its next check after all nodes have reported their levels.
     private func awaitFeatureLevel() throws(SimulationFailure) {
         let end = queue.now + 10_000_000_000
         var level = committed(.metadata).featureLevels
@@ -180,7 +180,7 @@ extension SimulatedWorld {
         if level.now > FeatureLevel.first { saw(.featureLevelRaised) }
     }
 
-    /// Every replica gets everything.
+    /// Waits until every replica has caught up.
     private func awaitFollowers() throws(SimulationFailure) {
         let end = queue.now + 20_000_000_000
         let groups = groups + (compacted.partitions + (transactional?.partitions ?? [])).map(\.group)
@@ -216,7 +216,7 @@ extension SimulatedWorld {
         guard replicas.count == nodes.count else {
             throw SimulationFailure(.liveness, "group \(group): only \(replicas.count) replicas are there")
         }
-        // The leader removes deleted records from the archive at once, maybe before a follower has heard that they are deleted.
+        // The leader removes deleted records from the archive at once, possibly before a follower has applied the deletion.
         let deleted = archive == nil || mutant == .deletedArchiveChecked ? 0 : replicas.map(\.logStart).max() ?? 0
         for (node, partition) in replicas.enumerated() {
             if partition.logStart < partition.inspector.localStart { saw(.recordsInArchiveAlone) }
@@ -224,7 +224,7 @@ extension SimulatedWorld {
         }
     }
 
-    /// A replica has all that was acknowledged from an offset on, and nothing else.
+    /// Checks that a replica has every acknowledged batch from `start` on, and no batch that was never produced.
     func verify(_ partition: Partition, from start: Int64, on node: Int) throws(SimulationFailure) {
         var bytes = ByteBuffer()
         do throws(StorageError) {

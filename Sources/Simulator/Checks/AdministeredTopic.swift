@@ -1,9 +1,9 @@
 import KafkaProtocol
 
-/// What must be true of a topic that one client alone makes, changes and deletes, one operation at a time: each answer follows from those before it.
-/// While an operation's outcome is unknown nothing can be said any more; its client takes another name then.
+/// A model of a topic that a single client creates, changes and deletes, one operation at a time, so each response follows from the earlier
+/// ones. If an operation's result is unknown, the model no longer applies and the client switches to a new name.
 struct AdministeredTopic {
-    /// The topic as it is now.
+    /// The current incarnation of the topic.
     struct Living {
         var id: KafkaUUID
         var messageBytesMax: Int
@@ -13,12 +13,12 @@ struct AdministeredTopic {
 
     let name: String
     private(set) var living: Living?
-    /// How often a topic of this name was made.
+    /// How many times a topic with this name was created.
     private(set) var lives = 0
 
     init(name: String) { self.name = name }
 
-    /// CreateTopics was answered.
+    /// Checks a CreateTopics response.
     mutating func created(
         _ code: ErrorCode, id: KafkaUUID, partitions: Int, messageBytesMax: Int
     ) throws(SimulationFailure) {
@@ -30,13 +30,13 @@ struct AdministeredTopic {
         case (.none, _?): throw failure("is made, and there is one")
         case (.topicAlreadyExists, nil): throw failure("exists, it says, and there is none")
         case (.topicAlreadyExists, _?): break
-        // The disk is full: nothing was done.
+        // The disk is full, so nothing changed.
         case (.kafkaStorageError, _): break
         default: throw failure("cannot be made: \(code)")
         }
     }
 
-    /// CreateTopics was answered that only asked whether it could be.
+    /// Checks the response to a CreateTopics with `validate_only`.
     func probed(_ code: ErrorCode) throws(SimulationFailure) {
         switch (code, living) {
         case (.none, nil), (.topicAlreadyExists, _?), (.notController, _), (.requestTimedOut, _), (.kafkaStorageError, _): break
@@ -46,7 +46,7 @@ struct AdministeredTopic {
         }
     }
 
-    /// DeleteTopics was answered.
+    /// Checks a DeleteTopics response.
     mutating func deleted(_ code: ErrorCode) throws(SimulationFailure) {
         switch (code, living) {
         case (.none, _?): living = nil
@@ -57,7 +57,7 @@ struct AdministeredTopic {
         }
     }
 
-    /// CreatePartitions was answered.
+    /// Checks a CreatePartitions response.
     mutating func grown(_ code: ErrorCode, to count: Int) throws(SimulationFailure) {
         switch (code, living) {
         case (.none, let topic?) where count > topic.partitions.count:

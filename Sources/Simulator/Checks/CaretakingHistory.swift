@@ -1,10 +1,10 @@
 import Environment
 import Replication
 
-/// When partitions had readers served without a majority. What a client is told then is true, and may be less than it was told before.
+/// Tracks when partitions served reads without a majority. Such a response is correct, but may be staler than an earlier one.
 struct CaretakingHistory {
     private var now: [NodeKey: Set<RaftGroupID>] = [:]
-    /// World time at which it last ended.
+    /// The simulated time at which each Raft group last stopped serving reads without a majority.
     private var ended: [RaftGroupID: Int64] = [:]
 
     mutating func took(_ role: GroupRole, in group: RaftGroupID, on node: NodeKey, at time: Int64) {
@@ -15,12 +15,12 @@ struct CaretakingHistory {
         }
     }
 
-    /// The life of a node has ended.
+    /// Records that a node's process has stopped.
     mutating func ended(_ node: NodeKey, at time: Int64) {
         for group in now.removeValue(forKey: node) ?? [] { ended[group] = time }
     }
 
-    /// Whether an answer to what was asked at a time may come from such a replica.
+    /// Whether a replica without a majority may have served a request that was sent at `time`.
     func mayAnswer(_ group: RaftGroupID, askedAt time: Int64) -> Bool {
         now.values.contains { $0.contains(group) } || ended[group].map { $0 >= time } ?? false
     }

@@ -8,19 +8,19 @@ import RecordLog
 import Storage
 import TransactionCoordinator
 
-/// All that was ever applied of one group, by anybody, and a shadow replica that replays it from the first entry: what every replica must
-/// equal at the same index.
+/// Every entry that any replica of one Raft group has applied, and a shadow replica that replays them from the start. Each real replica
+/// must have the same state as the shadow at the same index.
 final class CommittedLog {
     private let group: RaftGroupID
-    /// By index: where each stands, and what it is.
+    /// The position and hash of each entry, in index order.
     private var entries: [(position: LogPosition, hash: UInt64)] = []
     private var leaders: [Term: NodeID] = [:]
-    /// Of the shadow's state after the entry at each place.
+    /// The hash of the shadow's state after each entry.
     private var digests: [UInt64] = []
     private var image = MetadataImage()
-    /// Of the metadata: the groups whose deletion is committed.
+    /// Metadata group only: the Raft groups whose deletion is committed.
     private(set) var deletedGroups: Set<RaftGroupID> = []
-    /// Of a coordinator shard.
+    /// Coordinator shards only.
     private var groups = GroupsImage()
     private var transactions = TransactionsImage()
     private var partition: Partition?
@@ -37,7 +37,7 @@ final class CommittedLog {
         leaders[term] = node
     }
 
-    /// Whether another node came to lead last. If this one led before, it may not know yet, and then says what was true then.
+    /// Whether another node leads the newest term. A deposed leader may not know this yet, and may return stale responses.
     func isDeposed(_ node: NodeID) -> Bool { leaders.max { $0.key < $1.key }.map { $0.value != node } ?? false }
 
     /// State machine safety (Raft §5.4.3).
@@ -58,7 +58,7 @@ final class CommittedLog {
         try extendShadow(entry)
     }
 
-    /// A replica that has applied exactly `index` has this state.
+    /// Checks the state of a replica that has applied exactly up to `index` against the shadow.
     func check(_ state: ByteBuffer, at index: LogIndex, node: Int) throws(SimulationFailure) {
         guard index.rawValue > 0 else { return }
         guard index.rawValue <= lastIndex else {
@@ -104,10 +104,10 @@ final class CommittedLog {
         image.replay(command)
     }
 
-    /// Of the metadata: the newest committed image.
+    /// Metadata group only: the newest committed image.
     var metadata: MetadataImage { image }
 
-    /// Of the metadata: the cluster's feature level, and the one that it shall come to.
+    /// Metadata group only: the cluster's current and target feature levels.
     var featureLevels: (now: Int16, next: Int16) { (image.featureLevel, image.nextFeatureLevel ?? image.featureLevel) }
 
     private func extend<Image: CoordinatorImage>(_ image: inout Image, by entry: LogEntry) throws(SimulationFailure) {

@@ -2,7 +2,7 @@ import Coordination
 import NIOCore
 
 extension CoordinatorImage {
-    /// All of it, whatever the cluster's feature level.
+    /// The image with all fields encoded, regardless of the cluster's feature level.
     var encoded: ByteBuffer {
         var writer = EntryWriter(featureLevel: .max)
         encode(into: &writer)

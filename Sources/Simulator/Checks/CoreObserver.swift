@@ -2,7 +2,7 @@ import Environment
 import Raft
 import Replication
 
-/// Brings what a core's groups do to the world's checkers.
+/// Reports the events of a core's Raft groups to the world's checkers.
 final class CoreObserver: ReplicationObserver {
     private let node: Int
     private unowned let world: SimulatedWorld

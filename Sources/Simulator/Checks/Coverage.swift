@@ -1,53 +1,53 @@
-/// What a run has seen happen: a simulation whose clients do nothing proves nothing.
+/// Events that occurred in a run. A simulation whose clients do nothing proves nothing.
 public enum Coverage: String, CaseIterable, Sendable {
-    /// A batch of an idempotent producer was acknowledged when it was sent again.
+    /// A retried batch of an idempotent producer was acknowledged.
     case retryAcknowledged
     case sequenceOutOfOrder
     case producerIDGiven
     case recordsOfFullFetch
-    /// Records were read of a partition that had lost its majority.
+    /// Records were read from a partition that had lost its majority.
     case recordsWithoutMajority
     case recordsOfIncrementalFetch
-    /// Records were read from a replica that follows.
+    /// Records were read from a follower.
     case recordsOfFollower
     case partitionLeftOutOfSession
     case sessionLost
-    /// A partition was sent to other nodes.
+    /// A partition was reassigned to other nodes.
     case partitionMoved
-    /// A node was to lead nothing, or to have nothing.
+    /// A node was told to give up its leaderships or its replicas.
     case nodeDrained
-    /// A node heard that a rule was gone.
+    /// A node stopped applying a deleted rule (see ``RuleHistory``).
     case ruleTakenBack
     case topicMade
     case topicMadeAgain
     case topicDeleted
     case partitionsAdded
     case recordsDeleted
-    /// Records of a partition stood in the archive alone.
+    /// Some records of a partition existed only in the archive.
     case recordsInArchiveAlone
-    /// A compaction of what the archive has came to its end.
+    /// A compaction of archived records completed.
     case archiveCompacted
-    /// A new cluster got records from the archive of a lost one.
+    /// A new cluster restored records from the archive of a lost cluster.
     case recordsRestored
-    /// Committed offsets stood in the archive.
+    /// Committed offsets were copied to the archive.
     case offsetsCopied
-    /// Records went to another system, too.
+    /// Records were published to another system.
     case recordsPublished
-    /// Records were gone since their keys had newer ones.
+    /// Compaction removed records whose keys had newer values.
     case recordsCompacted
     case transactionCommitted
     case transactionAborted
-    /// A coordinator had the partitions write what its client had asked for.
+    /// A transaction coordinator completed a transaction as its client had requested.
     case transactionCoordinated
-    /// One aborted what took too long.
+    /// A transaction coordinator aborted a transaction that timed out.
     case transactionTimedOut
-    /// A group was moved on together with the records that followed from it.
+    /// A transaction committed a group's offsets together with the output records (consume-transform-produce).
     case transformationCommitted
-    /// Who had done so heard that another had taken over.
+    /// A consume-transform-produce client was fenced by its successor.
     case transformerFenced
-    /// A reader of committed records was told of aborted transactions.
+    /// A `read_committed` consumer received a list of aborted transactions.
     case abortedRecordsSkipped
-    /// A batch came after the end of its transaction, under the same epoch.
+    /// A batch arrived after the end of its transaction, with the same producer epoch.
     case lateBatchRefused
     /// A producer aborted an empty transaction right after a commit.
     case abortAfterCommit
@@ -71,28 +71,28 @@ public enum Coverage: String, CaseIterable, Sendable {
     case metadataCaughtUpBySnapshot
     case shardCaughtUpBySnapshot
     case partitionCaughtUpBySnapshot
-    /// A node came back with an empty disk, and was made anew from the others.
+    /// A node restarted with an empty disk, to be rebuilt from the other nodes.
     case diskLost
-    /// Every node was upgraded, and the cluster uses what only the new release knows.
+    /// Every node was upgraded, and the cluster raised its feature level.
     case featureLevelRaised
     case generationJoined
     case assignmentGiven
-    /// A generation went on under another coordinator.
+    /// A generation survived a change of coordinator.
     case generationOutlivedCoordinator
-    /// A group was described as its members knew it.
+    /// DescribeGroups matched what the group's members knew.
     case groupDescribed
-    /// Offsets that were to be kept for a moment were there later, since the group had members.
+    /// Offsets outlived their short retention because the group had members.
     case offsetKept
     /// A file of a partition was damaged on a running node.
     case fileDamaged
     case segmentRepaired
     case memberLeft
-    /// The node that was told does not coordinate the group (any more), and passed it on.
+    /// LeaveGroup reached a node that is not, or no longer, the coordinator, and that node forwarded it.
     case memberLeftThroughAnother
-    /// It died, or was about to leave.
+    /// A member died or was about to leave.
     case memberWentAway
     case memberCommitted
-    /// A commit of a member that is none any more was refused.
+    /// An offset commit from a former member was rejected.
     case commitFenced
     case offsetCommitted
     case offsetsFetched

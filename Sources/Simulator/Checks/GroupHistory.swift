@@ -2,48 +2,51 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// What the clients of one consumer group were told, and the laws that it must obey: generations only grow, each has one leader, and in each a
-/// partition has one owner; who was told of a newer generation has fenced the older; committed offsets are linearizable.
+/// Records the responses to one consumer group's clients and checks these invariants:
+/// - Generations only increase.
+/// - Each generation has one leader, and one owner for each partition.
+/// - Once any client has seen a generation, older generations are fenced.
+/// - Committed offsets are linearizable.
 final class GroupHistory {
-    /// A client's process, from its start to its end.
+    /// One incarnation of a client's process.
     struct Life: Equatable {
         var client: Int
         var number: Int
     }
 
-    /// One OffsetCommit on its way.
+    /// An OffsetCommit in flight.
     struct Commit {
         var value: Int64
         var partitions: [Int]
         var generation: Int32
         var member: String
         var invoked: Int64
-        /// The newest generation that anybody had been told of when it was asked for.
+        /// The newest generation that any client had seen when the commit was sent.
         var newest: Int32
-        /// Its member had left, or was replaced, by then.
+        /// Whether the member had already left or been replaced when the commit was sent.
         var isGone: Bool
     }
 
     let name: String
     let places: [PartitionPlace]
-    /// A committed offset holds the group: no expiry begins its generations anew.
+    /// Whether the group has a committed offset. If so, it cannot expire, which would restart its generations.
     private(set) var isAnchored = false
-    /// The newest generation that anybody was told of.
+    /// The newest generation that any client has seen.
     private(set) var newest: Int32 = -1
     private var leaders: [Int32: String] = [:]
     private var owners: [Int32: [Int32: String]] = [:]
     private var assignments: [Int32: [String: ByteBuffer]] = [:]
     private var lives: [String: Life] = [:]
     private var gone: Set<String> = []
-    /// Of static members: the id that each has now.
+    /// The current member id of each static member, by instance id.
     private var instances: [String: String] = [:]
     private var registers: [RegisterHistory]
     private var nextValue: Int64 = 0
-    /// The ids of each generation's members, as its leader was told.
+    /// The member ids of each generation, from the leader's JoinGroup response.
     private var rosters: [Int32: [String]] = [:]
-    /// JoinGroups without an answer.
+    /// The number of JoinGroup requests in flight.
     private var openJoins = 0
-    /// When the last JoinGroup was answered, and when one last stayed without an answer for ever: that may still have its effect.
+    /// When a JoinGroup last ended, and when one was last abandoned without a response. An abandoned one may still take effect.
     private var joinEndedAt: Int64 = -1
     private var joinLostAt: Int64?
 
@@ -55,8 +58,8 @@ final class GroupHistory {
 
     // MARK: - Membership
 
-    /// A JoinGroup was answered without an error.
-    /// - Parameter newest: ``newest`` when it was asked for.
+    /// Checks a successful JoinGroup response.
+    /// - Parameter newest: the value of ``newest`` when the request was sent.
     func joined(_ answer: JoinGroupResponse, life: Life, instance: String?, newest asked: Int32) throws(SimulationFailure) {
         let generation = answer.generationId
         guard generation >= asked else { throw failure("a join comes to generation \(generation) after \(asked) was told of") }
@@ -77,7 +80,7 @@ final class GroupHistory {
         newest = max(newest, generation)
     }
 
-    /// A SyncGroup was answered without an error.
+    /// Checks a successful SyncGroup response.
     func synced(_ bytes: ByteBuffer, member: String, generation: Int32, newest asked: Int32) throws(SimulationFailure) -> [Int32] {
         guard generation >= asked else { throw failure("generation \(generation) syncs after \(asked) was told of") }
         guard let assignment = GroupAssignment(bytes) else { throw failure("\(member) is given no assignment in generation \(generation)") }
@@ -107,11 +110,11 @@ final class GroupHistory {
         if !isKnown { joinLostAt = now }
     }
 
-    /// How long a JoinGroup that nobody waits for any more can have an effect: a pause, an election, a session.
+    /// How long an abandoned JoinGroup can still take effect. Covers a pause, an election and a session timeout.
     private static let joinEffectMax: Int64 = 10_000_000_000
 
-    /// A member that has its assignment is told that its generation is over. That needs a reason: somebody who joined or went, or who was not heard
-    /// for long. That another node coordinates is none.
+    /// Checks an error that ends the generation of a member that has its assignment. A rebalance needs a cause: a member joined, left or
+    /// missed its heartbeats. A change of coordinator is not a cause.
     func disturbed(_ member: SimulatedMember, _ code: ErrorCode, _ world: SimulatedWorld) throws(SimulationFailure) {
         guard [.rebalanceInProgress, .illegalGeneration, .unknownMemberId, .fencedInstanceId].contains(code) else { return }
         let now = world.queue.now
@@ -128,7 +131,7 @@ final class GroupHistory {
         throw failure("\(member.memberID) is told \(code), and nobody did anything in generation \(member.generation)")
     }
 
-    /// A description that was given while the generation stood.
+    /// Checks a DescribeGroups response that was returned while `generation` was current.
     func described(
         _ group: DescribeGroupsResponse.DescribedGroup, generation: Int32
     ) throws(SimulationFailure) {
@@ -137,7 +140,7 @@ final class GroupHistory {
         }
         switch group.groupState {
         case "Stable": break
-        // Begun, and forgotten by the next coordinator.
+        // A rebalance started, and the next coordinator forgot it.
         case "PreparingRebalance": return
         default: throw failure("generation \(generation) is assigned, and the group is described as \(group.groupState)")
         }
@@ -151,7 +154,7 @@ final class GroupHistory {
         }
     }
 
-    /// A static member's id begins with its instance: it is the same member under each.
+    /// Strips the UUID suffix from a static member's id, so that all ids of one instance compare equal.
     private static func stable(_ id: String) -> String { id.hasPrefix("static-") ? String(id.dropLast(37)) : id }
 
     // MARK: - Offsets
@@ -196,7 +199,7 @@ final class GroupHistory {
     func failure(_ text: String) -> SimulationFailure { SimulationFailure(.safety, "consumer group \(name): \(text)") }
 }
 
-/// What a simulated leader gives a member, as it lies in SyncGroup.
+/// The assignment that a simulated group leader gives a member, and its encoding in SyncGroup.
 struct GroupAssignment {
     var generation: Int32
     var partitions: [Int32]

@@ -19,7 +19,7 @@ struct HealthCheck {
     func run() throws(SimulationFailure) {
         // Other mutants are to be caught by the checks that they were written for.
         guard world.mutant == nil || world.mutant == .healthIgnoresNodeState else { return }
-        // A stream of its own, so that the rest of a seed's run does not depend on this check.
+        // Use a separate random stream, so that the rest of a seed's run does not depend on this check.
         var random = SeededRandom(seed: world.seed ^ 0x4845_414C_5448)
         let nodes = world.nodes.shuffled(using: &random)
         try compare("in the calm cluster", allowsMore: false)

@@ -46,7 +46,7 @@ final class KeyedState {
         throw SimulationFailure(.liveness, "group \(group): node \(node.index) serves no committed records")
     }
 
-    /// - Returns: nil if a read failed, or if a compaction ran meanwhile. It may have removed a tombstone after its key was read.
+    /// - Returns: nil if a read failed, or if a compaction ran meanwhile and may have removed a tombstone after its key was read.
     private func readOnce(on node: SimulatedNode, _ world: SimulatedWorld) throws(SimulationFailure) -> [Record]? {
         guard let alive = node.alive, let core = alive.cores.firstIndex(where: { $0.engine.partition(group) != nil }),
             let partition = alive.cores[core].engine.partition(group)

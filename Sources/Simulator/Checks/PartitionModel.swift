@@ -2,7 +2,7 @@ import KafkaRecords
 import NIOCore
 import Storage
 
-/// What must be true of one partition, as its clients know it.
+/// A model of one partition, built from what its clients sent and received. Checks that all responses are consistent with it.
 final class PartitionModel {
     private struct Produced {
         var producer: Int64
@@ -16,14 +16,14 @@ final class PartitionModel {
     }
 
     private let name: String
-    /// Every batch ever made for the partition, by hash.
+    /// Every batch ever produced for the partition, by hash.
     private var made: [UInt64: Produced] = [:]
-    /// Committed batches by base offset: acknowledged or read by anybody. They never change.
+    /// Committed batches by base offset: those that were acknowledged or read. They must never change.
     private var placed: [Int64: Placed] = [:]
-    /// Where a batch of an idempotent producer stands: once.
+    /// The base offset of each batch, by hash. A batch of an idempotent producer may be stored only once.
     private var places: [UInt64: Int64] = [:]
     private var acknowledgements: [Int64: UInt64] = [:]
-    /// The end of what was acknowledged.
+    /// The offset after the last acknowledged record.
     private(set) var acknowledgedEnd: Int64 = 0
     /// The log start as acknowledged.
     private(set) var trimmed: Int64 = 0
@@ -36,12 +36,12 @@ final class PartitionModel {
         self.retains = retains
     }
 
-    /// Of a batch, without what the leader writes into it.
+    /// Hashes a batch, excluding the header fields that the leader sets.
     static func hash(_ batch: ByteBuffer) -> UInt64 {
         FNV.hash(batch.getSlice(at: batch.readerIndex + 17, length: batch.readableBytes - 17) ?? batch)
     }
 
-    /// The offset behind the last of some whole batches; -1 if there are none.
+    /// The offset after the last of these complete batches; -1 if there are none.
     static func end(of batches: ByteBuffer) throws(StorageError) -> Int64 {
         var rest = batches
         var end: Int64 = -1
@@ -71,10 +71,10 @@ final class PartitionModel {
 
     func lateAcknowledgement(through offset: Int64) { acknowledgedEnd = max(acknowledgedEnd, offset + 1) }
 
-    /// Whether what stood at an offset may be gone.
+    /// Whether the record at `offset` may have been deleted.
     func mayHaveTrimmed(beyond offset: Int64) -> Bool { !retains || trimRequestedMax > offset }
 
-    /// The sequence `count` records after one; after the largest number they go on at 0.
+    /// The sequence number `count` records after `sequence`. Wraps to 0 after `Int32.max`.
     static func sequence(_ sequence: Int32, after count: Int32) -> Int32 {
         Int32(truncatingIfNeeded: (Int64(sequence) + Int64(count)) & Int64(Int32.max))
     }
@@ -95,7 +95,7 @@ final class PartitionModel {
     }
 
     /// Checks batches read from `position`.
-    /// - Returns: the offset behind them.
+    /// - Returns: the offset after the last batch.
     func read(_ bytes: ByteBuffer, from position: Int64, below end: Int64) throws(SimulationFailure) -> Int64 {
         var rest = bytes
         var next = position
@@ -104,7 +104,7 @@ final class PartitionModel {
         while rest.readableBytes > 0 {
             let header = try header(rest)
             guard let batch = rest.readSlice(length: header.sizeInBytes) else { throw failure("a batch is cut at \(header.baseOffset)") }
-            // The first batch may begin before the offset asked for.
+            // The first batch may begin before the requested offset.
             guard header.baseOffset == next || (isFirst && header.baseOffset < next && header.lastOffset >= next) else {
                 throw failure("read from \(next), got the batch \(header.baseOffset)...\(header.lastOffset)")
             }
@@ -129,7 +129,7 @@ final class PartitionModel {
         }
     }
 
-    /// At the end: a replica's whole log against all that was acknowledged.
+    /// The final check: compares a replica's entire log with everything that was acknowledged.
     func verify(_ log: ByteBuffer, logStart: Int64, end: Int64, node: Int) throws(SimulationFailure) {
         let reached = try read(log, from: logStart, below: end)
         guard reached == end else { throw failure("the log of node \(node) ends at \(reached), its high watermark is \(end)") }

@@ -1,9 +1,10 @@
-/// Rules that an owner made and took back, and what each node made of them. Each is about a name of its own, made once.
+/// Records the rules (ACLs or quotas) that an admin client created and deleted, and which nodes applied them. Each rule is created once,
+/// for a unique name.
 ///
-/// What holds: nobody goes by a rule before it was asked for, and a node that has heard that a rule is gone never goes by it again, not even after a restart.
+/// Checks that a node that has seen a rule's deletion never applies the rule again, even after a restart.
 final class RuleHistory {
     private struct Rule {
-        /// It was asked for a second time, or its end was: either may still be under way.
+        /// The creation or the deletion was retried, so an earlier attempt may still be in flight.
         var isUncertain = false
         var followedBy: Set<Int> = []
         var endedAt: Set<Int> = []
@@ -14,17 +15,17 @@ final class RuleHistory {
     /// The number of the newest rule; nil: there is none yet.
     var latest: Int? { rules.indices.last }
 
-    /// A rule is asked for.
+    /// Records the request to create a new rule.
     func begins() { rules.append(Rule()) }
 
-    /// What was asked for the newest rule was not answered, or was refused.
+    /// Records that a request for the newest rule got no response or was rejected.
     func losesTrack() {
         guard let latest else { return }
         rules[latest].isUncertain = true
     }
 
-    /// A node went by a rule, or did not.
-    /// - Returns: whether that shows that the node has heard of the rule's end.
+    /// Records whether a node applied a rule.
+    /// - Returns: whether this is the first evidence that the node has seen the rule's deletion.
     func told(_ rule: Int, counts: Bool, by node: Int) throws(SimulationFailure) -> Bool {
         guard !rules[rule].isUncertain else { return false }
         if counts {
@@ -32,7 +33,7 @@ final class RuleHistory {
                 throw SimulationFailure(.safety, "node \(node) goes by rule \(rule) again, of whose end it had heard")
             }
             rules[rule].followedBy.insert(node)
-            // They are made one after another: each older one had ended.
+            // Rules exist one at a time, so all older rules were already deleted.
             for older in rules.indices.prefix(rule) { rules[older].endedAt.insert(node) }
             return false
         }

@@ -1,6 +1,6 @@
 import Environment
 
-/// What a replica needs that only replays: a disk, and clocks that stand still.
+/// The environment of a shadow replica, which only replays entries: a disk and frozen clocks.
 final class ShadowEnvironment: NodeEnvironment, Clock, CoreHost, Lane {
     let simulatedDisk = SimulatedDisk(seed: 0)
 

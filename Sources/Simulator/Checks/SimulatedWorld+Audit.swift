@@ -2,7 +2,7 @@ import Environment
 import Node
 import Storage
 
-// What is checked while a cluster runs.
+// The periodic checks of a running cluster.
 
 extension SimulatedWorld {
     static let auditPause: Int64 = 97_000_000
@@ -17,7 +17,7 @@ extension SimulatedWorld {
         queue.post(after: Self.auditPause, .audit)
     }
 
-    /// Every replica has the state that its log replays to.
+    /// Checks that every replica has the state that results from replaying its log.
     func compareReplicas() throws(SimulationFailure) {
         for node in nodes {
             guard let alive = node.alive else { continue }
@@ -39,7 +39,7 @@ extension SimulatedWorld {
         if let state { try committed(group).check(state, at: replica.applied, node: node) }
     }
 
-    /// Those on nodes that run.
+    /// The partition's replicas on running nodes.
     func replicas(of group: RaftGroupID) -> [Partition] {
         nodes.compactMap { $0.alive?.cores.lazy.compactMap { $0.engine.partition(group) }.first }
     }

@@ -2,9 +2,9 @@ import ClusterMetadata
 import Environment
 
 extension SimulatedWorld {
-    /// Every node runs the partitions that it has a replica of and no others, and nothing is left on its disk of those that were deleted.
+    /// Checks that every node runs exactly the partitions assigned to it, and has no files of other partitions on its disk.
     func verifyLeftovers() throws(SimulationFailure) {
-        // Files go in the background; what an earlier life left, at the first upkeep of this one.
+        // Files are deleted in the background. Files left from before a restart are deleted by the first upkeep after it.
         let end = queue.now + 15_000_000_000
         while let problem = leftover() {
             guard queue.now < end else { throw problem }

@@ -3,10 +3,10 @@ import GroupCoordinator
 import NIOCore
 
 extension SimulatedWorld {
-    /// A few seconds later the archive has what groups have committed. Members go on committing: their files are only to be there.
+    /// Checks that committed offsets reach the archive within seconds. If a group is still committing, its file only has to exist.
     func verifyOffsetFiles() throws(SimulationFailure) {
         guard let archive else { return }
-        // Whoever could not write tries again within a minute.
+        // A failed upload is retried within a minute.
         let end = queue.now + 90_000_000_000
         while true {
             let before = offsetFiles
@@ -16,7 +16,7 @@ extension SimulatedWorld {
         }
     }
 
-    /// As they should be, by name.
+    /// The expected offset files, by name.
     private var offsetFiles: [String: ByteBuffer] {
         var files: [String: ByteBuffer] = [:]
         for node in nodes {

@@ -1,10 +1,10 @@
 import Environment
 
 extension SimulatedWorld {
-    /// Every record is in the other system's topic, and each came there first behind those before it. Some may have come again.
+    /// Checks that every record reached the other system's topic, and that first deliveries are in order. Duplicates are allowed.
     func verifyPublished() throws(SimulationFailure) {
         guard let published else { return }
-        // Whoever was cut off tries again within a minute.
+        // A broken stream is reopened within a minute.
         let end = queue.now + 90_000_000_000
         while let group = unpublishedGroup {
             guard queue.now < end else { throw SimulationFailure(.liveness, "group \(group) is not published to its end") }

@@ -4,10 +4,10 @@ import KafkaProtocol
 import RecordLog
 import Storage
 
-// All machines are lost, and a new cluster gets the topics from the archive, with faults of its own meanwhile.
+// Disaster recovery: all machines are lost, and a new cluster restores the topics from the archive while it suffers faults of its own.
 
 extension SimulatedWorld {
-    /// Every replica of the new cluster has what was acknowledged to this one's clients, under the same offsets.
+    /// Checks that every replica in the new cluster has the records that this cluster acknowledged, at the same offsets.
     func verifyRestore() throws(SimulationFailure) {
         guard archive != nil else { return }
         let archived = groups + compacted.partitions.map(\.group)
@@ -23,7 +23,7 @@ extension SimulatedWorld {
         try next.endureFaults()
         try next.awaitReplicas(of: archived, "is not restored") { !$0.inspector.isToBeRestored }
         for group in groups {
-            // Of a partition whose records are all deleted the archive has nothing, not even where it ended.
+            // If all records of a partition were deleted, the archive has nothing for it, not even its end offset.
             guard let former = replicas(of: group).max(by: { $0.logStart < $1.logStart }), former.logStart < former.highWatermark else {
                 continue
             }
@@ -39,7 +39,7 @@ extension SimulatedWorld {
         for case let producer as KeyedProducer in clients { try producer.verify(next) }
     }
 
-    /// As `martlet archive restore` makes it, but without retention, which would take what is to be compared.
+    /// The topic as `martlet archive restore` creates it, but without retention, which would delete the records to compare.
     func restored(_ topic: TopicRecord, using identity: inout SeededRandom) -> TopicRecord {
         let names = (archive?.objects ?? [:]).keys
         let places = topic.partitions.indices.map { ArchivePlace(topic: topic.name, topicID: "\(topic.id)", partition: Int32($0)) }
@@ -51,7 +51,7 @@ extension SimulatedWorld {
     }
 
     func awaitReplicas(of groups: [RaftGroupID], _ problem: String, until isDone: (Partition) -> Bool) throws(SimulationFailure) {
-        // Whoever the store has refused tries again within a minute.
+        // A request that the object store failed is retried within a minute.
         let end = queue.now + 120_000_000_000
         while let group = groups.first(where: { replicas(of: $0).count(where: isDone) < nodes.count }) {
             guard queue.now < end else { throw SimulationFailure(.liveness, "group \(group) \(problem)") }

@@ -1,48 +1,48 @@
 import KafkaProtocol
 
-/// Which topics there were, as those who make and delete them were told: what anybody else may be told by a node that leads the metadata.
+/// Records the creations and deletions of topics, and checks that the controller's responses to other clients are linearizable.
 ///
-/// Each name is changed by one client, one operation at a time. Who asks whether it exists may see any state that it had at some time between the question
-/// and the answer, and the outcome of every operation under way meanwhile; nothing older (linearizability).
+/// One client changes each name, one operation at a time. A lookup may see any state that the topic had between the request and the
+/// response, including the result of any concurrent operation. It must not see an older state.
 final class TopicHistory {
     private struct Change {
         var exists: Bool
         var asked: Int64
-        /// `.max`: under way.
+        /// `.max` while the operation is in flight.
         var answered = Int64.max
     }
 
-    /// By name; the first of each is what was before.
+    /// The changes by topic name. The first element of each list is the initial state.
     private var changes: [String: [Change]] = [:]
 
-    /// Of a name as many as can matter to a question that is under way.
+    /// How many changes are kept per name: enough for any lookup that is still in flight.
     private static let changesMax = 50
 
-    /// All of which something is known, in order.
+    /// The tracked names, sorted.
     var names: [String] { changes.keys.sorted() }
 
-    /// A name that nobody has used yet.
+    /// Starts tracking an unused name.
     func add(_ name: String) { changes[name] = [Change(exists: false, asked: .min, answered: .min)] }
 
-    /// Nothing is known of it any more.
+    /// Stops tracking a name whose state is unknown.
     func forget(_ name: String) { changes[name] = nil }
 
-    /// Its client asks for it to be made, or deleted.
+    /// Records a request to create or delete the topic.
     func begins(_ name: String, exists: Bool, at now: Int64) { changes[name]?.append(Change(exists: exists, asked: now)) }
 
-    /// That was answered.
-    /// - Parameter changed: false: it was refused, and nothing has happened.
+    /// Records the response to that request.
+    /// - Parameter changed: false if the request was rejected and had no effect.
     func settles(_ name: String, changed: Bool, at now: Int64) {
         guard let last = changes[name]?.indices.last, changes[name]?[last].answered == .max else { return }
         if changed { changes[name]?[last].answered = now } else { changes[name]?.remove(at: last) }
         if let count = changes[name]?.count, count > Self.changesMax { changes[name]?.removeFirst(count - Self.changesMax) }
     }
 
-    /// A node that said it leads told whether a topic exists.
-    /// - Parameter invoked: when it was asked.
+    /// Checks whether a topic exists as reported by a node that claimed to be the controller.
+    /// - Parameter invoked: when the request was sent.
     func told(_ name: String, exists: Bool, by node: Int, invoked: Int64) throws(SimulationFailure) {
         guard let known = changes[name], let first = known.first else { return }
-        // What was asked for so long ago that its time is forgotten.
+        // Skip a request that is older than the retained history.
         guard first.asked == .min || first.answered < invoked else { return }
         let before = known.last { $0.answered < invoked }
         let possible = [before].compactMap { $0 } + known.filter { $0.answered >= invoked }

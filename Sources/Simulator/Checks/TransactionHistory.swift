@@ -1,18 +1,18 @@
 import Environment
 
-/// What became of the transactions of a simulation, and of their records: what readers may and must see.
+/// Records the transactions of a simulation, their records, and whether they committed. Determines what consumers may and must see.
 final class TransactionHistory {
     struct Transaction: Hashable {
         var client: Int
         var number: UInt64
     }
 
-    /// What programs that read, change and write have come to together. Each number is a record in every partition.
+    /// The shared progress of the clients in one consume-transform-produce loop. Each number becomes one record in every partition.
     final class Loop {
         let name: String
-        /// Numbers below it may be committed: somebody has asked for that.
+        /// Numbers below this may be committed, because a client has requested their commit.
         var asked = 0
-        /// How far their group is, as they know.
+        /// The group's committed offset, as far as the clients know.
         var end = 0
 
         init(name: String) { self.name = name }
@@ -22,7 +22,7 @@ final class TransactionHistory {
 
     private(set) var loops: [Loop] = []
     private var commits: [Transaction: Bool] = [:]
-    /// Their clients have asked for the commit, and have no answer yet.
+    /// Transactions whose commit has been requested. An entry in `commits` takes precedence.
     private var asked: Set<Transaction> = []
     private var acknowledged: [RaftGroupID: [(record: String, transaction: Transaction)]] = [:]
 
@@ -32,7 +32,7 @@ final class TransactionHistory {
         return loop
     }
 
-    /// Told before anybody else hears of it.
+    /// Records a commit or abort. Call this before any other party can observe the decision.
     func decided(_ transaction: Transaction, commits: Bool) { self.commits[transaction] = commits }
 
     func commitAsked(_ transaction: Transaction) { asked.insert(transaction) }
@@ -41,7 +41,8 @@ final class TransactionHistory {
         acknowledged[group, default: []] += records.map { ($0, transaction) }
     }
 
-    /// Whether a reader may be given a record, which names its transaction. In the end it must have those that are committed and no others.
+    /// Whether a consumer may see this record, whose text identifies its transaction. The final check requires exactly the committed
+    /// records.
     func mayBeCommitted(_ record: String) -> Bool {
         let parts = record.split(separator: ".")
         guard parts.count == 3, let number = UInt64(parts[1]) else { return false }
@@ -51,7 +52,7 @@ final class TransactionHistory {
         return commits[transaction] ?? asked.contains(transaction)
     }
 
-    /// What everybody reads in the end who reads a partition from its start, sorted.
+    /// The records that a consumer must have at the end of a run if it read the partition from the start. Sorted.
     func committedRecords(in group: RaftGroupID) -> [String] {
         let written = (acknowledged[group] ?? []).filter { commits[$0.transaction] ?? false }.map(\.record)
         return (written + loops.flatMap { loop in (0..<loop.end).map { loop.record($0, in: group) } }).sorted()

@@ -11,7 +11,7 @@ struct ObservedTransaction: Sendable {
 
 /// Checks what coordinators say about one transaction whose records were acknowledged.
 struct TransactionWatch {
-    /// A coordinator may respond once before it looks at its timers. It may not do so this often in a row, with a pause in between.
+    /// A coordinator may respond once before it runs its timers. This many overdue responses in a row, with pauses between, are a failure.
     private static let overdueMax = 3
     static let pollPause: Int64 = 200_000_000
 

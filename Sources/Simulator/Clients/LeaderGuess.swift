@@ -1,13 +1,13 @@
 import Environment
 
-/// Whom a client takes for the leader of a partition.
+/// A client's cached leader of a partition.
 struct LeaderGuess {
-    /// From 0; nil while it must ask.
+    /// The node's zero-based index; nil if the leader must be looked up.
     var node: Int?
-    /// Kafka's leader epoch; -1 while unknown. Never goes back.
+    /// Kafka's leader epoch; -1 while unknown. Never decreases.
     var epoch: Int32 = -1
 
-    /// What a node told of the leader. Older news than known is ignored, as clients do with Metadata.
+    /// Records the leader that a node reported. Ignores an older epoch, as clients do with Metadata.
     mutating func learn(node: NodeID, epoch: Int32) {
         guard epoch >= self.epoch else { return }
         self.epoch = epoch

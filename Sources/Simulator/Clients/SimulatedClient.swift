@@ -1,27 +1,27 @@
 import Environment
 import Gateway
 
-/// A client of a simulated cluster. Woken by its timer and by answers, it decides what to do next.
+/// A client of a simulated cluster, driven by its timer and by responses.
 ///
-/// To add one: a class that conforms, made in `SimulatedWorld.addClients`; how many of it there are stands in ``Traffic``. One that speaks the
-/// protocol asks through a ``ClientLink``, or through ``ClusterLinks`` if it needs the right node for each question, and gives its links to
-/// ``link(_:)``.
+/// To add a client, write a conforming class, create it in `SimulatedWorld.addClients`, and put its count in ``Traffic``. A client that
+/// speaks the Kafka protocol uses a ``ClientLink``, or ``ClusterLinks`` if it must route requests to specific nodes. It returns its links
+/// from ``link(_:)``.
 protocol SimulatedClient: AnyObject {
-    /// Something is due, or may be.
+    /// Called when the client's timer fires. There may be nothing to do.
     func step(_ world: SimulatedWorld)
-    /// Who it is.
+    /// The principal of the client's connections.
     var principal: Principal { get }
-    /// The answer to a ``ClientRequest``.
+    /// Delivers the response to a ``ClientRequest``.
     func received(_ reply: SimulatedResponse, _ world: SimulatedWorld)
-    /// Its end of a connection, if it has one of that number.
+    /// The client's end of this connection; nil if it has no such connection.
     func link(_ connection: UInt64) -> ClientLink?
-    /// The faults are over and the run ends: begins nothing new.
+    /// Called when the faults are over and the run is ending. The client must not start new work.
     func finish()
-    /// Nothing is under way.
+    /// Whether the client has no work in progress.
     var isIdle: Bool { get }
-    /// Answers that it got through connections.
+    /// The number of responses received over connections.
     var answers: Int { get }
-    /// At the end, when all is calm and every replica has everything: what only this client can check.
+    /// Runs the client's own final checks, after the faults have stopped and every replica has caught up.
     func verify(_ world: SimulatedWorld) throws(SimulationFailure)
 }
 

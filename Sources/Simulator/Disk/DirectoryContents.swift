@@ -1,10 +1,10 @@
-/// The names in one simulated directory: as the running system sees them, as they are on the medium, and the changes between.
+/// The entries of one simulated directory: those that are visible, those that are durable, and the pending changes between the two.
 struct DirectoryContents: Sendable {
     enum Change: Sendable {
         case link(name: String, node: Int)
         case unlink(name: String)
         case rename(from: String, to: String, node: Int)
-        /// The halves of a rename from one directory to another: they reach the medium together. `move` is the rename's number.
+        /// The two halves of a rename across directories. They become durable together. `move` identifies the rename.
         case moveOut(name: String, to: Int, move: Int)
         case moveIn(name: String, node: Int, from: Int, move: Int)
 
@@ -16,11 +16,11 @@ struct DirectoryContents: Sendable {
         }
     }
 
-    /// Names to nodes, as the running system sees them.
+    /// The inode of each name, as the running system sees it.
     private(set) var visible: [String: Int] = [:]
-    /// Names to nodes, as a crash leaves them at least.
+    /// The inode of each name after a crash that loses all pending changes.
     private(set) var durable: [String: Int] = [:]
-    /// What was done since the last `syncDirectory`, oldest first; a crash keeps a prefix.
+    /// The changes since the last `syncDirectory`, oldest first. A crash keeps a prefix.
     private(set) var pending: [Change] = []
 
     init() {}

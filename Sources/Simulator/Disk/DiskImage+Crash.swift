@@ -1,8 +1,7 @@
 import Environment
 
 extension DiskImage {
-    /// The disk as the next incarnation sees it after the power went: of every directory's pending changes a prefix, of every file's pending
-    /// writes any part.
+    /// The disk after a power loss. It keeps a prefix of each directory's pending changes, and any part of each file's pending writes.
     mutating func afterPowerLoss() -> DiskImage {
         dead = true
         // Sorted: a seed must give the same disk in every process.
@@ -36,7 +35,7 @@ extension DiskImage {
         return next
     }
 
-    /// The disk after the process was killed and the machine stayed up: everything visible is there, and what was pending still is.
+    /// The disk after the process was killed while the machine stayed up. Visible data stays visible, and pending changes stay pending.
     mutating func afterKill() -> DiskImage {
         var next = self
         dead = true
@@ -51,7 +50,7 @@ extension DiskImage {
         return next
     }
 
-    /// All calls fail from now on: nothing needs to be kept for them.
+    /// Frees the contents, since all later calls fail.
     private mutating func end() {
         dead = true
         files = [:]

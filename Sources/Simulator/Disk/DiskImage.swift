@@ -1,25 +1,25 @@
 import Environment
 
-/// The whole state of a ``SimulatedDisk``: a tree of directories and files, each with what is visible, what is durable, and what is pending.
+/// The state of a ``SimulatedDisk``: a tree of directories and files, each with visible contents, durable contents and pending changes.
 ///
-/// Nodes are numbered; the root is 0. Everything is a value, so that the disk's lock guards all of it.
+/// A "node" here is an inode number, and the root is 0. Everything is a value type, so that the disk's lock guards all of it.
 struct DiskImage: Sendable {
     var directories: [Int: DirectoryContents] = [0: DirectoryContents()]
     var files: [Int: FileContents] = [:]
     var nextNode = 1
     var nextMove = 0
-    /// Bytes of all files that have a name.
+    /// The total size of all linked files.
     var usedBytes: Int64 = 0
     var faults: DiskFaults
     var random: SeededRandom
     var statistics = DiskStatistics()
-    /// Changes that still succeed before the power goes; nil if it stays.
+    /// How many more changes succeed before the power fails; nil if no power loss is scheduled.
     var changesLeft: Int?
-    /// Syncs that still succeed before one fails; nil if chance alone decides.
+    /// How many more syncs succeed before one fails; nil if syncs fail only at random.
     var syncsLeft: Int?
-    /// The directories of the root below which there was no space for a write.
+    /// The top-level directories in which a write has failed for lack of space.
     var refused: Set<String> = []
-    /// The power has gone, or the node was killed: this incarnation's calls all fail.
+    /// Set after a power loss or a kill. All calls on this incarnation then fail.
     var dead = false
 
     init(faults: DiskFaults, random: SeededRandom) {
@@ -41,7 +41,7 @@ struct DiskImage: Sendable {
         if dead { throw failure(operation, path) }
     }
 
-    /// Counts a change; at the one that ``SimulatedDisk/stop(afterChanges:)`` names, the power goes while it is under way.
+    /// Counts a change, and returns whether the power fails during it (see ``SimulatedDisk/stop(afterChanges:)``).
     mutating func powerGoes() -> Bool {
         guard let left = changesLeft else { return false }
         changesLeft = left - 1
@@ -110,7 +110,7 @@ struct DiskImage: Sendable {
         return node(Self.components(path)[...]) != nil
     }
 
-    /// Opens a file and returns its node, with one handle more.
+    /// Opens a file, increments its handle count and returns its inode.
     mutating func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> Int {
         try requireAlive("open", path)
         let (directory, name) = try place("open", path)
@@ -185,15 +185,15 @@ struct DiskImage: Sendable {
             throw failure("fsync", path)
         }
         if syncFails() {
-            // Unlike a file's pages, names go through the file system's own journal: what was not written is not forgotten.
+            // Directory changes go through the file system's journal. Unlike a file's pages, they stay pending after a failed sync.
             settle(directory, count: Int.random(in: 0...count, using: &random))
             throw DiskError(.syncFailed, operation: "fsync", path: path)
         }
         settle(directory, count: count)
     }
 
-    /// Makes the oldest `count` changes of a directory durable, and with each half of a rename the other half, which drags along what stands before
-    /// it in its directory.
+    /// Makes the oldest `count` changes of a directory durable. Half of a rename also makes the other half durable, along with all earlier
+    /// changes in the other directory.
     mutating func settle(_ directory: Int, count: Int) {
         for _ in 0..<count {
             guard let change = directories[directory]?.settleOldest() else { return }
@@ -211,7 +211,7 @@ struct DiskImage: Sendable {
         forgetIfUnused(node)
     }
 
-    /// Contents that no name and no handle leads to are forgotten, unless a crash could bring a name back.
+    /// Frees a file that has no name and no open handle, unless a crash could bring a name back.
     private mutating func forgetIfUnused(_ node: Int) {
         guard let contents = files[node], contents.handles == 0, !contents.linked else { return }
         let canReturn = directories.values.contains { directory in
@@ -256,7 +256,7 @@ struct DiskImage: Sendable {
         bytes.reserveCapacity(pieces.reduce(0) { $0 + $1.count })
         for piece in pieces { bytes.append(contentsOf: piece) }
 
-        // What fits is written before the error comes, as the system does it.
+        // Like the OS, write what fits before returning the error.
         let size = Int64(contents.visible.count)
         let free = max(0, faults.capacity - usedBytes)
         let (end, overflow) = Int64(start).addingReportingOverflow(Int64(bytes.count))

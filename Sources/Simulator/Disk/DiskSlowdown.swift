@@ -9,9 +9,9 @@ final class DiskSlowdown: Sendable {
 
     private let state = Mutex(State())
 
-    /// Until the world time `end`, every job takes `delay` longer. With the default, no job ends before then.
+    /// Delays every job by `delay`, but not past the simulated time `end`. With the default, no job finishes before `end`.
     func begin(until end: Int64, delay: Int64 = .max) { state.withLock { $0 = State(until: end, delay: delay) } }
 
-    /// When a job ends that would otherwise end at `time`.
+    /// When a job finishes that would otherwise finish at `time`.
     func delayed(_ time: Int64) -> Int64 { state.withLock { time + max(0, min($0.delay, $0.until - time)) } }
 }

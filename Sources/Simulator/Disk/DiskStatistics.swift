@@ -1,12 +1,12 @@
-/// What has been asked of a ``SimulatedDisk`` since it was made: tests bound the work done with it.
+/// Counts the operations on a ``SimulatedDisk`` since its creation. Tests use it to bound the amount of I/O.
 public struct DiskStatistics: Sendable, Equatable {
     public var reads = 0
     public var writes = 0
-    /// Successful and failed ones.
+    /// Includes failed syncs.
     public var syncs = 0
-    /// Successful and failed ones.
+    /// Includes failed syncs.
     public var directorySyncs = 0
-    /// Files made, removed, renamed or truncated, and directories made.
+    /// Files created, removed, renamed or truncated, and directories created.
     public var nameChanges = 0
     public var bytesRead: Int64 = 0
     public var bytesWritten: Int64 = 0

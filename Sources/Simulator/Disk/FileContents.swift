@@ -1,6 +1,6 @@
 import Environment
 
-/// The bytes of one simulated file: as the running system sees them (page cache), as they are known to be on the medium, and the changes between.
+/// The bytes of one simulated file: those in the page cache, those that are durable, and the pending changes between the two.
 struct FileContents: Sendable {
     enum Change: Sendable {
         case write(offset: Int, bytes: [UInt8])
@@ -9,20 +9,20 @@ struct FileContents: Sendable {
 
     /// What reads see.
     private(set) var visible = PagedBytes()
-    /// What a crash cannot take.
+    /// What survives any crash.
     private(set) var durable = PagedBytes()
-    /// What is durable becomes what is visible by what is pending.
+    /// Whether applying `pending` to `durable` yields `visible`. False after a failed sync or damage.
     private var follows = true
-    /// What was done since the last sync, oldest first. Empty does not mean that `visible` is durable: a failed sync forgets.
+    /// The changes since the last sync, oldest first. A failed sync clears them, so empty does not imply that `visible` is durable.
     private(set) var pending: [Change] = []
-    /// Open handles: the contents of a removed file live until they are closed.
+    /// The number of open handles. A removed file keeps its contents until all are closed.
     var handles = 0
-    /// Whether a name leads here.
+    /// Whether the file has a directory entry.
     var linked = true
 
     init() {}
 
-    /// A file as it stands after a crash: what is visible is what is durable.
+    /// A file after a crash: its visible and durable contents are the same.
     init(recovered bytes: PagedBytes) {
         visible = bytes
         durable = bytes
@@ -52,22 +52,22 @@ struct FileContents: Sendable {
         pending.removeAll()
     }
 
-    /// A failed sync: part of what was pending persists. The system marks all of it clean, so the rest stays visible and is never written again,
-    /// whatever later syncs say.
+    /// Simulates a failed sync: part of the pending data persists. The OS marks all pages clean, so the rest stays visible but is never
+    /// written, even if later syncs succeed.
     mutating func failSync(using random: inout SeededRandom) {
         durable = survivors(flipChance: 0, using: &random)
         follows = false
         pending.removeAll()
     }
 
-    /// The medium after a crash: everything synced, and of the rest any part.
+    /// The contents after a crash: everything that was synced, and any part of the rest.
     func survivors(flipChance: Double, using random: inout SeededRandom) -> PagedBytes {
         guard !pending.isEmpty else { return durable }
         var bytes = durable
         switch Int.random(in: 0..<6, using: &random) {
         case 0:  // Nothing was written back.
             break
-        case 1:  // Everything was.
+        case 1:  // Everything was written back.
             for change in pending { Self.apply(change, to: &bytes, flipChance: flipChance, using: &random) }
         case 2, 3:  // In order, up to some byte of some write.
             let whole = Int.random(in: 0..<pending.count, using: &random)
@@ -79,7 +79,7 @@ struct FileContents: Sendable {
         default:  // In any order.
             for change in pending { Self.tear(change, onto: &bytes, flipChance: flipChance, using: &random) }
         }
-        // The size may reach the medium before the data does: then the end reads as zeros.
+        // The new size may become durable before the data. The end of the file then reads as zeros.
         if bytes.count < visible.count, random.chance(0.25) {
             bytes.resize(to: Int.random(in: bytes.count...visible.count, using: &random))
         }
@@ -88,7 +88,7 @@ struct FileContents: Sendable {
 
     private static let sectorBytes = 512
 
-    /// Applies a change wholly, not at all, up to some byte, or sector by sector as chance has it.
+    /// At random, applies all of a change, none of it, a prefix, or a subset of its sectors.
     private static func tear(_ change: Change, onto bytes: inout PagedBytes, flipChance: Double, using random: inout SeededRandom) {
         guard case .write(let offset, let piece) = change, !piece.isEmpty else {
             if Bool.random(using: &random) { apply(change, to: &bytes, flipChance: 0, using: &random) }
@@ -120,7 +120,7 @@ struct FileContents: Sendable {
         case .truncate(let size): bytes.resize(to: size)
         case .write(let offset, let piece):
             guard !piece.isEmpty else { return }
-            // A byte that was there before with the same value is not new: writing it again puts it to no risk.
+            // Never flip a byte that was rewritten with the value that it already had.
             let flipped = Int.random(in: 0..<piece.count, using: &random)
             let position = offset + flipped
             let isNew = position >= bytes.count || bytes[position] != piece[flipped]
@@ -129,7 +129,7 @@ struct FileContents: Sendable {
         }
     }
 
-    /// Changes bytes on the medium itself, as a failing one would: for tests of damage below the last sync.
+    /// Corrupts a byte on the medium, as a failing disk would. For tests of damage to synced data.
     mutating func damage(at offset: Int, xor mask: UInt8) {
         if offset >= 0, offset < visible.count { visible[offset] ^= mask }
         if offset >= 0, offset < durable.count { durable[offset] ^= mask }

@@ -1,16 +1,15 @@
-/// The bytes of a file, in pages that copies share until one of them changes: what is visible, what is durable and what a crash left are mostly the
-/// same.
+/// The bytes of a file, in copy-on-write pages. The visible, durable and post-crash contents are mostly equal, so they share pages.
 struct PagedBytes: Sendable {
     private static let pageBytes = 16384
     private static let zeros = [UInt8](repeating: 0, count: pageBytes)
 
-    /// All but the last are full.
+    /// All pages but the last are full.
     private var pages: [[UInt8]] = []
     private(set) var count = 0
 
     init() {}
 
-    /// What lies between the end and `offset` reads as zeros.
+    /// A gap between the end of the file and `offset` reads as zeros.
     mutating func write(_ piece: [UInt8], at offset: Int) {
         guard !piece.isEmpty else { return }
         if count < offset + piece.count { resize(to: offset + piece.count) }
@@ -43,7 +42,7 @@ struct PagedBytes: Sendable {
         count = size
     }
 
-    /// Copies the bytes from `offset` on, as many as the target takes; all of them must be there.
+    /// Fills `target` with the bytes from `offset`. The range must lie within the file.
     func copy(from offset: Int, into target: UnsafeMutableRawBufferPointer) {
         var done = 0
         while done < target.count {

@@ -1,12 +1,12 @@
 import Environment
 import Synchronization
 
-/// The other system that a simulated cluster publishes to. As SeaweedMQ does, it has records in memory at first, and now and then loses those.
+/// The system that a simulated cluster publishes to. Like SeaweedMQ, it buffers records in memory and sometimes loses them.
 final class PublishedHistory: Sendable {
     private struct Topic {
         var stored: [Int64] = []
         var inMemory: [Int64] = []
-        /// How often it has lost its memory. Who published before that is cut off.
+        /// How many times the buffer was lost. Each loss breaks the streams that were opened before it.
         var losses = 0
     }
 
@@ -23,18 +23,18 @@ final class PublishedHistory: Sendable {
         state = Mutex(State(random: random))
     }
 
-    /// The offsets of all records that it has for good, in their order there.
+    /// The offsets of all durably stored records, in the order of their arrival.
     func stored(of partition: PublishedPartition) -> [Int64] { state.withLock { $0.topics[partition]?.stored ?? [] } }
 
     func losses(of partition: PublishedPartition) -> Int { state.withLock { $0.topics[partition]?.losses ?? 0 } }
 
-    /// - Parameter losses: when the publisher began.
-    /// - Returns: false: it is cut off.
+    /// - Parameter losses: the loss count when the stream was opened.
+    /// - Returns: false if the stream is broken.
     func take(_ offsets: [Int64], of partition: PublishedPartition, since losses: Int) -> Bool {
         state.withLock { state in
             guard state.topics[partition]?.losses ?? 0 == losses else { return false }
             state.topics[partition, default: Topic()].inMemory += offsets
-            // Its answer is on the way when it dies.
+            // Crash after acknowledging the records.
             if !queue.isCalm, state.random.chance(0.05) {
                 state.topics[partition]?.losses += 1
                 state.topics[partition]?.inMemory = []
@@ -43,7 +43,7 @@ final class PublishedHistory: Sendable {
         }
     }
 
-    /// What is in memory goes to the disk.
+    /// Makes the buffered records durable. Returns false if the stream is broken.
     func flush(_ partition: PublishedPartition, since losses: Int) -> Bool {
         state.withLock { state in
             guard let topic = state.topics[partition], topic.losses == losses else { return false }
@@ -54,7 +54,7 @@ final class PublishedHistory: Sendable {
     }
 }
 
-/// A node's way there.
+/// A node's publisher to a ``PublishedHistory``.
 struct SimulatedPublisher: RecordPublisher {
     let history: PublishedHistory
     let lane: any Lane

@@ -1,11 +1,13 @@
 public import Environment
 import Synchronization
 
-/// A disk in memory that keeps exactly what ``Environment/Disk`` promises and no more, as a seed has it.
+/// An in-memory disk that gives exactly the guarantees of ``Environment/Disk`` and no more. A seed decides everything else.
 ///
-/// At a ``crash()`` of a file's bytes written since its last successful sync any part survives, torn anywhere; of a directory's changes since
-/// its last `syncDirectory` a prefix. A failed sync persists part of the data, and what it lost is never written by later syncs, though it stays
-/// visible. A full disk takes what fits and fails. Thread-safe; the same calls in the same order give the same disk in every process.
+/// After a ``crash()``, any part of a file's unsynced writes may survive, torn at any point, as may any prefix of a directory's unsynced
+/// changes. A failed sync persists part of the data. The rest stays visible, but later syncs never write it. A full disk stores what fits
+/// and fails the write.
+///
+/// Thread-safe. The same calls in the same order give the same disk in every process.
 public final class SimulatedDisk: Disk {
     let image: Mutex<DiskImage>
 
@@ -15,7 +17,7 @@ public final class SimulatedDisk: Disk {
 
     private init(_ image: DiskImage) { self.image = Mutex(image) }
 
-    // MARK: The seam
+    // MARK: Disk
 
     public func createDirectory(_ path: String) throws(DiskError) {
         try image.withLock { image throws(DiskError) in try image.createDirectory(path) }
@@ -65,37 +67,37 @@ public final class SimulatedDisk: Disk {
 
     func close(_ node: Int) { image.withLock { $0.close(node) } }
 
-    // MARK: What befalls it
+    // MARK: Faults
 
-    /// The power goes. Every later call on this disk and its files fails.
+    /// Simulates a power loss. Every later call on this disk and its files fails.
     /// - Returns: the disk as the node's next incarnation finds it.
     public func crash() -> SimulatedDisk { SimulatedDisk(image.withLock { $0.afterPowerLoss() }) }
 
-    /// The process dies (SIGKILL) and the machine stays up: all that was written is visible, and what was not synced can still be lost. Every
-    /// later call on this disk and its files fails.
+    /// Simulates SIGKILL while the machine stays up. All writes stay visible, but a later power loss can still lose the unsynced ones.
+    /// Every later call on this disk and its files fails.
     /// - Returns: the disk as the node's next incarnation finds it.
     public func kill() -> SimulatedDisk { SimulatedDisk(image.withLock { $0.afterKill() }) }
 
-    /// Cuts the power in the midst of a change: `count` changes (writes, syncs, name changes) still succeed, the next one fails half-way, and then
-    /// everything fails until ``crash()``.
+    /// Schedules a power loss in the middle of a change. The next `count` changes (writes, syncs, name changes) succeed, the one after
+    /// fails halfway, and then every call fails. Call ``crash()`` to get the surviving disk.
     public func stop(afterChanges count: Int) { image.withLock { $0.changesLeft = count } }
 
     /// Lets `count` syncs (of files or directories) succeed and the next one fail.
     public func failSync(after count: Int) { image.withLock { $0.syncsLeft = count } }
 
-    /// What goes wrong from now on; also the way to fill the disk (``DiskFaults/capacity``).
+    /// The faults from now on. Lowering ``DiskFaults/capacity`` fills the disk.
     public var faults: DiskFaults {
         get { image.withLock { $0.faults } }
         set { image.withLock { $0.faults = newValue } }
     }
 
-    /// Others fill the disk: so many bytes are left.
+    /// Simulates another program filling the disk until only `free` bytes are left.
     public func fill(leaving free: Int64) { image.withLock { $0.faults.capacity = $0.usedBytes + free } }
 
-    /// Whether a write below a directory of the root has found no space in this incarnation.
+    /// Whether a write under this top-level directory has failed for lack of space in this incarnation.
     public func hasRefused(below directory: String) -> Bool { image.withLock { $0.refused.contains(directory) } }
 
-    /// Flips bits of a byte on the medium, synced or not, as a failing one would. No effect beyond the end of the file.
+    /// Flips bits of a byte on the medium, synced or not, as a failing disk would. Has no effect past the end of the file.
     public func damage(_ path: String, at offset: Int64, xor mask: UInt8) {
         image.withLock { image in
             guard let node = image.node(at: path), let position = Int(exactly: offset) else { return }
@@ -103,11 +105,11 @@ public final class SimulatedDisk: Disk {
         }
     }
 
-    /// Whether the power has gone (see ``stop(afterChanges:)``) or the next incarnation was made.
+    /// Whether the power has failed (see ``stop(afterChanges:)``) or the next incarnation was created.
     public var isDead: Bool { image.withLock { $0.dead } }
 
     public var statistics: DiskStatistics { image.withLock { $0.statistics } }
 
-    /// Bytes of all files that have a name.
+    /// The total size of all linked files.
     public var usedBytes: Int64 { image.withLock { $0.usedBytes } }
 }

@@ -41,7 +41,7 @@ final class SimulatedFile: DiskFile {
         try disk.image.withLock { image throws(DiskError) in try image.sync(node, path) }
     }
 
-    /// What a crash leaves of bytes that were not synced is up to the seed in any case.
+    /// Writes nothing: the seed decides which unsynced bytes survive a crash either way.
     func writeOut(from offset: Int64, count: Int) throws(DiskError) { try requireWritable("write out") }
 
     func isInMemory(from offset: Int64, count: Int) -> Bool { false }

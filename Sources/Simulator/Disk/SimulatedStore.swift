@@ -2,7 +2,7 @@ import Environment
 import NIOCore
 import Synchronization
 
-/// The archive of a simulated cluster: it outlives all nodes. Until the world is calm it refuses, loses answers, and is away for a while.
+/// A simulated cluster's object store. It outlives all nodes. Until the faults stop, it fails requests, loses responses and has outages.
 final class SimulatedStore: ObjectStore {
     private struct State {
         var objects: [String: ByteBuffer] = [:]
@@ -13,7 +13,7 @@ final class SimulatedStore: ObjectStore {
     private let queue: EventQueue
     private let state: Mutex<State>
 
-    /// Objects that one question for names is answered with.
+    /// The page size of a listing.
     private static let pageMax = 5
 
     init(queue: EventQueue, random: SeededRandom, copying former: SimulatedStore? = nil) {
@@ -21,7 +21,7 @@ final class SimulatedStore: ObjectStore {
         state = Mutex(State(objects: former?.objects ?? [:], random: random))
     }
 
-    /// All that it has, whatever its mood.
+    /// All objects, bypassing fault injection.
     var objects: [String: ByteBuffer] { state.withLock { $0.objects } }
 
     func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {

@@ -2,17 +2,17 @@ import Environment
 import Replication
 import Synchronization
 
-/// The links between the nodes of a world: frames are delayed, lost, repeated and so reordered; each direction of each link can be cut, or clogged for a
-/// while: then all that was sent comes at last, in any order.
+/// The links between simulated nodes. Frames are delayed, lost, duplicated and reordered. Each direction of a link can be cut, or clogged
+/// for a while. A clogged link delivers its frames afterwards, in any order.
 final class SimulatedNetwork: Sendable {
     private struct State {
         var random: SeededRandom
         var loss: Double
         var duplication: Double
         var delayMax: Int64
-        /// How many cuts of the link from row to column are in force.
+        /// The number of active cuts of each link, indexed by `[from][to]`.
         var cuts: [[Int]]
-        /// World time until which the link from row to column lets nothing through.
+        /// The simulated time until which each link is clogged, indexed by `[from][to]`.
         var clogs: [[Int64]]
     }
 
@@ -40,13 +40,13 @@ final class SimulatedNetwork: Sendable {
         for delay in delays { queue.post(after: delay, .frame(from: from, to: to, frame)) }
     }
 
-    /// How long a client's request or an answer travels.
+    /// A random one-way latency between a client and a node.
     func clientDelay() -> Int64 { state.withLock { Int64.random(in: 1...max(1, $0.delayMax), using: &$0.random) } }
 
-    /// Cuts one direction, also for what is on the way.
+    /// Cuts one direction of a link. Frames in flight are dropped too.
     func cut(from: Int, to: Int) { state.withLock { $0.cuts[from][to] += 1 } }
 
-    /// What is sent in one direction waits, for so long from now.
+    /// Holds back the frames sent in one direction for the next `time` nanoseconds.
     func clog(from: Int, to: Int, for time: Int64) {
         let end = queue.now + time
         state.withLock { $0.clogs[from][to] = max($0.clogs[from][to], end) }
@@ -56,7 +56,7 @@ final class SimulatedNetwork: Sendable {
 
     func isCut(from: Int, to: Int) -> Bool { state.withLock { $0.cuts[from][to] > 0 } }
 
-    /// The weather clears.
+    /// Ends all network faults.
     func calm() {
         state.withLock { state in
             state.loss = 0
@@ -68,14 +68,14 @@ final class SimulatedNetwork: Sendable {
     }
 }
 
-/// One life of a node's way to the others.
+/// The peer connections of one node incarnation.
 struct SimulatedLinks: PeerLinks {
     let network: SimulatedNetwork
     let environment: SimulatedEnvironment
 
     func send(_ frame: PeerFrame, to node: NodeID) {
         let (from, to) = (environment.key.node, Int(node.rawValue) - 1)
-        // A process that has ended sends nothing, and none has a connection to itself.
+        // A crashed process sends nothing, and a node has no connection to itself.
         guard environment.crashReason == nil, from != to else { return }
         network.send(frame, from: from, to: to)
     }

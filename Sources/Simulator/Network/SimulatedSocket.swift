@@ -4,7 +4,7 @@ import KafkaProtocol
 import NIOCore
 import Storage
 
-/// The node's end of a client's connection: a stream of bytes each way, in order, some time on the way.
+/// The node's end of a client connection: an ordered byte stream with latency in each direction.
 final class SimulatedSocket: ConnectionOutput {
     let number: UInt64
     let client: Int
@@ -16,7 +16,7 @@ final class SimulatedSocket: ConnectionOutput {
     private var unsent = ByteBuffer()
     private var lastArrival: Int64 = 0
     private var isReading = true
-    /// Came while the connection did not want to read.
+    /// Bytes that arrived while reading was paused.
     private var unread = ByteBuffer()
     private(set) var isClosed = false
 
@@ -50,7 +50,7 @@ final class SimulatedSocket: ConnectionOutput {
 
     func setReading(_ reading: Bool) {
         isReading = reading
-        // Not from within this call: the connection may be in the midst of something.
+        // Deliver in a later event, to avoid reentering the connection.
         if reading, unread.readableBytes > 0 { queue.post(after: 1, .toNode(environment.key, connection: number, ByteBuffer())) }
     }
 
@@ -60,7 +60,7 @@ final class SimulatedSocket: ConnectionOutput {
         post(.closed(client, connection: number))
     }
 
-    /// Bytes from the client.
+    /// Handles bytes from the client.
     func receive(_ bytes: ByteBuffer, at now: Instant) {
         unread.writeImmutableBuffer(bytes)
         guard isReading, !isClosed, unread.readableBytes > 0, let connection else { return }
@@ -69,7 +69,7 @@ final class SimulatedSocket: ConnectionOutput {
         connection.received(all, at: now)
     }
 
-    /// In order, since it is a stream; nothing once the process has ended.
+    /// Sends an event to the client, in stream order. Sends nothing once the process has crashed.
     private func post(_ event: Event) {
         guard environment.crashReason == nil, !environment.simulatedDisk.isDead else { return }
         lastArrival = max(lastArrival, queue.now + network.clientDelay())

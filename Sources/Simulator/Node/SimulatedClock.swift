@@ -1,10 +1,10 @@
 import Environment
 import Synchronization
 
-/// A node's clocks: they run a little fast or slow, and jump when the world says so. Survives restarts of the node.
+/// A node's clocks. They drift, and jump when the world injects that fault. They survive restarts of the node.
 final class SimulatedClock: Clock {
     private struct Skew {
-        /// How much too fast, in millionths.
+        /// How fast the clock runs, in parts per million. Negative means slow.
         var drift: Int64
         var monotonicJump: Int64 = 0
         var wallJump: Int64 = 0
@@ -13,7 +13,7 @@ final class SimulatedClock: Clock {
     private let queue: EventQueue
     private let skew: Mutex<Skew>
 
-    /// The world begins at this wall time: some day in 2023.
+    /// The wall time at the start of a simulation, in milliseconds: a day in 2023.
     static let epoch: Int64 = 1_700_000_000_000
 
     init(queue: EventQueue, drift: Int) {
@@ -31,7 +31,7 @@ final class SimulatedClock: Clock {
         return skew.withLock { WallTime(milliseconds: Self.epoch + (Self.local(time, $0) + $0.wallJump) / 1_000_000) }
     }
 
-    /// The world time at which this clock shows `deadline`, or just after; nil if that is beyond every simulation.
+    /// The simulated time at or just after which this clock shows `deadline`; nil if no simulation runs that long.
     func worldTime(of deadline: Instant) -> Int64? {
         skew.withLock { skew in
             let local = deadline.nanoseconds &- skew.monotonicJump
@@ -41,13 +41,13 @@ final class SimulatedClock: Clock {
         }
     }
 
-    /// The monotonic clock jumps ahead (a machine that slept); both clocks show it.
+    /// Jumps the monotonic clock ahead, as after a suspend. The wall clock moves with it.
     func jump(by nanoseconds: Int64) { skew.withLock { $0.monotonicJump += nanoseconds } }
 
-    /// How far the time of day has been set in all, in nanoseconds.
+    /// The sum of all wall clock adjustments, in nanoseconds.
     var wallJump: Int64 { skew.withLock { $0.wallJump } }
 
-    /// The time of day is set, either way.
+    /// Adjusts the wall clock forward or backward.
     func setWall(by nanoseconds: Int64) { skew.withLock { $0.wallJump += nanoseconds } }
 
     private static func local(_ time: Int64, _ skew: Skew) -> Int64 {

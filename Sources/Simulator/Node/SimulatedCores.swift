@@ -1,7 +1,7 @@
 import Environment
 import Synchronization
 
-/// The cores of one life of a node: a wake is an event a little later, and many wakes before it are one.
+/// The cores of one node incarnation. A wake schedules a turn after a short delay, and further wakes before that turn are coalesced.
 final class SimulatedCores: CoreHost {
     private struct State {
         var woken: [Bool]
@@ -31,6 +31,6 @@ final class SimulatedCores: CoreHost {
         if let delay { queue.post(after: delay, .turn(key, core: core)) }
     }
 
-    /// What is posted from here on gets another turn.
+    /// From now on, a wake schedules another turn.
     func turnBegins(core: Int) { state.withLock { $0.woken[core] = false } }
 }

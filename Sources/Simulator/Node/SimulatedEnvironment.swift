@@ -1,7 +1,7 @@
 import Environment
 import Synchronization
 
-/// What one life of a simulated node has of the world.
+/// The environment of one incarnation of a simulated node.
 final class SimulatedEnvironment: NodeEnvironment {
     private struct State {
         var random: SeededRandom
@@ -20,7 +20,7 @@ final class SimulatedEnvironment: NodeEnvironment {
     let archive: (any ObjectStore)?
     let archivingLane: any Lane
     let retrievalLane: any Lane
-    /// On which another system answers.
+    /// Runs the work of the system that records are published to.
     let publishingLane: any Lane
     private let trace: Trace
     private let queue: EventQueue
@@ -46,7 +46,7 @@ final class SimulatedEnvironment: NodeEnvironment {
         cleaningLane = SimulatedLane(
             .cleaning, key: key, queue: queue, durationMax: profile.backgroundMax, random: random.fork(), slowdown: slowdown)
         self.archive = archive
-        // A chance of their own: the lives of nodes without an archive do not depend on it.
+        // Use a separate random stream, so that runs without an archive do not depend on these lanes.
         var chance = SeededRandom(seed: 0x4152_4348 ^ UInt64(key.node) << 32 ^ UInt64(key.life) << 16)
         archivingLane = SimulatedLane(.archiving, key: key, queue: queue, durationMax: profile.backgroundMax, random: chance.fork())
         retrievalLane = SimulatedLane(.retrieval, key: key, queue: queue, durationMax: profile.backgroundMax, random: chance.fork())
@@ -58,10 +58,10 @@ final class SimulatedEnvironment: NodeEnvironment {
     var disk: any Disk { simulatedDisk }
     var cores: any CoreHost { simulatedCores }
 
-    /// Why this life ended itself; nil while it goes on.
+    /// Why this incarnation stopped itself; nil if it has not.
     var crashReason: String? { state.withLock { $0.crashReason } }
 
-    /// The disk gave it a reason.
+    /// Whether an injected disk fault explains the crash.
     var isCrashExplained: Bool { state.withLock { $0.isExplained } }
 
     func random(for part: String) -> SeededRandom {
@@ -72,10 +72,10 @@ final class SimulatedEnvironment: NodeEnvironment {
         }
     }
 
-    /// The process ends at once: nothing it does afterwards reaches the disk or the network.
+    /// Stops the process at once. Nothing that it does afterwards reaches the disk or the network.
     func crash(_ reason: String) {
         let faults = simulatedDisk.faults
-        // What stands in segments and checkpoints can wait for space; only the journal's own writes cannot.
+        // Segment and checkpoint writes can wait for space. Only a failed journal write justifies a crash.
         let isFull = simulatedDisk.hasRefused(below: "journal")
         let isExplained = simulatedDisk.isDead || faults.syncFailureChance > 0 || faults.writeFailureChance > 0 || isFull
         let isFirst = state.withLock { state in

@@ -1,7 +1,7 @@
 import Environment
 import Synchronization
 
-/// A lane of one life of a node: each job takes a while by chance, begins when the one before has ended, and has its effects at its end.
+/// A lane of one node incarnation. Jobs run in order. Each takes a random time, and its effects happen when it finishes.
 final class SimulatedLane: Lane {
     private struct State {
         var freeAt: Int64 = 0

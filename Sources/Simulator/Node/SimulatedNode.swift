@@ -3,7 +3,7 @@ import Environment
 import Node
 import Replication
 
-/// One node of a world: its disk and clock, which outlive its lives, and what lives now.
+/// One simulated node: its disk and clock, which survive restarts, and its running process, if any. A "life" is one incarnation.
 final class SimulatedNode {
     let index: Int
     private(set) var configuration: NodeConfiguration
@@ -12,33 +12,33 @@ final class SimulatedNode {
     let slowdown = DiskSlowdown()
     private(set) var life = 0
     private(set) var alive: Alive?
-    /// Its machine runs, whether or not the process does.
+    /// Whether the machine is up, whether or not the process is running.
     private(set) var hasPower = true
-    /// World time until which the process stands still.
+    /// The simulated time until which the process is paused.
     var pausedUntil: Int64 = 0
-    /// What came meanwhile, in order.
+    /// The events that arrived during the pause, in order.
     var held: [Event] = []
-    /// It does not restart while this is set and the faults go on.
+    /// Keeps the node from restarting until the faults are over.
     var staysDown = false
     private var random: SeededRandom
-    /// Of every life, to see that none outlives its end.
+    /// One entry per incarnation, to check that none leaks after it has stopped.
     private(set) var lives: [EndedLife] = []
 
     struct EndedLife {
-        /// All parts of a node hold on to it.
+        /// Every component of a node retains the environment, so it stays alive if any of them leaks.
         weak var environment: SimulatedEnvironment?
     }
 
-    /// What a life has.
+    /// The state of a running incarnation.
     final class Alive {
         let environment: SimulatedEnvironment
         let node: Node
         let cores: [NodeCore]
         let observers: [CoreObserver]
-        /// Of clients, by number.
+        /// Client sockets, by connection number.
         var sockets: [UInt64: SimulatedSocket] = [:]
         private var wasReady = false
-        /// The world time of each core's deadline event that counts.
+        /// The simulated time of each core's current deadline event. Events for other times are stale.
         var deadlines: [Int64?]
 
         init(_ environment: SimulatedEnvironment, _ node: Node, _ cores: [NodeCore], _ observers: [CoreObserver]) {
@@ -49,7 +49,7 @@ final class SimulatedNode {
             deadlines = Array(repeating: nil, count: cores.count)
         }
 
-        /// Whether it lets clients in: from when it was ready for the first time, as a server does.
+        /// Whether the node accepts clients. Like a real server, it does from the first time that it is ready.
         var isOpen: Bool {
             if !wasReady { wasReady = node.isReady }
             return wasReady
@@ -66,17 +66,17 @@ final class SimulatedNode {
 
     var key: NodeKey { NodeKey(node: index, life: life) }
 
-    /// Who it is now.
+    /// The node's current Raft identity.
     var voter: VoterID { VoterID(node: configuration.id, directory: configuration.newDirectoryID ?? 0) }
 
-    /// The next life begins with nothing.
+    /// Gives the next incarnation an empty disk.
     func replaceDisk(seed: UInt64, directory: UInt64, faults: DiskFaults) {
         invariant(alive == nil, "a disk is replaced while the node is down")
         disk = SimulatedDisk(seed: seed, faults: faults)
         configuration.newDirectoryID = directory
     }
 
-    /// As the metadata shall have it.
+    /// The record that registers this node in the metadata.
     var record: NodeRecord {
         NodeRecord(
             id: configuration.id, directory: configuration.newDirectoryID ?? 0, rack: configuration.rack,
@@ -84,10 +84,10 @@ final class SimulatedNode {
             features: configuration.features)
     }
 
-    /// The next life is of a newer release.
+    /// Makes the next incarnation run a newer release.
     func upgrade(to features: ClosedRange<Int16>) { configuration.features = features }
 
-    /// Starts a new life over what is on the disk.
+    /// Starts a new incarnation from the current disk contents.
     func start(in world: SimulatedWorld) throws(StartError) {
         life += 1
         let environment = SimulatedEnvironment(
@@ -114,7 +114,7 @@ final class SimulatedNode {
         for core in cores.indices { environment.cores.wake(core: core) }
     }
 
-    /// Ends the life. `power`: the machine loses its power too, and with it what was not synced.
+    /// Stops the process. If `power` is true, the machine loses power too, so unsynced writes may be lost.
     func end(power: Bool) {
         alive?.node.close()
         alive = nil
@@ -122,12 +122,12 @@ final class SimulatedNode {
         disk = power ? disk.crash() : disk.kill()
     }
 
-    /// The world has ended.
+    /// Releases everything at the end of the simulation.
     func forget() {
         alive?.node.close()
         alive = nil
         held = []
-        // Requests that were never answered may hold on to parts of a life, and those to its disk.
+        // Free the disk's contents: requests that never completed may still retain parts of the node, and through them the disk.
         _ = disk.kill()
     }
 }

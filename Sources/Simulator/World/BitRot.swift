@@ -5,13 +5,13 @@ import RecordLog
 import Replication
 import Storage
 
-/// Damages the partition files of one node: flipped bits, and truncated or missing files. The other nodes' disks stay healthy, so no client may ever get
-/// a wrong byte, and the node must repair everything.
+/// Damages the partition files of one node: flipped bits, and truncated or missing files. The other nodes' disks stay healthy, so no client
+/// may ever get a wrong byte, and the node must repair everything.
 struct BitRot {
     private var random: SeededRandom
     private let victim: Int
 
-    /// Draws from a random stream of its own.
+    /// Uses a separate random stream.
     init(seed: UInt64, nodes: Int) {
         random = SeededRandom(seed: seed ^ 0x42_4954_524F_54)
         victim = Int.random(in: 0..<nodes, using: &random)
@@ -39,7 +39,7 @@ struct BitRot {
     private mutating func damage(_ path: String, on disk: SimulatedDisk, sparesBaseOffsets: Bool) throws -> String {
         let file = try disk.open(path, .readWrite)
         var bytes = 0..<max(1, try file.size())
-        // A temporary file is about to become the manifest: a real fault would not pick that moment.
+        // Do not remove or truncate a temporary file that is about to become the manifest. A real fault would not pick that moment.
         if !path.hasSuffix(".tmp"), random.chance(0.2) {
             guard random.chance(0.5) else {
                 try disk.remove(path)
@@ -62,7 +62,7 @@ struct BitRot {
         return "has a flipped bit at byte \(position)"
     }
 
-    /// A healthy disk is never reported as damaged.
+    /// Checks that no healthy disk is reported as damaged.
     static func checkHealthyDisks(in world: SimulatedWorld) throws(SimulationFailure) {
         for node in world.nodes where node.index != world.bitRot?.victim && !node.disk.isDead {
             guard let problem = node.alive?.node.problems.all.first(where: { $0.kind == .damagedData }) else { continue }
@@ -73,7 +73,7 @@ struct BitRot {
     /// Runs until the scrubber has found all damage, and all of it is repaired.
     func awaitRepairs(in world: SimulatedWorld) throws(SimulationFailure) {
         let end = world.queue.now + 120_000_000_000
-        // A pass that is under way may have passed a file before it was damaged.
+        // The current pass may have checked a file before it was damaged.
         let passes = scrubPasses(in: world) + 2
         while true {
             let problem = world.nodes[victim].alive?.node.problems.all.first { $0.kind == .damagedData }?.text

@@ -2,47 +2,47 @@ import Environment
 import NIOCore
 import Replication
 
-/// Something that will happen in a simulated world.
+/// A scheduled event in a simulation.
 enum Event: Sendable {
     /// A core was woken.
     case turn(NodeKey, core: Int)
-    /// The deadline that a core's last turn gave, at this world time.
+    /// The deadline that a core's last turn returned, in simulated time.
     case deadline(NodeKey, core: Int, time: Int64)
-    /// A lane has carried out a job: its effects happen now.
+    /// A lane's job finishes. Its effects happen now.
     case job(NodeKey, LaneKind, @Sendable () -> Void)
     /// A frame arrives.
     case frame(from: Int, to: Int, PeerFrame)
-    /// A node learns that its connection to another has ended.
+    /// A node learns that its connection to a peer has closed.
     case parted(from: Int, at: Int)
-    /// Nodes try to reach those that they do not hear from.
+    /// Nodes try to reconnect to unresponsive peers.
     case dials
     /// A client's request arrives.
     case request(ClientRequest, to: Int)
-    /// An answer reaches a client.
+    /// A response reaches a client.
     case reply(SimulatedResponse)
-    /// A client's connection arrives at a node.
+    /// A client's connection attempt reaches a node.
     case connect(Int, connection: UInt64, node: Int)
-    /// It stands.
+    /// The client learns that its connection is established.
     case connected(Int, connection: UInt64, NodeKey)
-    /// Bytes of a client arrive at the node.
+    /// Bytes from a client reach the node.
     case toNode(NodeKey, connection: UInt64, ByteBuffer)
-    /// The client's hanging up arrives at the node.
+    /// The node learns that the client has closed the connection.
     case hungUp(NodeKey, connection: UInt64)
-    /// Bytes of a node arrive at the client.
+    /// Bytes from a node reach the client.
     case toClient(Int, connection: UInt64, ByteBuffer)
-    /// The connection's end arrives at the client.
+    /// The client learns that the connection has closed.
     case closed(Int, connection: UInt64)
-    /// A client's own timer.
+    /// A client's timer fires.
     case client(Int)
-    /// The next misfortune.
+    /// The next fault is injected.
     case fault
     /// A node that is down starts.
     case start(node: Int)
-    /// The process of a node goes on.
+    /// A paused node resumes.
     case goesOn(node: Int)
-    /// A node whose power was to go in the midst of a write loses it now in any case.
+    /// A node that was scheduled to lose power during a write loses it now, even if it has not reached that write.
     case powerLoss(NodeKey)
-    /// A cut link is whole again.
+    /// A cut link is restored.
     case mend(from: Int, to: Int)
     /// A full disk has space again.
     case space(node: Int)

@@ -1,7 +1,7 @@
 import Environment
 import Synchronization
 
-/// The one queue of a simulated world: time is what it says. Locked only because what posts events crosses `Sendable` seams; one thread uses it.
+/// The only event queue of a simulation. It defines simulated time. Only one thread uses it, and the lock exists to satisfy `Sendable`.
 final class EventQueue: Sendable {
     fileprivate struct State {
         var now: Int64 = 0
@@ -12,16 +12,16 @@ final class EventQueue: Sendable {
 
     private let state = Mutex(State())
 
-    /// World time in nanoseconds.
+    /// The simulated time in nanoseconds.
     var now: Int64 { state.withLock { $0.now } }
 
-    /// The faults are over: disks are no longer slow.
+    /// Whether fault injection has stopped. Disks are then no longer slow.
     var isCalm: Bool {
         get { state.withLock { $0.isCalm } }
         set { state.withLock { $0.isCalm = newValue } }
     }
 
-    /// Posts an event `delay` nanoseconds from now. Events of one time happen in the order in which they were posted.
+    /// Posts an event `delay` nanoseconds from now. Events with the same time happen in the order in which they were posted.
     func post(after delay: Int64, _ event: Event) {
         state.withLock { state in
             guard !state.isClosed else { return }
@@ -29,7 +29,7 @@ final class EventQueue: Sendable {
         }
     }
 
-    /// Posts an event at a world time; one that has passed means now.
+    /// Posts an event at a simulated time. A time in the past means now.
     func post(at time: Int64, _ event: Event) {
         state.withLock { state in
             guard !state.isClosed else { return }
@@ -37,9 +37,9 @@ final class EventQueue: Sendable {
         }
     }
 
-    /// The world has ended: what was still to come never happens. Events hold on to those who posted them, and those to this queue.
+    /// Drops all pending events. This breaks a retain cycle: events retain their posters, which retain this queue.
     func close() {
-        // What they hold ends here, and may have something to post.
+        // Release the events outside the lock, because the deinitializers of their contents may post.
         let gone = state.withLock { state in
             state.isClosed = true
             defer { state.events = TimeQueue() }
@@ -48,7 +48,7 @@ final class EventQueue: Sendable {
         withExtendedLifetime(gone) {}
     }
 
-    /// Takes the next event and moves time to it; nil if there is none before `end`.
+    /// Removes the next event and advances the time to it. If there is none before `end`, advances to `end` and returns nil.
     func next(before end: Int64) -> Event? {
         state.withLock { state in
             guard let (time, event) = state.events.popFirst(through: Instant(nanoseconds: end - 1)) else {

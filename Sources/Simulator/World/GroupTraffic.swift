@@ -1,30 +1,30 @@
 import Environment
 
-/// What clients do with consumer groups in a simulated cluster. Drawn from the seed.
+/// The consumer group workload of a simulation. Drawn from the seed.
 struct GroupTraffic: Sendable {
-    /// Groups with members, and how many clients take part in each.
+    /// The number of groups with members. Each has `members` clients.
     var groups = 1
     var members = 3
-    /// Clients that commit to a group in common without being members, and read what is committed.
+    /// Clients that commit and fetch the offsets of a shared group without being members.
     var committers = 2
-    /// For each node, clients that read there what the first committers have committed, whether it coordinates their group or not.
+    /// Clients per node that fetch the first committers' offsets from that node, whether or not it is the coordinator.
     var readers = 0
-    /// Between two operations of a committer or reader, at most.
+    /// The longest pause between two operations of a committer or reader.
     var committerPause: Duration = .milliseconds(60)
-    /// Of a member (0...1).
+    /// The probability that a member is static (0...1).
     var staticChance = 0.3
-    /// Clients that are the only member of a group of their own, and look after offsets that are kept for a moment only.
+    /// Clients that are the only member of their group and check offsets with a short retention (``OffsetKeeper``).
     var keepers = 1
-    /// Clients that make, use and delete groups of their own.
+    /// Clients that create, use and delete groups of their own.
     var admins = 1
-    /// Of a member, at most.
+    /// The longest session timeout of a member.
     var sessionMax: Duration = .seconds(3)
-    /// How often a living member is about to die, leave or be restarted: the chance in each of its steps.
+    /// The probability, per step, that a running member crashes or leaves.
     var goingChance = 0.002
-    /// Operations of one committer, keeper or admin, at most: bounds the time that a run takes.
+    /// The maximum number of operations per committer, keeper or admin. Bounds the duration of a run.
     var operationsMax = 200
 
-    /// Of every node: time passes quickly here.
+    /// Broker settings for every node, with intervals short enough for a simulated run.
     static let settings = ["group.min.session.timeout.ms": "100", "offsets.retention.check.interval.ms": "1000"]
 
     mutating func draw(using random: inout SeededRandom) {

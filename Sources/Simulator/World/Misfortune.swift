@@ -1,30 +1,30 @@
-/// What can befall a node of a simulated world.
+/// A fault that can be injected into a simulated node.
 enum Misfortune: CaseIterable, Sendable {
     /// SIGKILL: the machine stays up.
     case kill
     case powerLoss
-    /// In the midst of one of the next writes.
+    /// The power fails in the middle of one of the next writes.
     case powerLossWhileWriting
     /// All nodes lose their power at once.
     case everybody
-    /// The process stands still for a while.
+    /// The process is paused for a while.
     case pause
-    /// One direction of one link.
+    /// One direction of one link is cut.
     case cut
-    /// One direction of one link lets nothing through for a while, and then all at once, in any order.
+    /// One direction of one link holds back its frames for a while, and then delivers them all at once, in any order.
     case clog
-    /// All links from a node, and perhaps those to it.
+    /// All links from a node are cut, and each link to it may be.
     case isolate
-    /// The process stands still, and its links are cut: when it goes on it has heard of nothing.
+    /// The process is paused and isolated, so it may resume without knowing what happened meanwhile.
     case freeze
     /// The monotonic clock jumps ahead.
     case clockJump
-    /// The time of day is set.
+    /// The wall clock jumps forward or backward.
     case wallJump
     /// The disk is full, or nearly, for a while.
     case fullDisk
-    /// A node loses its disk, and comes back with an empty one. Once in a run: two at a time may hold all there is of a record.
+    /// A node restarts with an empty disk. At most once per run, because two disks may hold the only copies of a record.
     case lostDisk
-    /// No misfortune, but a moment in which one does harm.
+    /// Starts a checkpoint. That is not a fault, but a moment at which a fault can do harm.
     case checkpoint
 }

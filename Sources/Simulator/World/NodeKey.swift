@@ -1,6 +1,6 @@
-/// One life of one simulated node: what was begun in an earlier life does not reach this one.
+/// Identifies one incarnation of a simulated node. Events from before a restart do not reach the new incarnation.
 struct NodeKey: Hashable, Sendable {
-    /// From 0.
+    /// The node's zero-based index.
     var node: Int
     /// Counts the node's starts.
     var life: Int

@@ -1,7 +1,7 @@
 import Environment
 import KafkaProtocol
 
-/// A partition of one of the topics that are there from the start, as clients name it.
+/// A partition of one of the initial topics, as clients identify it.
 struct PartitionPlace: Sendable {
     var topic: String
     var topicID: KafkaUUID
@@ -12,7 +12,7 @@ struct PartitionPlace: Sendable {
 }
 
 extension [PartitionPlace] {
-    /// Each topic's once.
+    /// The topic names, without duplicates.
     var topicNames: [String] {
         var names: [String] = []
         for place in self where !names.contains(place.topic) { names.append(place.topic) }

@@ -1,10 +1,11 @@
 import Environment
 
-/// How one simulated world is: its size, its limits, its weather. Drawn from the seed, so that a thousand seeds are a thousand kinds of weather.
+/// The parameters of one simulation: cluster size, limits, workload and faults. Drawn from the seed, so that each seed tests a different
+/// mix.
 struct Profile: Sendable {
     var nodes = 1
     var cores = 1
-    /// Of the first topic; each replicated on all nodes.
+    /// The number of partitions of the first topic. Each is replicated on all nodes.
     var partitions = 1
     /// How long the faults go on.
     var duration: Duration = .seconds(10)
@@ -22,9 +23,9 @@ struct Profile: Sendable {
 
     var producers = 2
     var consumers = 2
-    /// Clients that speak the protocol; the others call the storage engine.
+    /// Clients that speak the Kafka protocol. `producers` and `consumers` call the storage engine directly.
     var wireClients = 2
-    /// Time between two batches of a producer, at most.
+    /// The longest pause between two batches of a producer.
     var producePause: Duration = .milliseconds(50)
     var recordsMax = 5
     var valueBytesMax = 200
@@ -32,26 +33,26 @@ struct Profile: Sendable {
     var traffic = Traffic()
 
     var misfortunes = Misfortune.allCases
-    /// Time between two misfortunes, at most; nil: none.
+    /// The longest pause between two faults; nil disables them.
     var faultPause: Duration?
     /// How long a node stays down, at most.
     var downMax: Duration = .seconds(2)
     var pauseMax: Duration = .seconds(2)
 
-    /// Of each frame.
+    /// The probability that a frame is lost.
     var loss = 0.0
     var duplication = 0.0
     var delayMax: Duration = .milliseconds(1)
     /// How long a link stays cut, at most.
     var cutMax: Duration = .seconds(3)
 
-    /// Of a journal write with its sync, at most.
+    /// The longest duration of a journal write and its sync.
     var syncMax: Duration = .milliseconds(2)
-    /// Of a checkpoint's part, at most.
+    /// The longest duration of a background job, such as one step of a checkpoint.
     var backgroundMax: Duration = .milliseconds(20)
-    /// From a wake to its turn, at most.
+    /// The longest delay between waking a core and its turn.
     var wakeMax: Duration = .microseconds(100)
-    /// How much a node's clock may be too fast or too slow, in millionths.
+    /// The largest clock drift in either direction, in parts per million.
     var driftMax = 0
 
     /// No random faults and the default limits: for scripted tests.
@@ -67,7 +68,7 @@ struct Profile: Sendable {
         draw(using: &random)
     }
 
-    /// Another number of nodes than the seed's.
+    /// Overrides the number of nodes that the seed chose.
     mutating func resize(to count: Int) {
         guard count != nodes else { return }
         nodes = count
@@ -123,7 +124,7 @@ struct Profile: Sendable {
         limits.memory.bytesMax = [40_000, 1 << 30].randomElement(using: &random) ?? 1 << 30
     }
 
-    /// Small, so that what takes minutes elsewhere happens within seconds.
+    /// Draws small limits, so that what takes minutes in production happens within seconds.
     private mutating func drawGroupLimits(using random: inout SeededRandom) {
         limits.groups.shards = [1, 3, 48].randomElement(using: &random) ?? 48
         limits.groups.joinQuiet = .milliseconds([0, 5, 50].randomElement(using: &random) ?? 5)
@@ -141,11 +142,11 @@ struct Profile: Sendable {
         limits.groups.membersPerConnectionMax = [1, 16].randomElement(using: &random) ?? 16
     }
 
-    /// Small, so that a node that was down for a moment needs a snapshot, and gets it in many pieces.
+    /// Draws small limits, so that a node that was briefly down needs a snapshot and gets it in many chunks.
     private mutating func drawSnapshotLimits(using random: inout SeededRandom) {
         limits.raft.appliedEntriesKept = [0, 3, 30, 256].randomElement(using: &random) ?? 30
         limits.snapshots.pieceBytesMax = [20, 300, 20_000, 1 << 20].randomElement(using: &random) ?? 300
-        // A few bytes a question are a trial for the code; over a slow network they would be one for our patience.
+        // Tiny chunks exercise the code, but take too long over a slow network.
         if delayMax > .milliseconds(2) { limits.snapshots.pieceBytesMax = max(300, limits.snapshots.pieceBytesMax) }
         limits.snapshots.fetchesMax = Int.random(in: 1...4, using: &random)
         limits.snapshots.readsMax = [1, 8].randomElement(using: &random) ?? 8

@@ -4,7 +4,7 @@ import Node
 import Raft
 import Replication
 
-/// Stalled and slow disks, and a short erasure limit, for the seeds with ``Profile/hasSickDisks``. They have a random stream of their own.
+/// Stalled and slow disks, and a short erasure limit, for the seeds with ``Profile/hasSickDisks``. Uses a separate random stream.
 struct SickDisks {
     private let world: SimulatedWorld
     private var random: SeededRandom
@@ -41,13 +41,13 @@ struct SickDisks {
         try world.run(until: end)
     }
 
-    /// In a calm cluster one disk hangs. Other nodes must lead everything within two seconds, and take writes while it still hangs.
+    /// Hangs one disk in a calm cluster. Other nodes must take over its leaderships within two seconds, and accept writes while it hangs.
     mutating func verifyWorkGoesOn() throws(SimulationFailure) {
         guard world.profile.hasSickDisks, world.nodes.count >= 3, world.committed(.metadata).featureLevels.now >= FeatureLevel.diskReports
         else { return }
         try wait(60, "a node still reports a problem") { world.nodes.allSatisfy { $0.alive?.node.problems.all.isEmpty ?? false } }
         try wait(60, "a group still counts on a lost disk") { isEveryVoterPresent }
-        // The other nodes hear of a recovery a little later.
+        // The other nodes learn of a recovery a little later.
         try world.run(until: world.queue.now + 500_000_000)
         let victim = world.nodes[Int.random(in: world.nodes.indices, using: &random)]
         world.trace.note("\(world.queue.now) the disk of node \(victim.index) hangs")
@@ -70,7 +70,7 @@ struct SickDisks {
         }
         try wait(3, "writes stall while one disk hangs") { world.clients[first...].allSatisfy { ($0 as? Producer)?.acknowledged == 1 } }
         try wait(60, "node \(victim.index) does not recover") { victim.alive?.node.problems.all.isEmpty ?? false }
-        // It takes its leaderships back.
+        // Let the node take its leaderships back.
         try world.run(until: world.queue.now + 3_000_000_000)
     }
 

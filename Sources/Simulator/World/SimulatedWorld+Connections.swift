@@ -2,17 +2,17 @@ import Environment
 import Gateway
 import NIOCore
 
-// Clients that speak the protocol.
+// The connections of clients that speak the Kafka protocol.
 
 extension SimulatedWorld {
-    /// A client connects to a node; it hears of it later, or that it failed.
+    /// Starts connecting a client to a node. A later event reports success or failure.
     func connect(_ client: Int, to node: Int) -> UInt64 {
         defer { nextConnection += 1 }
         queue.post(after: network.clientDelay(), .connect(client, connection: nextConnection, node: node))
         return nextConnection
     }
 
-    /// A client hangs up, after all that it sent.
+    /// Closes a client's connection, after all the bytes that it has sent.
     func disconnect(_ connection: UInt64, from key: NodeKey, notBefore time: Int64) {
         queue.post(at: max(time, queue.now + network.clientDelay()), .hungUp(key, connection: connection))
     }
@@ -63,7 +63,7 @@ extension SimulatedWorld {
 
     private static let dialPause: Int64 = 150_000_000
 
-    /// What is not heard from is dialled: a machine whose process has ended refuses, all else is silence.
+    /// Simulates reconnection attempts. A running machine without the process refuses the connection. Other attempts get no response.
     func dial() {
         for (from, to) in nodes.flatMap({ from in nodes.map { (from, $0) } }) where from.index != to.index {
             let isCut = network.isCut(from: from.index, to: to.index) || network.isCut(from: to.index, to: from.index)
@@ -73,7 +73,7 @@ extension SimulatedWorld {
         queue.post(after: Self.dialPause, .dials)
     }
 
-    /// The clients of a node that ends hear of it.
+    /// Notifies the clients of a stopping node that their connections have closed.
     func breakConnections(of node: SimulatedNode) {
         for (number, socket) in (node.alive?.sockets ?? [:]).sorted(by: { $0.key < $1.key }) {
             queue.post(after: network.clientDelay(), .closed(socket.client, connection: number))

@@ -1,9 +1,9 @@
 import Environment
 
-// The weather.
+// Fault injection.
 
 extension SimulatedWorld {
-    /// Lets something happen, and plans the next.
+    /// Injects a random fault and schedules the next one.
     func misfortune() {
         guard !isCalm, let pause = profile.faultPause else { return }
         queue.post(after: Int64.random(in: 1...pause.nanosecondsSaturating, using: &faultRandom), .fault)
@@ -39,7 +39,7 @@ extension SimulatedWorld {
             wakeAll(node)
         case .wallJump: node.clock.setWall(by: Int64.random(in: -3_600_000_000_000...3_600_000_000_000, using: &faultRandom))
         case .fullDisk:
-            // Around the reserve: from refusing records to not even having room for a vote.
+            // Leave about the reserve. Effects range from rejecting records to having no space even for a vote.
             node.disk.fill(leaving: Int64.random(in: 0...profile.limits.journal.freeBytesReserve * 3 / 2, using: &faultRandom))
             queue.post(
                 after: Int64.random(in: 1...profile.traffic.fullMax.nanosecondsSaturating, using: &faultRandom), .space(node: index))
@@ -49,7 +49,7 @@ extension SimulatedWorld {
         }
     }
 
-    /// Pauses a node and cuts all its links, so that it resumes without having heard of anything.
+    /// Pauses a node and cuts all its links, so that it resumes without knowing what happened meanwhile.
     func freeze(_ index: Int, for time: Int64) {
         trace.note("\(queue.now) node \(index): is frozen")
         pause(nodes[index], for: time)
@@ -69,7 +69,7 @@ extension SimulatedWorld {
     }
 
     private func loseDisk(of node: SimulatedNode) {
-        // Before its clients came the cluster may not have heard of the node it is.
+        // Until the topics exist, the cluster may not have registered this node's directory id.
         guard nodes.count > 2, !hasLostDisk, !groups.isEmpty else { return }
         hasLostDisk = true
         saw(.diskLost)
@@ -95,7 +95,7 @@ extension SimulatedWorld {
         for core in alive.cores.indices { alive.environment.cores.wake(core: core) }
     }
 
-    /// All faults stop; who is down starts.
+    /// Stops all faults and starts the nodes that are down.
     func calm() {
         queue.isCalm = true
         trace.note("\(queue.now) calm")

@@ -6,10 +6,10 @@ import GroupCoordinator
 import NIOCore
 import Raft
 
-// Consumer groups: their clients, and what must be true of their coordinators.
+// The clients of consumer groups, and the checks of their coordinators.
 
 extension GroupsImage {
-    /// With everything that it has, whatever the cluster's feature level.
+    /// The image with all fields encoded, regardless of the cluster's feature level.
     var encoded: ByteBuffer {
         var writer = EntryWriter(featureLevel: .max)
         encode(into: &writer)
@@ -22,7 +22,7 @@ extension SimulatedWorld {
         let (places, nodes, traffic) = (places, profile.nodes, profile.traffic.groups)
         for number in 0..<traffic.groups {
             let history = history(of: "members-\(number)")
-            // The first is of a software whose heartbeats are held open. All members of a group are alike by client id.
+            // The first group uses a client id whose heartbeats the coordinator holds open. All members of a group share one client id.
             let name = number == 0 ? "aiokafka-0.14.0" : "simulated"
             for member in 0..<traffic.members {
                 let instance = drawChance(traffic.staticChance) ? "static-\(number)-\(member)" : nil
@@ -60,7 +60,7 @@ extension SimulatedWorld {
         return made
     }
 
-    /// A shard's image is what its log replays to; and while nothing is on its way, what its leader decides on is just that.
+    /// Checks a shard's image against its replayed log. With no proposal in flight, the leader's pending image must equal it too.
     func compare<Logic: CoordinatorLogic>(
         _ shard: CoordinatorShard<Logic>, at applied: LogIndex, _ node: Int
     ) throws(SimulationFailure) where Logic.Image: Equatable {
@@ -70,9 +70,9 @@ extension SimulatedWorld {
         }
     }
 
-    // MARK: - At the end
+    // MARK: - Final checks
 
-    /// Each group is stable with the members that live and no others, everywhere; its offsets are explained.
+    /// Checks that every replica shows each group settled with exactly its running members, and that the offsets are linearizable.
     func verifyGroups() throws(SimulationFailure) {
         let end = queue.now + 20_000_000_000
         while let problem = unsettled() {
@@ -85,7 +85,7 @@ extension SimulatedWorld {
     private func unsettled() -> SimulationFailure? {
         for (name, _) in groupHistories.sorted(by: { $0.key < $1.key }) {
             let living = clients.compactMap { $0 as? SimulatedMember }.filter { $0.history.name == name }.compactMap(\.livingID).sorted()
-            // Who holds the group's shard; one that does not know where shards are is no exception.
+            // Check the shard's replicas, and any node that does not know the shards' placement.
             for node in nodes where shards(as: node)?.replicas.contains(node.configuration.id) ?? true {
                 guard let shard = shard(of: name, on: node) else {
                     return SimulationFailure(.liveness, "node \(node.index) has no coordinator of \(name)")
@@ -113,13 +113,13 @@ extension SimulatedWorld {
         return node.alive?.cores.lazy.compactMap { $0.gateway.coordinators[placement.group(for: name)] }.first
     }
 
-    /// The coordinator of a transactional id; nil: there is none yet.
+    /// The Raft group that coordinates a transactional id; nil if there is none yet.
     func transactionShard(of name: String) -> RaftGroupID? {
         nodes.lazy.compactMap { $0.alive?.cores.lazy.compactMap { $0.gateway.controller?.image.transactionShards }.first }.first?.group(
             for: name)
     }
 
-    /// Where a node knows coordinator shards to be.
+    /// The placement of the coordinator shards, according to this node's metadata.
     private func shards(as node: SimulatedNode) -> ShardPlacement? {
         node.alive?.cores.lazy.compactMap { $0.gateway.controller?.image.shards }.first
     }

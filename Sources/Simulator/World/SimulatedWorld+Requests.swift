@@ -15,7 +15,7 @@ extension SimulatedWorld {
         let node = nodes[index].configuration.id
         let shared = alive.node.gateway
         @Sendable func answer(_ outcome: SimulatedResponse.Outcome) {
-            // Without power nothing leaves.
+            // A node that has crashed or lost power sends nothing.
             guard environment.crashReason == nil, !environment.simulatedDisk.isDead else { return }
             let reply = SimulatedResponse(client: request.client, number: request.number, from: index, outcome: outcome)
             queue.post(after: network.clientDelay(), .reply(reply))
@@ -43,14 +43,14 @@ extension SimulatedWorld {
 }
 
 extension LeaderTable {
-    /// This node, if it serves the readers of a partition that nobody can lead.
+    /// This node, if it serves reads for a partition that has lost its majority.
     fileprivate func caretaker(of group: RaftGroupID, on node: NodeID) -> Leader? {
         caretaken(group).map { Leader(node: node, term: $0) }
     }
 }
 
 extension ReadOutcome {
-    /// With its file regions read, as a socket would.
+    /// The result with its file regions read into memory, as a socket would send them.
     var inMemory: Result<ReadOutcome, StorageError> {
         var outcome = self
         var bytes = WireBytes()

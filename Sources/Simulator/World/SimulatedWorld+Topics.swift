@@ -2,10 +2,10 @@ import ClusterMetadata
 import Environment
 import KafkaProtocol
 
-// The topics that are there from the start, and the clients.
+// The initial topics and the clients.
 
 extension SimulatedWorld {
-    /// The topics as they will be made: all in one decision, so that their groups' numbers are known.
+    /// The initial topics. They are created in one decision, so their Raft group ids are known in advance.
     static func topics(_ profile: Profile, on nodes: [NodeID], using identity: inout SeededRandom) -> [TopicRecord] {
         var next = RaftGroupID.firstPartition.rawValue
         let counts = [profile.partitions] + profile.traffic.moreTopics
@@ -15,7 +15,7 @@ extension SimulatedWorld {
                 return PartitionRecord(group: RaftGroupID(next + UInt64(index)), replicas: Array(turned))
             }
             next += UInt64(count)
-            // Clocks are set back here, and clients know nothing of it.
+            // Disable the check for future timestamps: node clocks jump back, but client clocks do not.
             var configs = ["segment.bytes": "\(profile.segmentBytes)", "message.timestamp.after.max.ms": "\(Int64.max)"]
             if let bytes = profile.retentionBytes { configs["retention.bytes"] = "\(bytes)" }
             if profile.traffic.isArchived {
@@ -67,7 +67,7 @@ extension SimulatedWorld {
         return topic
     }
 
-    /// Of all topics, in order of their groups.
+    /// The partitions of all `topics`, ordered by Raft group id.
     var places: [PartitionPlace] {
         topics.enumerated().flatMap { number, topic in
             topic.partitions.enumerated().map { index, partition in
@@ -78,13 +78,13 @@ extension SimulatedWorld {
         }
     }
 
-    /// Asks the controller for the topics until they are there; the clients come then.
+    /// Asks the controller to create the missing topics. Starts the clients once all topics exist.
     func createTopics() {
         for node in nodes {
             guard let alive = node.alive, node.pausedUntil <= queue.now,
                 let controller = alive.cores.lazy.compactMap({ $0.gateway.controller }).first, controller.isLeading
             else { continue }
-            // Each topic is an entry of its own in the log: a crash can leave some of them made and others not.
+            // Each topic is a separate log entry, so a crash can leave only some of them created.
             let topics = topics + [compacted] + (transactional.map { [$0] } ?? [])
             if topics.allSatisfy({ controller.image.topics[$0.name] != nil }) { return begin() }
             let records = nodes.map(\.record)
@@ -93,7 +93,7 @@ extension SimulatedWorld {
                     { image in
                         let missing = topics.filter { image.topics[$0.name] == nil }
                         guard image.nodes.count == records.count, !missing.isEmpty else { return MetadataDecision([], ()) }
-                        // Each node tells where clients reach it when it leads; these clients come before all have led.
+                        // Register every node's endpoints here, because the clients may start before each node has done so itself.
                         return MetadataDecision(
                             records.map { .registerNode($0) } + missing.map { .createTopic($0) }, ())
                     }, done: { _ in })
@@ -103,14 +103,14 @@ extension SimulatedWorld {
 
     static func rack(ofNode index: Int) -> String { "rack-\(index + 1)" }
 
-    /// Of one producer: bounds the time that a run takes.
+    /// The limit per producer. Bounds the duration of a run.
     private static let batchesMax = 300
     private static let wireBatchesMax = 150
     private static let transactionsMax: UInt64 = 100
 
     func addClients() {
         let (places, nodes) = (places, profile.nodes)
-        // The first topic's partitions, as the clients without sequence numbers have them.
+        // The first topic's partitions. `Producer` clients write only to these.
         let first = places.filter { $0.topic == topics[0].name }
         for number in 0..<profile.producers {
             let isIdempotent = drawChance(0.6)
@@ -180,6 +180,6 @@ extension SimulatedWorld {
 }
 
 extension Profile {
-    /// nil: Kafka's own.
+    /// nil means Kafka's default.
     func messageBytesMax(ofTopic number: Int) -> Int? { traffic.messageBytesMax[number % traffic.messageBytesMax.count] }
 }

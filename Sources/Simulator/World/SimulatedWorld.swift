@@ -6,7 +6,7 @@ import Raft
 import Replication
 import Storage
 
-/// A cluster, its clients and its weather on one queue of events: the production code of whole nodes, driven by a seed.
+/// A cluster, its clients and its faults on one event queue. Runs the production code of entire nodes, driven by a seed.
 final class SimulatedWorld {
     let seed: UInt64
     let profile: Profile
@@ -20,47 +20,47 @@ final class SimulatedWorld {
     private var wakes: [Int64] = []
     private(set) var failure: SimulationFailure?
     private var models: [RaftGroupID: PartitionModel] = [:]
-    /// By name of the group.
+    /// By group id.
     var groupHistories: [String: GroupHistory] = [:]
     private var logs: [RaftGroupID: CommittedLog] = [:]
     private var random: SeededRandom
     var faultRandom: SeededRandom
     var isCalm: Bool { queue.isCalm }
-    /// From when on every answer that is owed comes within clients' patience; nil: while there are faults.
+    /// The time from which nodes must respond to requests promptly; nil while faults are injected.
     var answersDue: Int64?
-    /// Nodes that start from then on are of a release that knows another feature level.
+    /// Nodes that start after this time run a release that supports a newer feature level.
     private let upgradeAt: Int64
-    /// A node has lost its disk.
+    /// Whether a node has lost its disk.
     var hasLostDisk = false
     var bitRot: BitRot?
     /// When a node's clock last jumped.
     var clockJumpedAt: Int64 = -1
-    /// The partitions' groups, once the topics are there.
+    /// The Raft groups of the partitions of `topics`; empty until the topics exist.
     private(set) var groups: [RaftGroupID] = []
     let topics: [TopicRecord]
-    /// Of one partition. What is known of the other topics' records does not hold for it.
+    /// A compacted topic with one partition. The checks for the other topics' records do not apply to it.
     let compacted: TopicRecord
-    /// What transactions are written to; nil: there are none.
+    /// The topic that transactions write to; nil if the run has no transactors.
     let transactional: TopicRecord?
     let transactionHistory = TransactionHistory()
-    /// The archive, and where the first topic is published; nil: there is none.
+    /// The archive, and the system that the first topic is published to; nil without tiered storage.
     let (archive, published): (SimulatedStore?, PublishedHistory?)
     private let isRestored: Bool
     var producerIDs = ProducerIDs()
     /// Which partitions were read without a majority, and when.
     var caretaking = CaretakingHistory()
-    /// Of the topics that admins make.
+    /// The history of the topics that admin clients create.
     let topicHistory = TopicHistory()
     /// Numbers the clients' connections.
     var nextConnection: UInt64 = 1
     private(set) var eventCount = 0
-    /// What has happened, and how often.
+    /// How often each event occurred.
     private(set) var coverage: [Coverage: Int] = [:]
 
     /// - Parameters:
-    ///   - mutant: a known fault in every node.
-    ///   - lost: a cluster of which only the archive is left. This one gets its topics from there, and has no clients.
-    ///   - adjust: changes the profile drawn.
+    ///   - mutant: a deliberate bug to enable on every node.
+    ///   - lost: a cluster of which only the archive is left. The new cluster restores its topics from there, and has no clients.
+    ///   - adjust: modifies the profile after it is drawn.
     init(
         seed: UInt64, mutant: Mutant? = nil, trace: Trace = Trace(), after lost: SimulatedWorld? = nil,
         adjust: (inout Profile) -> Void = { _ in }
@@ -71,7 +71,7 @@ final class SimulatedWorld {
         isRestored = lost != nil
         var random = SeededRandom(seed: seed)
         var profile = Profile(using: &random)
-        // Only in some, so that the others' lives are what they were.
+        // Select these features by seed number, not by a random draw, so that the runs of other seeds stay the same.
         if seed % 7 == 4 { profile.traffic.transactors = 2 }
         if seed % 14 == 11, profile.traffic.carrying == .never { profile.traffic.carrying = .untilUpgrade }
         if seed.isMultiple(of: 7) { profile.traffic.guests = 1 }
@@ -83,13 +83,13 @@ final class SimulatedWorld {
         adjust(&profile)
         if lost == nil { EdgeCaseWorkload.adjust(&profile) }
         if profile.hasBitRot, profile.nodes > 2 {
-            // With a second bad disk, the last healthy copy of a record could go.
+            // With a second bad disk, the last healthy copy of a record could be lost.
             profile.misfortunes.removeAll { $0 == .lostDisk }
             (profile.limits.scrub.interval, profile.limits.scrub.bytesPerSecond) = (.seconds(2), 100 << 20)
             bitRot = BitRot(seed: seed, nodes: profile.nodes)
         }
         profile.disk.copiesOnWrite = seed.isMultiple(of: 4)
-        // A chance of its own, so that the rest of a seed's life does not depend on it.
+        // Use a separate random stream, so that the rest of a seed's run does not depend on these draws.
         var chance = SeededRandom(seed: seed ^ 0x5550_4752_4144_4544)
         upgradeAt = Int64.random(in: 0...profile.duration.nanosecondsSaturating, using: &chance)
         if profile.traffic.isArchived {
@@ -102,7 +102,7 @@ final class SimulatedWorld {
             ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52), copying: lost?.archive) : nil
         published = profile.traffic.isArchived ? PublishedHistory(queue: queue, random: SeededRandom(seed: seed ^ 0x5055_4253)) : nil
         self.profile = profile
-        // What a release is that knows no compaction shows in half of the seeds.
+        // In half of the seeds, the old release does not support compaction.
         let former: ClosedRange<Int16> = chance.chance(0.5) ? 1...1 : 1...2
         let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
         let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
@@ -146,7 +146,7 @@ final class SimulatedWorld {
         }
     }
 
-    // MARK: - For its parts
+    // MARK: - Helpers for clients and checkers
 
     func model(_ group: RaftGroupID) -> PartitionModel {
         if let known = models[group] { return known }
@@ -162,18 +162,18 @@ final class SimulatedWorld {
         return log
     }
 
-    /// Whether the end of a partition is committed. A node that starts from metadata of before makes it anew and empty, until it has replayed its end:
-    /// that no longer follows from what the group was.
+    /// Whether a partition's deletion is committed. A node that starts from older metadata recreates the partition, empty, until it replays
+    /// the deletion. Such a replica does not match the Raft group's history.
     func isDeleted(_ group: RaftGroupID) -> Bool {
         group != .metadata && committed(.metadata).deletedGroups.contains(group) && mutant != .deletedPartitionChecked
     }
 
-    /// Whether the life of a node goes on.
+    /// Whether this incarnation of a node is still running.
     func lives(_ key: NodeKey) -> Bool { nodes[key.node].key == key && nodes[key.node].alive != nil }
 
     func saw(_ what: Coverage) { coverage[what, default: 0] += 1 }
 
-    /// Notes why the run failed; the first reason counts.
+    /// Records why the run failed. Only the first failure is kept.
     func fail(_ reason: SimulationFailure) {
         guard failure == nil else { return }
         failure = reason
@@ -185,7 +185,7 @@ final class SimulatedWorld {
         do throws(SimulationFailure) { try body() } catch { fail(error) }
     }
 
-    /// Gives a client a step after a while, or before, if that stands already.
+    /// Schedules a client's next step after `delay`, unless an earlier one is already scheduled.
     func wake(_ client: Int, after delay: Int64) {
         let time = queue.now + max(1, delay)
         guard time < wakes[client] else { return }
@@ -204,7 +204,7 @@ final class SimulatedWorld {
 
     func drawChance(_ probability: Double) -> Bool { random.chance(probability) }
 
-    /// The topics are there.
+    /// Called once the topics exist. Starts the clients.
     func begin() {
         groups = topics.flatMap { $0.partitions.map(\.group) }
         if !isRestored { addClients() }
@@ -212,7 +212,7 @@ final class SimulatedWorld {
 
     // MARK: - Events
 
-    /// Lets time pass until `end` (world time), or the first failure.
+    /// Runs until the simulated time `end`, or until the first failure.
     func run(until end: Int64) throws(SimulationFailure) {
         while let event = queue.next(before: end) {
             eventCount += 1
@@ -264,10 +264,10 @@ final class SimulatedWorld {
         }
     }
 
-    /// Whether the process of a life stands still; then the event comes again when it goes on.
+    /// Whether this incarnation is paused. If so, holds the event until the node resumes.
     func isPaused(_ key: NodeKey, _ event: Event) -> Bool {
         let node = nodes[key.node]
-        // Nothing passes what waits.
+        // An event must not overtake those that are already held.
         guard node.key == key, node.pausedUntil > queue.now || !node.held.isEmpty else { return false }
         node.held.append(event)
         return true
@@ -278,7 +278,7 @@ final class SimulatedWorld {
         queue.post(at: node.pausedUntil, .goesOn(node: node.index))
     }
 
-    /// What came while a process stood still happens now, in order.
+    /// Ends a pause and handles the held events in order.
     func release(_ node: SimulatedNode) {
         node.pausedUntil = 0
         let held = node.held
@@ -286,7 +286,7 @@ final class SimulatedWorld {
         for event in held { handle(event) }
     }
 
-    /// Does something in a life that still goes on; later if the process stands still. Ends the life if it has ended itself.
+    /// Runs `body` if this incarnation is running, or defers it during a pause. Stops the node if it has crashed itself.
     private func act(_ key: NodeKey, _ event: Event, _ body: (SimulatedNode, SimulatedNode.Alive) -> Void) {
         let node = nodes[key.node]
         guard node.key == key, let alive = node.alive else { return }
@@ -308,7 +308,7 @@ final class SimulatedWorld {
         queue.post(at: due, .deadline(node.key, core: core, time: due))
     }
 
-    // MARK: - Lives
+    // MARK: - Starting and stopping nodes
 
     func start(_ index: Int) {
         let node = nodes[index]
@@ -335,7 +335,7 @@ final class SimulatedWorld {
         trace.note("\(queue.now) node \(index): \(power ? "loses its power" : "is killed")")
         breakConnections(of: node)
         caretaking.ended(node.key, at: queue.now)
-        // A process that ends is known to be gone at once, by its broken connections; a machine without power is only silent.
+        // Peers notice a killed process at once, because its connections break. A machine without power just stops responding.
         for other in nodes.indices where other != index && !power && !network.isCut(from: index, to: other) {
             queue.post(after: network.clientDelay(), .parted(from: index, at: other))
         }

@@ -1,11 +1,11 @@
 /// Why a simulated run failed.
 public struct SimulationFailure: Error, Sendable, CustomStringConvertible {
     public enum Kind: Int32, Sendable {
-        /// Something was lost, changed, doubled, or told wrongly.
+        /// Data was lost, changed or duplicated, or a response was wrong.
         case safety = 1
-        /// After all faults had stopped, something did not come back in time.
+        /// The cluster did not recover in time after all faults had stopped.
         case liveness = 2
-        /// Our own code gave up without a fault that would explain it.
+        /// A node or component stopped without an injected fault that explains it.
         case crash = 3
     }
 

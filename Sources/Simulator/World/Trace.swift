@@ -1,6 +1,6 @@
 import Synchronization
 
-/// What happened in a world, as text and as one number: the same seed gives the same in every process.
+/// The events of a simulation, as text and as a hash. The same seed gives the same trace in every process.
 final class Trace: Sendable {
     private struct State {
         var hash = FNV()
@@ -15,7 +15,7 @@ final class Trace: Sendable {
 
     private static let recentMax = 60
 
-    /// - Parameter printer: gets every line; nil keeps only the newest.
+    /// - Parameter printer: receives every line. Without it, only the newest lines are available.
     init(printer: (@Sendable (String) -> Void)? = nil) { self.printer = printer }
 
     func note(_ line: String) {

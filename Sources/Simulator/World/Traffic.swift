@@ -1,35 +1,35 @@
 import Environment
 import Replication
 
-/// What clients do to a simulated cluster besides the first topic's producers and consumers. Drawn from the seed.
+/// The workload of a simulation, apart from the first topic's producers and consumers. Drawn from the seed.
 struct Traffic: Sendable {
-    /// The partitions of each further topic that is there from the start.
+    /// The partition count of each additional initial topic.
     var moreTopics: [Int] = []
-    /// `max.message.bytes` of each topic, in turn; nil: Kafka's own.
+    /// The `max.message.bytes` of each topic, used cyclically; nil means Kafka's default.
     var messageBytesMax: [Int?] = [nil]
-    /// Clients that produce with sequence numbers over the wire, to all partitions.
+    /// Idempotent producers that write to all partitions over the Kafka protocol.
     var idempotentProducers = 1
-    /// Clients that fetch all partitions in sessions.
+    /// Clients that fetch all partitions with fetch sessions.
     var sessionConsumers = 1
-    /// Clients that read all partitions in one rack, where there are several.
+    /// Clients that fetch all partitions from replicas in one rack. Only in clusters with several nodes.
     var rackConsumers = 1
-    /// Clients that make, change and delete topics of their own.
+    /// Clients that create, change and delete topics of their own.
     var admins = 1
-    /// Operations of one of them, at most.
+    /// The maximum number of operations per admin.
     var adminOperationsMax = 40
-    /// Between two of them, at most.
+    /// The longest pause between two operations of an admin.
     var adminPause: Duration = .milliseconds(400)
-    /// Chance that one only asks, any node, whether a topic could be made (0...1).
+    /// The probability that an admin's operation is a CreateTopics with `validate_only`, sent to any node (0...1).
     var probeChance = 0.1
-    /// What is done to the places of partitions and to nodes, at most, where there are more than three nodes.
+    /// The maximum number of reassignments and node state changes. Only in clusters with more than three nodes.
     var movesMax = 10
-    /// For each node, clients that ask it what the admins have made, whether it leads or not.
+    /// Clients per node that ask that node whether the admins' topics exist, whether or not it is the controller.
     var watchers = 0
-    /// How long a client waits for an answer before it hangs up.
+    /// How long a client waits for a response before it disconnects.
     var patience: Duration = .seconds(5)
-    /// What is done with consumer groups.
+    /// The consumer group workload.
     var groups = GroupTraffic()
-    /// Clients that keep the state of keys in a compacted topic.
+    /// Clients that set and delete keys in a compacted topic.
     var keyedProducers = 2
     /// Clients that write transactions to a topic of their own.
     var transactors = 0
@@ -37,9 +37,9 @@ struct Traffic: Sendable {
     var hasTransformers = true
     /// Whether the nodes run a release that carries the participants of a transaction over to the next one.
     var carrying = Carrying.never
-    /// For each node, clients that may only do what a rule allows, and as many that quotas slow down.
+    /// Clients per node that are subject to ACLs. The same number are subject to quotas.
     var guests = 0
-    /// Whether the first topics' records go to an archive.
+    /// Whether the initial topics use tiered storage.
     var isArchived = false
     /// How long tombstones stay in the compacted topic, in milliseconds.
     var tombstones = 0
@@ -49,11 +49,11 @@ struct Traffic: Sendable {
     enum Carrying {
         case never, untilUpgrade, always
 
-        /// The feature levels that the last such release knows.
+        /// The feature levels that the last release with carried participants supports.
         static let levels: ClosedRange<Int16> = FeatureLevel.first...FeatureLevel.carriedParticipants.upperBound - 1
     }
 
-    /// What is common to all: the fewest bytes that every topic takes in one batch.
+    /// The smallest `max.message.bytes` of any topic.
     static let messageBytesLeast = 600
 
     /// None of these clients.

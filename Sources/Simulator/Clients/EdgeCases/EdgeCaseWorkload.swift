@@ -17,7 +17,8 @@ enum EdgeCase: CaseIterable, Sendable {
 
 /// Creates the topics for the profile's ``EdgeCase``s, and then starts their clients.
 ///
-/// It waits for feature level 10, which several of the checked guarantees need. Any node that knows these topics then also knows that level.
+/// It waits for feature level 10, which several of the checked guarantees need. Any node that knows these topics then also knows that
+/// level.
 final class EdgeCaseWorkload: SimulatedClient {
     /// Every new producer id starts here, so it rotates after a few transactions.
     static let firstProducerEpoch = Int16.max - 5
@@ -41,7 +42,7 @@ final class EdgeCaseWorkload: SimulatedClient {
         if profile.edgeCases.contains(.returningReplica) { profile.misfortunes.removeAll { $0 == .lostDisk } }
     }
 
-    /// Draws from a random stream of its own.
+    /// Uses a separate random stream.
     init(index: Int, world: SimulatedWorld) {
         self.index = index
         var random = SeededRandom(seed: world.seed ^ 0x4544_4745_4341_5345)

@@ -4,14 +4,14 @@ import KafkaProtocol
 import Storage
 import TransactionCoordinator
 
-/// The only producer of its transactional id. It sets and deletes keys of a compacted partition, and accepts no error that a correct producer
-/// must not get.
+/// The only producer of its transactional id. It sets and deletes keys of a compacted partition, and accepts no error that a correct
+/// producer must not get.
 ///
-/// It aborts right after commits, abandons transactions, and reaches the last producer epoch. It also freezes its coordinator at moments that
-/// random faults would seldom hit: while a transaction is open, and between two transactions.
+/// It aborts right after commits, abandons transactions, and reaches the last producer epoch. It also freezes its coordinator at moments
+/// that random faults would seldom hit: while a transaction is open, and between two transactions.
 final class KeyedTransactor: SimulatedClient {
     private enum Step: Equatable {
-        /// As the producer that it has been, if any (KIP-360).
+        /// Sends InitProducerId with the current producer id and epoch, if any (KIP-360).
         case initialize
         case begin
         case join
@@ -124,7 +124,7 @@ final class KeyedTransactor: SimulatedClient {
         step = .join
     }
 
-    /// - Returns: false if the moment does not allow it.
+    /// - Returns: false if the coordinator cannot be frozen now.
     private func freezeCoordinator(_ world: SimulatedWorld) -> Bool {
         freezesNext = false
         guard freezesAt.contains(step), !world.isCalm, world.nodes.count > 2, let node = coordinator?.leader.node,

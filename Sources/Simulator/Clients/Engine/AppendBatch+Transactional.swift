@@ -5,10 +5,10 @@ import Storage
 import TransactionCoordinator
 
 extension AppendBatch {
-    /// Records of a transaction, without keys.
+    /// Builds a transactional batch of records without keys.
     /// - Parameters:
-    ///   - transaction: its number under its transactional id.
-    ///   - now: the world's time.
+    ///   - transaction: the transaction's number under its transactional id.
+    ///   - now: the simulated time.
     static func transactional(
         _ records: [String], by producer: ProducerIdentity, sequence: Int32, in transaction: UInt64, at now: Int64
     ) -> AppendBatch {

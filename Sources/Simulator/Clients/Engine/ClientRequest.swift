@@ -6,22 +6,22 @@ import Replication
 import Storage
 import TransactionCoordinator
 
-/// What a simulated client asks of a node, and what it is told.
+/// A request that a simulated client sends directly to a node's engine, bypassing the Kafka protocol.
 struct ClientRequest: Sendable {
     enum Operation: Sendable {
         case append(AppendBatch)
         case endTransaction(TransactionEnd)
-        /// Of the coordinator of a transactional id.
+        /// A request to a transaction coordinator.
         case transaction(TransactionCall)
         case read(ReadRequest)
         case offset(OffsetQuery)
         case deleteRecords(before: Int64)
-        /// Who leads, as Metadata tells it.
+        /// Looks up the leader, as Metadata does.
         case leader
     }
 
     var client: Int
-    /// The client's number for it.
+    /// The client's correlation number.
     var number: UInt64
     var group: RaftGroupID
     var operation: Operation
@@ -41,7 +41,7 @@ enum TransactionCall: Sendable {
         case refused(ErrorCode)
     }
 
-    /// As the node does it that leads the shard.
+    /// Performs the call on the node that leads the shard.
     func perform(on shard: CoordinatorShard<Transactions>, _ done: @escaping (Result<Answer, CoordinatorError>) -> Void) {
         shard.perform(onFullDisk: true, reply: done) { transactions, decision in
             func answered(_ result: Result<ProducerAnswer, CoordinatorError>) {

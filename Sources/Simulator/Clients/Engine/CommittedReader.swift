@@ -3,7 +3,8 @@ import KafkaRecords
 import NIOCore
 import Storage
 
-/// Reads the committed records of one partition, and leaves out those of aborted transactions as Apache Kafka's client does: by the list that comes with them.
+/// A `read_committed` consumer of one partition. Like Apache Kafka's client, it filters records by the response's list of aborted
+/// transactions.
 final class CommittedReader: SimulatedClient {
     private let index: Int
     private let group: RaftGroupID
@@ -13,7 +14,7 @@ final class CommittedReader: SimulatedClient {
     private var stableOffset: Int64 = 0
     private var records: [String] = []
     private var finishing = false
-    /// Everything was read when it looked last, and all transactions have ended.
+    /// Whether the last read reached the end of the log with no transaction open.
     private var isAtEnd = false
 
     init(index: Int, group: RaftGroupID, random: SeededRandom) {
@@ -81,7 +82,7 @@ final class CommittedReader: SimulatedClient {
         }
     }
 
-    /// What an application gets of a read.
+    /// The records of a read that an application would see.
     static func committed(in outcome: ReadOutcome, of group: RaftGroupID, from position: inout Int64) throws(SimulationFailure) -> [Record]
     {
         guard let bytes = outcome.records.buffer else { violated("the world reads file regions into memory") }
@@ -108,7 +109,7 @@ final class CommittedReader: SimulatedClient {
         return found
     }
 
-    /// It has read every committed record once.
+    /// Checks that the consumer has read every committed record exactly once.
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) {
         let expected = world.transactionHistory.committedRecords(in: group)
         guard records.sorted() != expected else { return }
@@ -121,7 +122,7 @@ final class CommittedReader: SimulatedClient {
 }
 
 extension Partition {
-    /// Of this replica's log, whoever leads. For checkers.
+    /// All batches in this replica's log, whether or not it is the leader. For checkers.
     func allBatches() throws(SimulationFailure) -> [RecordBatch] {
         var batches: [RecordBatch] = []
         do {

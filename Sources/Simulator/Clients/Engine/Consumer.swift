@@ -4,7 +4,7 @@ import NIOCore
 import Raft
 import Storage
 
-/// Reads one partition from its start, now and then from anew; and asks for offsets and has records deleted in between.
+/// Reads one partition from the start and occasionally seeks to a random offset. In between, it lists offsets and deletes records.
 final class Consumer: SimulatedClient {
     private let index: Int
     private let group: RaftGroupID
@@ -21,13 +21,13 @@ final class Consumer: SimulatedClient {
         var number: UInt64
         var deadline: Int64
         var operation: ClientRequest.Operation
-        /// Of the partition when the request left: what an answer must not be older than.
+        /// The partition's acknowledged bounds when the request was sent. The response must not be older.
         var acknowledgedEnd: Int64
         var logStart: Int64
         var askedAt: Int64
     }
 
-    /// - Parameter deletes: asks to delete records, too.
+    /// - Parameter deletes: whether the consumer also sends DeleteRecords.
     init(index: Int, group: RaftGroupID, deletes: Bool, random: SeededRandom) {
         self.index = index
         self.group = group
@@ -145,9 +145,9 @@ final class Consumer: SimulatedClient {
     private func failed(_ error: StorageError, _ world: SimulatedWorld) throws(SimulationFailure) {
         switch error {
         case .notLeader, .unknownLeaderEpoch, .fencedLeaderEpoch, .outcomeUnknown, .noMajority: leader.node = nil
-        // Others may know by now.
+        // Another node may know the end offset by now.
         case .endUnknown: leader.node = nil
-        // Neither reading nor deleting needs space.
+        // `diskFull` is not expected: neither reading nor deleting needs disk space.
         case .overloaded, .earlierBatchAwaited, .offsetOutOfRange, .archiveUnavailable: break
         // Retriable. Healthy copies exist, so `recordsLost` stays a failure.
         case .corrupt where world.bitRot != nil: leader.node = nil

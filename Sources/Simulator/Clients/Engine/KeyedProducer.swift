@@ -3,12 +3,12 @@ import KafkaRecords
 import NIOCore
 import Storage
 
-/// Keeps the state of some keys in a compacted partition: sets and deletes them, one batch after another. In the end every replica has the last state of each,
-/// and what is left of the records stands where it was written.
+/// Sets and deletes keys in a compacted partition, one batch at a time. At the end, every replica must have the latest value of each key,
+/// and the remaining records must be at their original offsets.
 final class KeyedProducer: SimulatedClient {
     private struct Change: Equatable {
         var key: String
-        /// Nil: deleted.
+        /// nil: a tombstone.
         var value: String?
     }
 
@@ -24,7 +24,7 @@ final class KeyedProducer: SimulatedClient {
     private var pending: (batch: ByteBuffer, changes: [Change])?
     private var finishing = false
 
-    /// Beyond those of other producers.
+    /// Above the ids of other producers.
     private static let firstID: Int64 = 1 << 41
     /// A few keys change all the time, others nearly never.
     private static let busyKeys = 5
@@ -104,9 +104,9 @@ final class KeyedProducer: SimulatedClient {
         world.wake(index, after: Int64.random(in: 1...max(1, 2 * world.profile.producePause.nanosecondsSaturating), using: &random))
     }
 
-    /// Whoever reads a replica from its start finds the last state of each key.
+    /// Checks that reading any replica from the start yields the latest value of each key.
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) {
-        // A follower that has not heard of the last compaction yet would look for objects that are gone.
+        // A follower that has not applied the last compaction yet would look for deleted objects.
         if world.archive != nil {
             try world.awaitReplicas(of: [group], "does not come to rest") {
                 $0.inspector.replicatedState == world.replicas(of: group)[0].inspector.replicatedState

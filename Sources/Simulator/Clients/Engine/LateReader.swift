@@ -3,7 +3,8 @@ import KafkaRecords
 import NIOCore
 import Storage
 
-/// A `read_committed` consumer that seeks to earlier offsets, whose aborted transactions have moved to the segments' indexes or to tiered storage.
+/// A `read_committed` consumer that seeks to earlier offsets, whose aborted transactions have moved to the segments' indexes or to tiered
+/// storage.
 final class LateReader: SimulatedClient {
     private let index: Int
     private let group: RaftGroupID
@@ -14,7 +15,7 @@ final class LateReader: SimulatedClient {
     private var skipped: Set<String> = []
     private(set) var isIdle = false
 
-    /// Makes partitions index their aborted transactions after very few.
+    /// Lowers the number of aborted transactions after which a partition moves them to a segment's index.
     static func adjust(_ profile: inout Profile, seed: UInt64) {
         profile.limits.recordLog.abortedPerSegment = [1, 2, 5][Int(seed / 7 % 3)]
     }

@@ -1,7 +1,7 @@
 import Environment
 import Storage
 
-/// A client's way to the leader of one partition, one question at a time.
+/// Finds the leader of one partition and sends it a client's requests, one at a time.
 struct LeaderLink {
     let client: Int
     let group: RaftGroupID
@@ -11,10 +11,10 @@ struct LeaderLink {
 
     private static let patience: Int64 = 1_500_000_000
 
-    /// - Parameter firstNumber: of its requests. The links of one client need separate ranges.
+    /// - Parameter firstNumber: the number of the first request. The links of one client need separate ranges.
     init(client: Int, group: RaftGroupID, firstNumber: UInt64 = 1) { (self.client, self.group, nextNumber) = (client, group, firstNumber) }
 
-    /// Whether an answer is still to come. Gives up on one that is overdue.
+    /// Whether a response is outstanding. Gives up on one that is overdue.
     mutating func isWaiting(_ world: SimulatedWorld) -> Bool {
         guard let asked else { return false }
         let deadline = asked.at + Self.patience
@@ -27,8 +27,8 @@ struct LeaderLink {
         return false
     }
 
-    /// Whom to ask now; nil: an answer is still to come, if only of who leads.
-    /// - Parameter avoided: a node that is not asked who leads.
+    /// The node to send the next request to. Returns nil while a response is outstanding, or after starting a leader lookup.
+    /// - Parameter avoided: a node that must not get the leader lookup.
     mutating func target(_ world: SimulatedWorld, avoiding avoided: Int? = nil, using random: inout SeededRandom) -> Int? {
         guard !isWaiting(world) else { return nil }
         if let node = leader.node { return node }
@@ -44,7 +44,7 @@ struct LeaderLink {
         world.wake(client, after: Self.patience)
     }
 
-    /// - Returns: when the question was asked; nil: nobody waits for this answer any more.
+    /// - Returns: when the request was sent; nil if this link is not waiting for the response.
     mutating func take(_ reply: SimulatedResponse) -> Int64? {
         guard let asked, asked.number == reply.number else { return nil }
         self.asked = nil
@@ -52,6 +52,6 @@ struct LeaderLink {
         return asked.at
     }
 
-    /// Who was asked does not lead.
+    /// Forces a new leader lookup before the next request.
     mutating func forgetLeader() { leader.node = nil }
 }

@@ -4,14 +4,14 @@ import NIOCore
 import Raft
 import Storage
 
-/// Sends batches to one partition, several at a time, each until it is acknowledged; perhaps with sequence numbers.
+/// Sends batches to one partition, several at a time, and retries each until it is acknowledged. May be idempotent.
 final class Producer: SimulatedClient {
     private struct Pending {
         var batch: ByteBuffer
         var hash: UInt64
         var count: Int32
         var sequence: Int32
-        /// Counts the producer's batches.
+        /// The batch's position among all batches of this producer.
         var ordinal: Int
         var number: UInt64?
         var deadline: Int64 = 0
@@ -35,10 +35,10 @@ final class Producer: SimulatedClient {
     private(set) var acknowledged = 0
 
     private static let patience: Int64 = 1_500_000_000
-    /// Beyond all that InitProducerId gives out.
+    /// Above all ids that InitProducerId allocates.
     private static let firstID: Int64 = 1 << 40
 
-    /// - Parameter batchesMax: makes no more than these.
+    /// - Parameter batchesMax: the total number of batches to produce, at most.
     init(index: Int, group: RaftGroupID, isIdempotent: Bool, batchesMax: Int = .max, random: SeededRandom) {
         self.index = index
         self.group = group
@@ -56,9 +56,9 @@ final class Producer: SimulatedClient {
 
     func step(_ world: SimulatedWorld) {
         let now = world.queue.now
-        // A partition remembers five batches of a producer: none is sent while one five before it is not acknowledged.
-        // The first batch goes alone: a partition takes a producer that it does not know at any sequence, as Kafka does (KIP-360), and these, unlike
-        // clients with a connection, send in any order.
+        // A partition remembers a producer's last five batches, so stay within five of the oldest unacknowledged one.
+        // Send the first batch alone. Like Kafka (KIP-360), a partition accepts an unknown producer at any sequence number, and this client
+        // has no connection that keeps its requests in order.
         let window = isIdempotent && acknowledged == 0 ? 1 : window
         if !finishing, made < batchesMax, made - (pending.first?.ordinal ?? made) < window, now >= nextBatchAt { make(world) }
         guard let target = leader.node else { return ask(world, now) }
@@ -122,7 +122,7 @@ final class Producer: SimulatedClient {
         pending[place].number = number
         pending[place].deadline = now + Self.patience
         let entry = pending[place]
-        // A copy: the leader writes the offset into the bytes it gets.
+        // Copy the batch, because the leader writes the offset into the bytes that it gets.
         let bytes = ByteBuffer(bytes: entry.batch.readableBytesView)
         let batch = AppendBatch(
             bytes: bytes, recordCount: entry.count, maxTimestamp: SimulatedClock.epoch + now / 1_000_000, producerID: producerID,
@@ -138,7 +138,7 @@ final class Producer: SimulatedClient {
             if let known { leader.learn(node: known.node, epoch: known.term.leaderEpoch) }
         case .append(let result):
             guard let place = pending.firstIndex(where: { $0.number == reply.number }) else {
-                // Too late for us, and true all the same.
+                // The request has already timed out here, but the acknowledgement still counts.
                 if case .success(let outcome) = result { world.model(group).lateAcknowledgement(through: outcome.baseOffset) }
                 return
             }
@@ -165,7 +165,7 @@ final class Producer: SimulatedClient {
         case .notLeader, .outcomeUnknown, .noMajority: leader.node = nil
         case .overloaded, .earlierBatchAwaited: break
         case .diskFull: world.saw(.recordsRefusedByFullDisk)
-        // A batch before this one is on its way again.
+        // An earlier batch is being retried.
         case .outOfOrderSequence where isIdempotent: break
         default:
             world.fail(SimulationFailure(.safety, "group \(group): producer \(index) is told \(error)"))

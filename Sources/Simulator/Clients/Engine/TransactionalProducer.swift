@@ -4,14 +4,14 @@ import KafkaProtocol
 import Storage
 import TransactionCoordinator
 
-/// Writes transactions by way of their coordinator, one step after another, as an application does: whatever fails, it begins anew or asks again.
+/// Writes transactions through their coordinator, step by step. Like an application, it retries or starts over after any failure.
 final class TransactionalProducer: SimulatedClient {
     private enum Step {
-        /// It has to say who it is.
+        /// Sends InitProducerId.
         case initialize
         case join
         case find
-        /// To the first of the partitions that have something to come.
+        /// Writes the first of the remaining batches.
         case write
         case end(commits: Bool)
     }
@@ -23,9 +23,9 @@ final class TransactionalProducer: SimulatedClient {
     private var random: SeededRandom
     private var step = Step.initialize
     private var producer: ProducerIdentity?
-    /// Counts those that it has begun.
+    /// The number of transactions that this producer has begun.
     private var number: UInt64 = 0
-    /// The same as its coordinator counts them.
+    /// The coordinator's number for the current transaction.
     private var serial: UInt64 = 0
     private var batches: [(group: RaftGroupID, records: [String])] = []
     private var sequences: [RaftGroupID: Int32] = [:]
@@ -87,7 +87,7 @@ final class TransactionalProducer: SimulatedClient {
         world.wake(index, after: Self.patience)
     }
 
-    /// What the coordinator says holds for a moment: a node asks it for each request.
+    /// Looks the transaction up again before retrying a write. A real node also checks with the coordinator for each request.
     private func askAnew() { if case .write = step { step = .find } }
 
     private func begin() {
@@ -112,7 +112,7 @@ final class TransactionalProducer: SimulatedClient {
         step(world)
     }
 
-    // MARK: - Answers
+    // MARK: - Responses
 
     func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
         guard let asked, asked.number == reply.number else { return }
@@ -132,7 +132,7 @@ final class TransactionalProducer: SimulatedClient {
                 leaders[asked.group]?.node = nil
                 askAnew()
             case .overloaded, .earlierBatchAwaited, .diskFull, .outcomeAwaited: break
-            // Its coordinator has aborted it, since it took too long.
+            // The transaction timed out, and the coordinator aborted it.
             case .staleProducerEpoch, .invalidTransactionState: giveUp(world)
             default:
                 world.fail(SimulationFailure(.safety, "group \(asked.group): client \(index) is told \(error) in transaction \(number)"))
@@ -144,7 +144,7 @@ final class TransactionalProducer: SimulatedClient {
 
     private func take(_ answer: TransactionCall.Answer, _ world: SimulatedWorld) {
         switch (step, answer) {
-        // Asked again when the outcome of the one before is written, or there are producer ids.
+        // Retry until the previous transaction's markers are written, or until producer ids are available.
         case (_, .refused(.concurrentTransactions)), (_, .refused(.coordinatorLoadInProgress)): break
         case (.initialize, .producer(let producer)):
             adopt(producer)
@@ -169,7 +169,7 @@ final class TransactionalProducer: SimulatedClient {
         producer = next
     }
 
-    /// The transaction was aborted: it would have been told of a commit.
+    /// Records the transaction as aborted. Had it committed, the coordinator would have reported that.
     private func giveUp(_ world: SimulatedWorld) {
         world.transactionHistory.decided(transaction, commits: false)
         world.saw(.transactionTimedOut)

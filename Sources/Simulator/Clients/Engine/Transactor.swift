@@ -3,20 +3,20 @@ import KafkaRecords
 import Storage
 import TransactionCoordinator
 
-/// Writes transactions to several partitions, and plays their coordinator, too: it has every partition write the outcome, often more than once.
+/// Writes transactions to several partitions and acts as its own coordinator. It sends each partition the marker, often more than once.
 final class Transactor: SimulatedClient {
-    /// What is to be done in one partition, one thing after another.
+    /// The sequential work for one partition.
     private struct Branch {
         var group: RaftGroupID
         var leader = LeaderGuess()
         var sequence: Int32 = 0
         var batches: [[String]] = []
-        /// How often it is still to be told the outcome.
+        /// How many more times the marker must be sent successfully.
         var outcomes = 0
-        /// A batch of a transaction that has ended.
+        /// Whether to send a batch for a transaction that has already ended.
         var isLate = false
         var asked: (number: UInt64, deadline: Int64)?
-        /// Markers that there must be in the end.
+        /// How many markers the partition must have at the end.
         var markers = 0
     }
 
@@ -26,16 +26,16 @@ final class Transactor: SimulatedClient {
     private var branches: [Branch]
     private var number: UInt64 = 0
     private var epoch: Int16 = 0
-    /// The outcome that is being written; nil: the transaction is open, or there is none.
+    /// The marker that is being written; nil if the transaction is open or there is none.
     private var end: TransactionEnd?
     private var isOpen = false
-    /// A batch of the last transaction may still be on its way: the next is begun under another epoch, or that would become part of it.
+    /// A batch of the last transaction may still be in flight. The next transaction needs a new epoch, or that batch would join it.
     private var hasLateBatch = false
     private var nextNumber: UInt64 = 1
     private var finishing = false
 
     private static let patience: Int64 = 1_500_000_000
-    /// Beyond those of other producers.
+    /// Above the ids of other producers.
     private static let firstID: Int64 = 1 << 42
 
     init(index: Int, groups: [RaftGroupID], transactionsMax: UInt64, random: SeededRandom) {
@@ -76,7 +76,7 @@ final class Transactor: SimulatedClient {
         }
     }
 
-    /// With batches on their way it can only be aborted, and nothing of this epoch may come any more.
+    /// Commits or aborts. With unacknowledged batches it must abort, and bump the epoch to fence them.
     private func decide(_ world: SimulatedWorld) {
         let isWhole = branches.allSatisfy { $0.batches.isEmpty }
         let commits = isWhole && random.chance(0.6)
@@ -100,7 +100,7 @@ final class Transactor: SimulatedClient {
             guard asked.deadline <= now else { return }
             branches[place].asked = nil
             branches[place].leader.node = nil
-            // Whatever became of it.
+            // Do not retry a late batch.
             branches[place].isLate = false
         }
         let branch = branches[place]
@@ -159,7 +159,7 @@ final class Transactor: SimulatedClient {
         }
     }
 
-    /// Every replica has one marker for each transaction.
+    /// Checks that every replica has exactly one marker for each transaction.
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) {
         for branch in branches {
             for node in world.nodes {

@@ -3,7 +3,7 @@ import KafkaProtocol
 import NIOCore
 import Storage
 
-/// Brings the pieces of an answer into one buffer.
+/// Gathers the pieces of a response into one buffer.
 struct WireBytes {
     private var buffer = ByteBuffer()
 

@@ -1,7 +1,7 @@
 import NIOCore
 
 extension [PartitionPlace] {
-    /// What a consumer of their topics tells the leader of its group (ConsumerProtocolSubscription, v0).
+    /// The subscription to these topics that a consumer sends to its group leader (ConsumerProtocolSubscription v0).
     var subscription: ByteBuffer {
         var bytes = ByteBuffer()
         bytes.writeInteger(Int16(0))

@@ -2,13 +2,13 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// Makes, reads and deletes a group of its own, one operation at a time, so that each answer follows from those before it; with an outcome unknown
-/// it takes another group. At the end it commits what is kept only a moment, and waits until it is gone (KIP-211).
+/// Creates, reads and deletes a group of its own, one operation at a time, so each response follows from the earlier ones. If a result is
+/// unknown, it switches to a new group. At the end it commits an offset with a short retention and waits for it to expire (KIP-211).
 final class GroupAdmin: SimulatedClient {
-    /// What the group is, as far as its only client can know.
+    /// The group's state, as far as its only client can know.
     private enum Known: Equatable {
         case missing
-        /// Without offsets: the coordinator may forget it.
+        /// The group has no offsets, so the coordinator may remove it.
         case bare
         case committed(Int64)
     }
@@ -64,8 +64,8 @@ final class GroupAdmin: SimulatedClient {
         SimulationFailure(.safety, "consumer group \(links.group) of one client, \(known): \(text)")
     }
 
-    /// Asks one question.
-    /// - Parameter code: of the answer; nil: it lacks what was asked for.
+    /// Sends one request.
+    /// - Parameter code: extracts the response's error code; nil if the response lacks the requested item.
     private func ask<Message: RequestMessage>(
         _ request: Message, _ versions: ClosedRange<Int16>, _ link: ClientLink, _ world: SimulatedWorld, changes: Bool = true,
         code: @escaping (Message.Response) -> ErrorCode?,
@@ -189,7 +189,7 @@ final class GroupAdmin: SimulatedClient {
     private func expire(_ link: ClientLink, _ world: SimulatedWorld) {
         guard !hasExpired else { return }
         if expiryTries > 0, case .committed = known, world.queue.now < expiryBegunAt + Self.expiryPatience { return fetch(link, world) }
-        // Another node may have taken over, whose clock is set to another time: its own commits go by its own clock.
+        // Retry: a new coordinator's clock may differ, but a commit that it accepts itself expires by its own clock.
         guard expiryTries < 4 else {
             return world.check { () throws(SimulationFailure) in throw failure("an offset kept for 100 ms never expires") }
         }

@@ -2,9 +2,9 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// A client's connections and its way to the coordinator of one group, or of one transactional id: asked for at any node, believed until somebody says otherwise.
+/// A client's connections, and its cached coordinator for one group or transactional id. FindCoordinator goes to any node.
 final class GroupLinks {
-    /// What is coordinated, as FindCoordinator has it.
+    /// The key type in FindCoordinator.
     enum Kind: Int8 {
         case groups = 0
         case transactions = 1
@@ -17,7 +17,7 @@ final class GroupLinks {
     private var coordinator: Int?
     private var isAsking = false
     private var askedAt: Int64 = -1_000_000_000
-    /// Counts the changes of group, so that an answer about another is not believed.
+    /// Incremented when `group` changes, so that a response for the previous group is ignored.
     private var groupNumber = 0
     var group: String {
         didSet {
@@ -28,7 +28,7 @@ final class GroupLinks {
 
     private static let askPause: Int64 = 60_000_000
 
-    /// - Parameter name: the client id; nil: one of its own.
+    /// - Parameter name: the client id; nil generates a unique one.
     init(client: Int, name: String? = nil, group: String, of kind: Kind = .groups, nodes: Int, random: SeededRandom) {
         self.group = group
         self.kind = kind
@@ -45,20 +45,20 @@ final class GroupLinks {
 
     func step(_ world: SimulatedWorld, mayHangUp: Bool) { cluster.step(world, mayHangUp: mayHangUp) }
 
-    /// Closes all of them, as a process that ends.
+    /// Closes all connections, as an exiting process does.
     func hangUp(_ world: SimulatedWorld) {
         cluster.hangUp(world)
         coordinator = nil
     }
 
-    /// The coordinator moved, says who was asked, or cannot be reached.
+    /// Call this when the coordinator has moved or is unreachable.
     func forgetCoordinator() { coordinator = nil }
 
-    /// The link to the coordinator; nil while it is not known, or not reached.
+    /// The link to the coordinator; nil while the coordinator is unknown or not connected.
     func toCoordinator(_ world: SimulatedWorld) -> ClientLink? {
         if let coordinator {
             if let link = cluster.link(to: coordinator, world) { return link }
-            // Down for longer, perhaps: another may lead.
+            // The node may be down for a while, and another may have become the coordinator.
             if world.queue.now >= askedAt + 10 * Self.askPause { find(world) }
             return nil
         }
@@ -66,7 +66,7 @@ final class GroupLinks {
         return nil
     }
 
-    /// A link to a node that does not coordinate the group, or no longer; nil if there is none.
+    /// A connected link to any node other than the known coordinator; nil if there is none.
     func toFormerCoordinator(_ world: SimulatedWorld) -> ClientLink? {
         guard nodes > 1, let coordinator else { return nil }
         return (1..<nodes).lazy.compactMap { [self] in cluster.link(to: (coordinator + $0) % nodes, world) }.first
@@ -84,7 +84,7 @@ final class GroupLinks {
             $0.keyType = kind.rawValue
             if isBatch { $0.coordinatorKeys = [group] } else { $0.key = group }
         }
-        // v0 knows groups only.
+        // Version 0 supports only groups.
         link.ask(request, isBatch ? 4...6 : Int16(kind.rawValue)...3, world) { [unowned self] (answer, _) throws(SimulationFailure) in
             isAsking = false
             guard let answer, number == groupNumber else { return }
@@ -103,7 +103,7 @@ final class GroupLinks {
 }
 
 extension ErrorCode {
-    /// The coordinator is elsewhere, or not there yet. What was asked may have been done.
+    /// Whether the coordinator has moved, is not ready or timed out. The request may still have taken effect.
     var isOfCoordinator: Bool {
         switch self {
         case .notCoordinator, .coordinatorNotAvailable, .coordinatorLoadInProgress, .requestTimedOut: true

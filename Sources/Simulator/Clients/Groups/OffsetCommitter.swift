@@ -2,9 +2,9 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// Commits to a group that has no members, and reads what is committed: one of several who share its partitions.
+/// Commits and fetches the offsets of a group without members. Several of these clients share the group's partitions.
 ///
-/// What holds: the offsets are linearizable (``GroupHistory``).
+/// Checks that the offsets are linearizable (``GroupHistory``).
 final class OffsetCommitter: SimulatedClient {
     private let index: Int
     private var random: SeededRandom
@@ -15,7 +15,7 @@ final class OffsetCommitter: SimulatedClient {
     private var isAsking = false
     private var finishing = false
 
-    /// That it asks anew who coordinates, though nobody said that another does.
+    /// The probability of looking up the coordinator again without having received an error.
     private static let forgettingChance = 0.1
 
     init(index: Int, history: GroupHistory, traffic: GroupTraffic, nodes: Int, random: SeededRandom) {
@@ -58,7 +58,7 @@ final class OffsetCommitter: SimulatedClient {
             guard codes.count == chosen.count, let code = codes.first else {
                 throw history.failure("\(chosen.count) offsets were committed, \(codes.count) are answered")
             }
-            // Of several, those that a node does not know yet are refused by themselves: then nothing is known of the whole.
+            // A node rejects only the partitions that it does not know yet. With mixed error codes, treat the commit's result as unknown.
             if codes.allSatisfy({ $0 == code }) { try history.answered(commit, code, at: world.queue.now) }
             if code == .none { world.saw(.offsetCommitted) }
             settle(code)

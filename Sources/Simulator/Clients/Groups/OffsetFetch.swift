@@ -2,7 +2,7 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// Asks what is committed in a group, in any form of the request, and notes what is said.
+/// Fetches a group's committed offsets with a random form of OffsetFetch, and records the response in the history.
 struct OffsetFetch {
     let history: GroupHistory
 
@@ -46,7 +46,7 @@ struct OffsetFetch {
                 for topic in answer.topics {
                     for partition in topic.partitions {
                         offsets[topic.name, default: [:]][partition.partitionIndex] = partition.committedOffset
-                        // v1 has no other place for it.
+                        // Version 1 has no top-level error code.
                         if partition.errorCode != .none { code = partition.errorCode }
                     }
                 }
@@ -69,7 +69,7 @@ struct OffsetFetch {
 }
 
 extension GroupHistory {
-    /// As it goes to the coordinator, by name.
+    /// The OffsetCommit request for a commit. It identifies topics by name.
     func request(_ commit: Commit) -> OffsetCommitRequest {
         var request = OffsetCommitRequest()
         (request.groupId, request.generationIdOrMemberEpoch, request.memberId) = (name, commit.generation, commit.member)

@@ -2,10 +2,10 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// The only member of a group of its own. It commits offsets that are to be kept for a moment only, which as long as it consumes the topic they
-/// are kept all the same (KIP-211): nobody would know where it stands.
+/// The only member of a group of its own. It commits offsets with a very short retention. They must not expire while it is subscribed to
+/// the topic (KIP-211), or it would lose its position.
 ///
-/// With an answer lost, or its membership, it takes another group: each answer follows from those before it.
+/// If it loses its membership, it switches to a new group, so each response follows from the earlier ones.
 final class OffsetKeeper: SimulatedClient {
     private enum State {
         case joining
@@ -22,9 +22,9 @@ final class OffsetKeeper: SimulatedClient {
     private var state = State.joining
     private var memberID = ""
     private var generation: Int32 = -1
-    /// What it committed last, and when it was told so; nil: nothing in this group, or the outcome is not known.
+    /// The last committed offset and when it was acknowledged; nil if there is none in this group, or the commit's result is unknown.
     private var committed: (offset: Int64, at: Int64)?
-    /// A fetch did not find it. Only who is still a member can complain.
+    /// A fetch did not return the offset. That is a failure only if the next heartbeat shows that this client is still a member.
     private var isMissed = false
     private var isAsking = false
     private var finishing = false
@@ -62,7 +62,7 @@ final class OffsetKeeper: SimulatedClient {
         }
     }
 
-    /// Asks one question. What became of it if the answer does not come is not known: the next group begins.
+    /// Sends one request. After a lost response or a coordinator error, it skips `settle` and looks up the coordinator again.
     private func ask<Message: RequestMessage>(
         _ request: Message, _ versions: ClosedRange<Int16>, _ link: ClientLink, _ world: SimulatedWorld,
         code: @escaping (Message.Response) -> ErrorCode?,
@@ -153,7 +153,7 @@ final class OffsetKeeper: SimulatedClient {
         } _: { [unowned self] (answer, code, world) in
             guard code == .none, let committed else { return abandon() }
             isMissed = answer.topics.first?.partitions.first?.committedOffset != committed.offset
-            // The coordinator has looked at it since it was due.
+            // The coordinator has run its expiry check since the offset's retention ended.
             if !isMissed, world.queue.now - committed.at > Self.commitPause * 2 / 3 { world.saw(.offsetKept) }
         }
     }

@@ -1,9 +1,9 @@
 import Environment
 import KafkaProtocol
 
-/// Reads at one node, over and over, what others have committed to a group, whoever coordinates it: only who does may tell.
+/// Repeatedly fetches the offsets that others commit to a group, always from the same node. Only the coordinator may return them.
 ///
-/// What holds: the offsets are linearizable (``GroupHistory``). It stays with its node through every election.
+/// Checks that the offsets are linearizable (``GroupHistory``), including across elections.
 final class OffsetReader: SimulatedClient {
     private let index: Int
     private let node: Int

@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-// How a member comes into a generation, and out of its group.
+// Joining a generation and leaving the group.
 
 extension SimulatedMember {
     private static let protocolName = "range"
@@ -78,7 +78,7 @@ extension SimulatedMember {
         }
     }
 
-    /// Leaves; whether it was heard it waits not to hear.
+    /// Sends LeaveGroup. The member does not wait for the response.
     func leave(_ link: ClientLink, by way: Coverage, _ world: SimulatedWorld) {
         let isBatch = instance != nil || random.chance(0.5)
         var request = LeaveGroupRequest()

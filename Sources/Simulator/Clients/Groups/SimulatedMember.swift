@@ -3,16 +3,17 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// A member of a consumer group as Kafka's clients are: joins, syncs, beats, commits for what it owns, leaves; dies without a word, with its
-/// connections closed or left open, and comes again. Sometimes it commits as who it was before, which must be refused.
+/// A consumer group member that behaves like Kafka's clients: it joins, syncs, sends heartbeats, commits offsets for its partitions, and
+/// leaves. It also crashes, with or without closing its connections, and restarts. Sometimes it commits with a former member id or
+/// generation, which must be rejected.
 ///
-/// What holds: ``GroupHistory``.
+/// ``GroupHistory`` checks the responses.
 final class SimulatedMember: SimulatedClient {
     enum State {
-        /// No process runs.
+        /// The process is not running.
         case away(until: Int64)
         case joining
-        /// Has its generation; as its leader, with what it assigns.
+        /// The member has joined a generation. The group leader also holds the assignments to send.
         case syncing([SyncGroupRequest.SyncGroupRequestAssignment])
         case stable
     }
@@ -21,9 +22,9 @@ final class SimulatedMember: SimulatedClient {
     var random: SeededRandom
     let links: GroupLinks
     let history: GroupHistory
-    /// Of a static member.
+    /// The instance id of a static member.
     let instance: String?
-    /// A client of before MEMBER_ID_REQUIRED.
+    /// Whether the client predates MEMBER_ID_REQUIRED.
     let isOld: Bool
     let sessionTimeout: Int32
     let rebalanceTimeout: Int32
@@ -32,13 +33,13 @@ final class SimulatedMember: SimulatedClient {
     var memberID = ""
     var generation: Int32 = -1
     var owned: [Int32] = []
-    /// Who it was before.
+    /// The previous member id and generation.
     private var former: (id: String, generation: Int32)?
-    /// When what the coordinator answered last as to a member of the generation was asked for.
+    /// The send time of the latest request for which the coordinator confirmed this member's membership in the generation.
     var heardAt: Int64 = -1
-    /// The node that answered it.
+    /// The node that responded to that request.
     private var heardBy: Int?
-    /// Told under the present id and generation; proven or not by the next heartbeat that is answered well.
+    /// Checks of responses received under the current id and generation. They run once a later request confirms the membership.
     private var claims: [Claim] = []
     var isAsking = false
     private var isBeating = false
@@ -46,7 +47,7 @@ final class SimulatedMember: SimulatedClient {
     private var nextCommit: Int64 = 0
     private var finishing = false
 
-    /// What holds if this member was one of its generation all the while.
+    /// A check that applies only if this client was a member of the generation throughout.
     private struct Claim {
         let generation: Int32
         let member: String
@@ -71,7 +72,7 @@ final class SimulatedMember: SimulatedClient {
         links = GroupLinks(client: index, name: name, group: history.name, nodes: nodes, random: self.random.fork())
     }
 
-    /// The id under which the coordinator knows it; nil: it does not live.
+    /// The member id; nil if the process is not running.
     var livingID: String? { if case .away = state { nil } else { memberID } }
 
     var isIdle: Bool {
@@ -82,7 +83,7 @@ final class SimulatedMember: SimulatedClient {
         }
     }
 
-    /// Has its assignment of the generation, and was heard in it after its client last closed a connection and after the moment given.
+    /// Whether the member is stable in `generation`, and was confirmed after both `moment` and the last time that it closed a connection.
     func isSettled(in generation: Int32, since moment: Int64) -> Bool {
         guard case .stable = state, self.generation == generation else { return false }
         return heardAt > max(moment, links.hungUpAt)
@@ -116,10 +117,10 @@ final class SimulatedMember: SimulatedClient {
         }
     }
 
-    // MARK: - Lives
+    // MARK: - Starting and stopping
 
     private func begin(_ world: SimulatedWorld) {
-        // What the last process left open is closed by now.
+        // Close any connections that the previous process left open.
         links.hangUp(world)
         life.number += 1
         (isAsking, isBeating) = (false, false)
@@ -128,11 +129,11 @@ final class SimulatedMember: SimulatedClient {
         state = .joining
     }
 
-    /// Dies, with or without closing its connections, or leaves.
+    /// Leaves the group, or crashes with or without closing its connections.
     private func go(_ world: SimulatedWorld) {
         world.saw(.memberWentAway)
         if case .stable = state, !isAsking, random.chance(0.4), let coordinator = links.toCoordinator(world) {
-            // Now and then it has not heard yet that the coordinator changed, and does not ask again.
+            // Sometimes act as if the coordinator had changed unnoticed: send LeaveGroup to another node, and do not retry.
             let former = life.number % 4 == 3 ? links.toFormerCoordinator(world) : nil
             let link = former ?? coordinator
             leave(link, by: former == nil ? .memberLeft : .memberLeftThroughAnother, world)
@@ -151,7 +152,7 @@ final class SimulatedMember: SimulatedClient {
 
     func noteFormer() { if generation >= 0, !memberID.isEmpty { former = (memberID, generation) } }
 
-    /// Begins again, under the same id or none.
+    /// Joins again, with the same member id or without one.
     func rejoin(keepsID: Bool) {
         noteFormer()
         if !keepsID { memberID = "" }
@@ -182,7 +183,7 @@ final class SimulatedMember: SimulatedClient {
         }
     }
 
-    /// The coordinator has answered as to a member of the generation what was asked for at that time.
+    /// Records that the coordinator confirmed the membership for a request sent at `asked`, and runs the claims that this proves.
     func heard(_ asked: Int64, by node: Int?, _ world: SimulatedWorld) throws(SimulationFailure) {
         heardAt = max(heardAt, asked)
         if let node, let heardBy, node != heardBy { world.saw(.generationOutlivedCoordinator) }
@@ -192,7 +193,7 @@ final class SimulatedMember: SimulatedClient {
         for claim in proven { try claim.check() }
     }
 
-    /// - Parameter check: throws if what was told now cannot be true of a group that this one is a member of.
+    /// - Parameter check: throws if the response just received is impossible for a group that this client is a member of.
     private func claim(_ world: SimulatedWorld, _ check: @escaping () throws(SimulationFailure) -> Void) {
         claims.append(Claim(generation: generation, member: memberID, toldAt: world.queue.now, check: check))
     }
@@ -267,7 +268,7 @@ final class SimulatedMember: SimulatedClient {
         }
     }
 
-    /// Does what a client does when it is told so.
+    /// Handles an error code as a Kafka client does.
     func heed(_ code: ErrorCode, _ what: String) throws(SimulationFailure) {
         switch code {
         case .none: break

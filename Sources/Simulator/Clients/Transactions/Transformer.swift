@@ -6,10 +6,11 @@ import KafkaRecords
 import NIOCore
 import TransactionCoordinator
 
-/// A program that reads, changes and writes, over the wire. It asks how far its group is, and moves that on by one, together with a record for each partition of a
-/// topic. It shares its transactional id and group with others, who take over from each other at any time: what one of them writes after that must reach nobody.
+/// A consume-transform-produce client that speaks the Kafka protocol. It fetches its group's offset, then advances the offset by one in a
+/// transaction that also writes one record to each partition of a topic. It shares its transactional id and group with other clients, which
+/// fence each other at any time. Writes of a fenced client must never become visible.
 ///
-/// What holds: in each partition every number is committed once, up to where the group is.
+/// Invariant: each partition has every number below the group's offset committed exactly once.
 final class Transformer: SimulatedClient {
     private enum Step {
         case initialize
@@ -29,17 +30,17 @@ final class Transformer: SimulatedClient {
     private let partitions: ClusterLinks
     private let transactions: GroupLinks
     private let groups: GroupLinks
-    /// It adds partitions and groups to its transactions itself, as clients did before KIP-890.
+    /// Whether it adds partitions and groups to its transactions explicitly, as clients did before KIP-890.
     private let isOld: Bool
     private var step = Step.initialize
     private var producer = ProducerIdentity(id: -1, epoch: -1)
-    /// How far the group is.
+    /// The group's committed offset.
     private var number = 0
-    /// Of the next record, in each partition alike.
+    /// The sequence number of the next record. It is the same in every partition.
     private var sequence: Int32 = 0
     private var unwritten: [Int32] = []
     private var isAsking = false
-    /// It lets the one that has taken over work for a while.
+    /// A fenced client pauses until this time, so that its successor can make progress.
     private var restsUntil: Int64 = 0
     private var operationsLeft: Int
     private var finishing = false
@@ -73,7 +74,7 @@ final class Transformer: SimulatedClient {
         transactions.step(world, mayHangUp: !finishing)
         groups.step(world, mayHangUp: !finishing)
         guard !isAsking, !isIdle, finishing || world.queue.now >= restsUntil else { return }
-        // As a process that is started again: what it had open is for the next one to end.
+        // Simulate a restart of the process. InitProducerId must end any transaction that was left open.
         if !finishing, random.chance(Self.restartChance) { step = .initialize }
         switch step {
         case .initialize: if operationsLeft > 0 || finishing { initialize(world) }
@@ -87,9 +88,9 @@ final class Transformer: SimulatedClient {
         }
     }
 
-    // MARK: - Asking
+    // MARK: - Requests
 
-    /// Asks one thing of a coordinator, until it is done, or the producer is none any more.
+    /// Sends a request to a coordinator. The step is repeated until the request succeeds or the producer is fenced.
     private func ask<Message: RequestMessage>(
         _ request: Message, _ versions: ClosedRange<Int16>, of links: GroupLinks, _ world: SimulatedWorld,
         code: @escaping (Message.Response) -> ErrorCode?,
@@ -111,10 +112,10 @@ final class Transformer: SimulatedClient {
         link.flush(world)
     }
 
-    /// Another has taken over, or the transaction took too long.
+    /// Handles being fenced by another client or by a transaction timeout. Any other error is a failure.
     private func refused(_ code: ErrorCode, to api: ApiKey, _ world: SimulatedWorld) throws(SimulationFailure) {
         switch code {
-        // Where epochs start near their end, its successor may have got a new producer id.
+        // If epochs start near their maximum, the successor may have got a new producer id.
         case .invalidProducerIdMapping where producer.epoch >= EdgeCaseWorkload.firstProducerEpoch, .producerFenced, .invalidProducerEpoch,
             .invalidTxnState, .transactionAbortable:
             world.saw(.transformerFenced)
@@ -143,7 +144,7 @@ final class Transformer: SimulatedClient {
         producer = next
     }
 
-    /// The number that the group has committed in the topic's first partition.
+    /// Fetches the group's committed offset for the topic's first partition.
     private func askOffset(_ world: SimulatedWorld) {
         let isBatch = random.chance(0.5)
         let request = OffsetFetchRequest.with {
@@ -197,7 +198,7 @@ final class Transformer: SimulatedClient {
         }
     }
 
-    /// To the next of the partitions.
+    /// Writes to one of the remaining partitions, at random.
     private func write(_ world: SimulatedWorld) {
         guard let partition = unwritten.randomElement(using: &random) else {
             sequence += 1
@@ -280,7 +281,7 @@ final class Transformer: SimulatedClient {
                 loop.end = max(loop.end, number)
                 world.saw(.transformationCommitted)
             }
-            // What the next one writes waits for the outcome, or it asks where that has brought the group.
+            // Either begin the next transaction, whose writes wait for this one's markers, or fetch the group's offset again.
             if finishing || random.chance(0.3) { step = finishing ? .initialize : .askOffset } else { begin() }
         }
     }

@@ -2,29 +2,29 @@ import Environment
 import KafkaProtocol
 import NIOCore
 
-/// A client's end of one connection at a time: requests in a row, cut into pieces anywhere on the way.
+/// A client's end of one connection at a time. Requests are pipelined, and the byte stream may be split anywhere.
 ///
-/// Every request gets exactly one answer, in order, or its connection ends and what became of it stays unknown.
+/// Every request gets exactly one response, in order, unless the connection closes first. In that case its result is unknown.
 final class ClientLink {
     private struct Outstanding {
         var correlationID: Int32
         var apiKey: ApiKey
         var version: Int16
-        /// Gets the body of the answer; nil when the connection ended before it came.
+        /// Receives the response body, or nil if the connection closed first.
         var done: (ByteBuffer?, SimulatedWorld) throws(SimulationFailure) -> Void
     }
 
-    /// Nanoseconds in which every request is answered once no fault excuses a longer wait.
+    /// The time in nanoseconds within which every request must get a response once the faults are over.
     private static let owedWithin: Int64 = 5_000_000_000
 
     private let client: Int
     private let name: String
     private var random: SeededRandom
     private var connection: UInt64?
-    /// The life that the connection leads to; nil until it stands.
+    /// The node incarnation at the other end; nil until the connection is established.
     private(set) var peer: NodeKey?
     private var lastArrival: Int64 = 0
-    /// When the client last closed one of its connections here; negative: never.
+    /// When the client last closed this link's connection; negative if never.
     private(set) var hungUpAt: Int64 = -1
     private var outstanding: [Outstanding] = []
     private var patienceEnds: Int64 = 0
@@ -34,17 +34,17 @@ final class ClientLink {
     private var writer = WireWriter()
     private(set) var answers = 0
 
-    /// - Parameter name: the client id that it tells; nil: one of its own.
+    /// - Parameter name: the client id; nil generates a unique one.
     init(client: Int, name: String? = nil, random: SeededRandom) {
         self.client = client
         self.name = name ?? "client-\(client)"
         self.random = random
     }
 
-    /// No connection stands or is being made.
+    /// Whether the link is neither connected nor connecting.
     var isClosed: Bool { connection == nil }
 
-    /// Requests without an answer.
+    /// The number of requests in flight.
     var openCount: Int { outstanding.count }
 
     func leads(_ number: UInt64) -> Bool { number == connection }
@@ -56,11 +56,11 @@ final class ClientLink {
         lastArrival = 0
     }
 
-    /// Hangs up when an answer, or the connection itself, has been waited for long enough.
+    /// Closes the connection if a response or the connection attempt has timed out.
     func hangUpIfOverdue(_ world: SimulatedWorld) {
         guard connection != nil, world.queue.now >= patienceEnds, peer == nil || !outstanding.isEmpty else { return }
         if let peer, let asked = outstanding.first, let due = world.answersDue, world.lives(peer) {
-            // No fault excuses it any more: the connection stands and the node lives, so the answer is late or lost.
+            // The faults are over, the connection is up and the node is running, so a missing response is a bug.
             guard patienceEnds < due + Self.owedWithin else {
                 let what = "\(asked.apiKey) v\(asked.version)"
                 return world.fail(SimulationFailure(.liveness, "client \(client): node \(peer.node) does not answer \(what)"))
@@ -89,10 +89,10 @@ final class ClientLink {
 
     // MARK: - Requests
 
-    /// Asks in one of the versions; what is asked leaves with ``flush(_:)``. Only while the connection stands.
+    /// Queues a request in a random one of `versions`. ``flush(_:)`` sends it. The connection must be established.
     /// - Parameters:
-    ///   - clientID: that it tells with this request; nil: its own.
-    ///   - done: gets the answer; nil when the connection ended before it came.
+    ///   - clientID: overrides the client id for this request.
+    ///   - done: receives the response, or nil if the connection closed first.
     func ask<Message: RequestMessage>(
         _ request: Message, _ versions: ClosedRange<Int16>, as clientID: String? = nil, _ world: SimulatedWorld,
         done: @escaping (Message.Response?, SimulatedWorld) throws(SimulationFailure) -> Void
@@ -123,20 +123,20 @@ final class ClientLink {
         nextCorrelation += 1
     }
 
-    /// Sends all that was asked, in one piece or cut anywhere.
+    /// Sends all queued requests, in one piece or split at random points.
     func flush(_ world: SimulatedWorld) {
         guard let connection, let peer else { return }
         while outbound.readableBytes > 0 {
             let length = random.chance(0.7) ? outbound.readableBytes : Int.random(in: 1...outbound.readableBytes, using: &random)
             guard let piece = outbound.readSlice(length: length) else { return }
             lastArrival = max(lastArrival, world.queue.now + world.network.clientDelay())
-            // A copy: the leader writes the offset into the bytes it gets.
+            // Copy the bytes, because the leader writes the offset into the bytes that it gets.
             world.queue.post(at: lastArrival, .toNode(peer, connection: connection, ByteBuffer(bytes: piece.readableBytesView)))
         }
         outbound = ByteBuffer()
     }
 
-    // MARK: - What comes back
+    // MARK: - Responses
 
     func connected(to key: NodeKey) { peer = key }
 

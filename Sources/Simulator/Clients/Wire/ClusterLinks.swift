@@ -2,7 +2,7 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// A client's connections, one for each node as Kafka's own clients have them, and what it knows of the cluster.
+/// A client's cached cluster metadata and its connections, one per node as in Kafka's clients.
 final class ClusterLinks {
     private struct Key: Hashable {
         var topic: String
@@ -12,12 +12,12 @@ final class ClusterLinks {
     private let client: Int
     private var random: SeededRandom
     private let links: [ClientLink]
-    /// World time before which a link is not opened again.
+    /// For each link, the simulated time before which it must not reconnect.
     private var notBefore: [Int64]
     private var leaders: [Key: LeaderGuess] = [:]
-    /// The node that leads the metadata, as far as is known.
+    /// The controller, if known.
     private(set) var controller: Int?
-    /// The topics that the client wants to know of.
+    /// The topics to request metadata for.
     var topics: [String]
     private var isAsking = false
     private var isStale = true
@@ -38,12 +38,12 @@ final class ClusterLinks {
 
     var answers: Int { links.reduce(0) { $0 + $1.answers } }
 
-    /// When the client last closed a connection; negative: never.
+    /// When the client last closed a connection; negative if never.
     var hungUpAt: Int64 { links.reduce(-1) { max($0, $1.hungUpAt) } }
 
     func link(_ connection: UInt64) -> ClientLink? { links.first { $0.leads(connection) } }
 
-    /// The connection to a node, if it stands; else it is made.
+    /// The link to a node if it is connected. Otherwise starts connecting and returns nil.
     func link(to node: Int, _ world: SimulatedWorld) -> ClientLink? {
         let link = links[node]
         if link.isClosed, world.queue.now >= notBefore[node] {
@@ -53,15 +53,15 @@ final class ClusterLinks {
         return link.peer == nil ? nil : link
     }
 
-    /// Closes all of them, as a process that ends.
+    /// Closes all connections, as an exiting process does.
     func hangUp(_ world: SimulatedWorld) { for link in links { link.hangUp(world) } }
 
-    /// Each node with the connection to it, where one stands already.
+    /// The established connections and their nodes.
     var standing: [(node: Int, link: ClientLink)] {
         links.enumerated().compactMap { $0.element.peer == nil ? nil : ($0.offset, $0.element) }
     }
 
-    /// Whom the client takes for a partition's leader; nil: it asks.
+    /// The cached leader of a partition. If there is none, schedules a metadata refresh and returns nil.
     func leader(of topic: String, _ partition: Int32) -> LeaderGuess? {
         guard let guess = leaders[Key(topic: topic, partition: partition)], guess.node != nil else {
             isStale = true
@@ -70,13 +70,13 @@ final class ClusterLinks {
         return guess
     }
 
-    /// It was not the leader, or cannot be reached.
+    /// Call this when the cached node is not the leader or is unreachable.
     func forgetLeader(of topic: String, _ partition: Int32) {
         leaders[Key(topic: topic, partition: partition)]?.node = nil
         isStale = true
     }
 
-    /// A node has answered what only the controller does.
+    /// Call this when a node has served a request that only the controller can serve.
     func learnController(_ node: Int) { controller = node }
 
     func forgetController() {
@@ -84,10 +84,10 @@ final class ClusterLinks {
         isStale = true
     }
 
-    /// What is known of a topic's partitions was of another topic of the name.
+    /// Drops a topic's cached leaders, which belong to an earlier topic with the same name.
     func forgetTopic(_ topic: String) { for key in leaders.keys where key.topic == topic { leaders[key] = nil } }
 
-    /// Hangs up where answers are overdue, sometimes for no reason, and asks for metadata where something is not known.
+    /// Closes connections that have timed out, and occasionally a healthy one. Refreshes stale metadata.
     func step(_ world: SimulatedWorld, mayHangUp: Bool) {
         for link in links {
             link.hangUpIfOverdue(world)

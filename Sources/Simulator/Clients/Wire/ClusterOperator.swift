@@ -5,13 +5,14 @@ import KafkaMessages
 import KafkaProtocol
 import Node
 
-/// Moves partitions between nodes and has nodes drained or emptied, while everybody else works. At the end it puts all back: each partition on every node.
+/// Reassigns partitions, and drains or decommissions nodes, while the other clients work. At the end it puts every partition back on every
+/// node.
 ///
-/// What holds is what the others check: nothing of it may be seen.
+/// It has no checks of its own. The other clients check that these operations do not affect them.
 final class ClusterOperator: SimulatedClient {
     private enum Restoring {
         case nothing
-        /// Nodes are to take part again before they can get anything.
+        /// Nodes must be active again before they can get replicas.
         case states
         case replicas
     }
@@ -23,7 +24,7 @@ final class ClusterOperator: SimulatedClient {
     private var operationsLeft: Int
     private var isAsking = false
     private var finishing = false
-    /// What is still to be put back; each operation adds to it.
+    /// The next step in restoring the cluster. Each operation resets it to the first step.
     private var restoring = Restoring.nothing
 
     private static let pause: Int64 = 1_000_000_000
@@ -99,9 +100,9 @@ final class ClusterOperator: SimulatedClient {
         }
     }
 
-    /// One node at most is drained or leaves at a time: the others are to take over.
+    /// Drains or decommissions one node. Only one at a time, so that the others can take over.
     private func change(_ link: ClientLink, _ world: SimulatedWorld) {
-        // Topics are made with a replica on each node: none may be closed to new ones.
+        // Admins create topics with a replica on every node, so no node may be leaving while they run.
         let isOpen = world.profile.traffic.admins + world.profile.traffic.watchers > 0
         let chosen = Int.random(in: 1...nodes, using: &random)
         let state = (isOpen ? ["drained"] : ["drained", "leaving"]).randomElement(using: &random)
@@ -109,8 +110,8 @@ final class ClusterOperator: SimulatedClient {
         set(Dictionary(uniqueKeysWithValues: (1...nodes).map { ($0, $0 == chosen ? state : nil) }), link, world) { world.saw(.nodeDrained) }
     }
 
-    /// Some topics here stay on every node, so the controller would refuse any removal. This writes what a controller of release 0.2.0 writes
-    /// instead, which keeps partitions and coordinator shards moving.
+    /// Some topics here stay on every node, so the controller would refuse any removal. This writes what a controller of release 0.2.0
+    /// writes instead, which keeps partitions and coordinator shards moving.
     private func forceLeaving(_ leaving: NodeID, _ world: SimulatedWorld) {
         for node in world.nodes where node.pausedUntil <= world.queue.now {
             guard let alive = node.alive, alive.cores.contains(where: { $0.gateway.controller?.isLeading ?? false }) else { continue }
@@ -126,7 +127,7 @@ final class ClusterOperator: SimulatedClient {
             MetadataCommand.setBrokerConfigs(
                 node: node.id, [ConfigUpdate(name: NodeState.setting, value: node.id == leaving ? NodeState.leaving.rawValue : nil)])
         }
-        // Where a spare node exists, the controller replaces the voter by itself.
+        // If there is a spare node, the controller replaces the voter by itself.
         if var shards = image.shards, shards.replicas.count == image.nodes.count {
             shards.replicas.removeAll { $0 == leaving }
             commands.append(.placeShards(shards))

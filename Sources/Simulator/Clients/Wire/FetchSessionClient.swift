@@ -1,33 +1,33 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// The client's half of a fetch session with one node (KIP-227): what the node was told, and so what need not be told again.
+/// The client side of a fetch session with one node (KIP-227). Tracks what the node already knows, so that requests can omit it.
 struct FetchSessionClient {
-    /// What the node knows of a partition.
+    /// The fetch parameters that the node has for a partition.
     struct Told: Equatable {
         var offset: Int64
         var bytesMax: Int32
         var epoch: Int32
     }
 
-    /// 0: none.
+    /// The session id; 0 if there is no session.
     private(set) var id: Int32 = 0
-    /// Of the next request; 0 asks for a session.
+    /// The session epoch of the next request. 0 requests a new session.
     private(set) var epoch: Int32 = 0
-    /// By topic id (v13 on), or by name.
+    /// Whether the session identifies topics by id (v13 and later) or by name.
     private(set) var usesIDs: Bool
-    /// The life of the node that made it.
+    /// The node incarnation that created the session.
     private(set) var peer: NodeKey?
-    /// By number of the partition among the client's.
+    /// Keyed by the partition's index in the client's list.
     private(set) var told: [Int: Told] = [:]
-    /// A request is on the way: the next one waits for its answer.
+    /// Whether a request is in flight. A session has only one at a time.
     var isAsking = false
 
     init(usesIDs: Bool) { self.usesIDs = usesIDs }
 
     var versions: ClosedRange<Int16> { usesIDs ? 13...17 : 7...12 }
 
-    /// The session, and the partitions that changed: all of them if it is new.
+    /// Builds the next request with the partitions that changed, or with all partitions for a new session.
     mutating func ask(_ wanted: [(number: Int, place: PartitionPlace, told: Told)]) -> FetchRequest {
         var request = FetchRequest()
         (request.sessionId, request.sessionEpoch) = (id, epoch)
@@ -43,17 +43,17 @@ struct FetchSessionClient {
         return request
     }
 
-    /// Names what is no longer wanted.
+    /// Adds partitions to the request's forgotten topics.
     static func forget(_ places: [PartitionPlace], in request: inout FetchRequest) {
         request.forgottenTopicsData = places.map { place in
             .with { ($0.topic, $0.topicId, $0.partitions) = (place.topic, place.topicID, [place.partition]) }
         }
     }
 
-    /// Partitions that the node knows of.
+    /// The partitions in the session.
     var numbers: [Int] { told.keys.sorted() }
 
-    /// A full answer names the session, if the node made one.
+    /// Records the session id from a full response. It is 0 if the node created no session.
     mutating func began(_ id: Int32, with peer: NodeKey?) {
         self.id = id
         self.peer = peer
@@ -62,14 +62,14 @@ struct FetchSessionClient {
 
     mutating func continued() { epoch = epoch == .max ? 1 : epoch + 1 }
 
-    /// The next request begins a new session, and ends the one that may still be there.
+    /// Makes the next request start a new session and close any existing one.
     mutating func reset(usesIDs: Bool) {
         self.usesIDs = usesIDs
         epoch = 0
         told = [:]
     }
 
-    /// A session of nothing has ended.
+    /// Records that the session ended because it has no partitions left.
     mutating func ended() {
         (id, epoch, told) = (0, 0, [:])
     }

@@ -3,9 +3,9 @@ import Environment
 import Gateway
 import KafkaProtocol
 
-/// Somebody whom the rules of a ``RuleKeeper`` concern. Tries at one node whether it goes by the latest.
+/// A client that is subject to a ``RuleKeeper``'s rules. It probes whether one node applies the latest rules.
 final class Guest: SimulatedClient {
-    /// For every node where there are guests: all others may do everything.
+    /// The authorizer settings of every node in a run with guests. All other clients are anonymous super users.
     static let authorization: Authorizer.Settings = {
         var settings = Authorizer.Settings()
         settings.superUsers = [Name("\(Principal.anonymous)")]

@@ -4,32 +4,33 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 
-/// Produces with sequence numbers as Kafka's own clients do (KIP-98): up to five batches of a partition on the way, in order, each sent again
-/// until it is acknowledged. Now and then it begins anew, as an application that was restarted.
+/// An idempotent producer that behaves like Kafka's clients (KIP-98). It has up to five batches per partition in flight, in order, and
+/// retries each until it is acknowledged. Occasionally it starts over, like a restarted application.
 ///
-/// What holds: its batches stand in each partition once and in order (``PartitionModel``), and a sequence is out of order only where one before
-/// it was not acknowledged when it left.
+/// Checks that each partition stores its batches once and in order (``PartitionModel``). A batch may get OUT_OF_ORDER_SEQUENCE_NUMBER only
+/// if an earlier one was unacknowledged when it was sent.
 final class IdempotentProducer: SimulatedClient {
     private struct Queued {
         var batch: ByteBuffer
         var hash: UInt64
         var count: Int32
         var sequence: Int32
-        /// Counted over all of the queue.
+        /// The batch's position among all batches ever added to its queue.
         var ordinal: Int
-        /// Of the last time it was sent; nil when it is not on the way.
+        /// Identifies the attempt in flight; nil if there is none.
         var attempt: UInt64?
         var nextTry: Int64 = 0
         var tries = 0
     }
 
-    /// What goes to one partition.
+    /// The batches for one partition.
     private struct Queue {
         var place: PartitionPlace
         var nextSequence: Int32
-        /// Its first batch does not begin at 0 and is not acknowledged yet. Nobody has another on the way then: who has come so far is known to the partition.
+        /// The first batch does not start at sequence 0 and is not acknowledged yet. Send no other batch meanwhile: a real producer with
+        /// such a sequence number would already be known to the partition.
         var isStranger = false
-        /// Batches so far.
+        /// The number of batches created so far.
         var made = 0
         var batches: [Queued] = []
     }
@@ -70,7 +71,7 @@ final class IdempotentProducer: SimulatedClient {
         send(world)
     }
 
-    // MARK: - Who it is
+    // MARK: - Producer id
 
     private func askIdentity(_ world: SimulatedWorld) {
         guard !isAsking, !finishing || !isIdle else { return }
@@ -92,7 +93,7 @@ final class IdempotentProducer: SimulatedClient {
         identity = (id, epoch)
         for place in queues.indices {
             queues[place].batches = []
-            // A partition takes a producer that it does not know at any sequence, as Kafka does (KIP-360): so it can be seen to wrap around.
+            // Like Kafka (KIP-360), a partition accepts an unknown producer at any sequence number. Use that to test wraparound.
             queues[place].nextSequence = random.chance(0.1) ? .max - Int32.random(in: 0...20, using: &random) : 0
             queues[place].isStranger = queues[place].nextSequence != 0
         }
@@ -103,14 +104,14 @@ final class IdempotentProducer: SimulatedClient {
     private func make(_ identity: (id: Int64, epoch: Int16), _ world: SimulatedWorld) {
         guard !finishing, made < batchesMax, world.queue.now >= nextBatchAt else { return }
         if random.chance(0.01) {
-            // What is on the way may yet be appended, once.
+            // Restart. Batches in flight may still be appended, at most once.
             self.identity = nil
             for place in queues.indices { queues[place].batches = [] }
             return
         }
         nextBatchAt = world.queue.now + Int64.random(in: 0...max(1, world.profile.producePause.nanosecondsSaturating), using: &random)
         let place = Int.random(in: 0..<queues.count, using: &random)
-        // None goes further ahead of the oldest without an answer than a server remembers batches.
+        // Stay within the window of batches that a partition remembers, counted from the oldest unacknowledged one.
         let queue = queues[place]
         let ahead = queue.batches.first.map { queue.made - $0.ordinal } ?? 0
         guard ahead < window, queue.batches.isEmpty || !queue.isStranger else { return }
@@ -146,7 +147,7 @@ final class IdempotentProducer: SimulatedClient {
     private struct Sent {
         var queue: Int
         var attempt: UInt64
-        /// Everything before it had been acknowledged.
+        /// Whether all earlier batches had been acknowledged when this one was sent.
         var isFirst: Bool
     }
 
@@ -159,7 +160,7 @@ final class IdempotentProducer: SimulatedClient {
         }
         for (node, numbers) in byNode.sorted(by: { $0.key < $1.key }) {
             guard let link = cluster.link(to: node, world) else { continue }
-            // One batch of each partition in a request, as all clients have it; several requests on the way.
+            // Like real clients, put one batch per partition in each request, and keep several requests in flight.
             for _ in 0..<window where link.openCount < 5 {
                 let sent = numbers.compactMap { take($0, now) }
                 guard !sent.isEmpty else { break }
@@ -169,7 +170,7 @@ final class IdempotentProducer: SimulatedClient {
         }
     }
 
-    /// The oldest batch of a queue that is not on the way, if it may go.
+    /// Takes the queue's oldest batch that is not in flight, unless it is backing off.
     private func take(_ number: Int, _ now: Int64) -> Sent? {
         guard let place = queues[number].batches.firstIndex(where: { $0.attempt == nil }) else { return nil }
         guard queues[number].batches[place].nextTry <= now else { return nil }
@@ -186,7 +187,7 @@ final class IdempotentProducer: SimulatedClient {
         for one in sent {
             let place = queues[one.queue].place
             guard let batch = queues[one.queue].batches.first(where: { $0.attempt == one.attempt }) else { continue }
-            // A copy: the leader writes the offset into the bytes it gets.
+            // Copy the batch, because the leader writes the offset into the bytes that it gets.
             let bytes = ByteBuffer(bytes: batch.batch.readableBytesView)
             let data = ProduceRequest.PartitionProduceData.with { ($0.index, $0.records) = (place.partition, .bytes(bytes)) }
             if request.topicData.last?.topicId == place.topicID {
@@ -195,7 +196,7 @@ final class IdempotentProducer: SimulatedClient {
                 request.topicData.append(.with { ($0.name, $0.topicId, $0.partitionData) = (place.topic, place.topicID, [data]) })
             }
         }
-        // What is acknowledged counts, even if the producer has begun anew meanwhile.
+        // An acknowledgement counts even if the producer has restarted meanwhile.
         let batches = sent.map { one in queues[one.queue].batches.first { $0.attempt == one.attempt } }
         link.ask(request, 3...13, world) { [unowned self] (answer, world) throws(SimulationFailure) in
             guard let answer else { return sent.forEach { failed($0, world, pause: 0) } }

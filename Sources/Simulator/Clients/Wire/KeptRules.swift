@@ -4,26 +4,26 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// Something that an owner makes and takes back for clients, each time under a new name, and that every node goes by. See ``RuleHistory``.
+/// A kind of rule (ACL or quota) that an admin creates and deletes, each time for a new name. Every node enforces it. See ``RuleHistory``.
 protocol KeptRules {
     var history: RuleHistory { get }
-    /// Who is concerned.
+    /// The principal that the rules apply to.
     var guest: Principal { get }
 
-    /// - Parameter done: gets nil if the connection ended before the answer.
+    /// - Parameter done: receives nil if the connection closed before the response.
     func make(
         _ rule: Int, _ link: ClientLink, _ world: SimulatedWorld,
         done: @escaping (ErrorCode?, SimulatedWorld) throws(SimulationFailure) -> Void)
     func takeBack(
         _ rule: Int, _ link: ClientLink, _ world: SimulatedWorld,
         done: @escaping (ErrorCode?, SimulatedWorld) throws(SimulationFailure) -> Void)
-    /// Finds out whether a node goes by the rule, as one whom it concerns.
-    /// - Parameter done: gets nil if the connection ended before the answer.
+    /// Probes whether a node applies the rule, as a client that is subject to it.
+    /// - Parameter done: receives nil if the connection closed before the response.
     func attempt(
         _ rule: Int, _ link: ClientLink, _ world: SimulatedWorld, done: @escaping (Bool?, SimulatedWorld) throws(SimulationFailure) -> Void)
 }
 
-/// Rules that allow a guest to know of a topic.
+/// ACLs that allow a guest to describe a topic.
 struct KeptRights: KeptRules {
     let history = RuleHistory()
     let guest = Principal(name: "guest")
@@ -75,12 +75,12 @@ struct KeptRights: KeptRules {
     }
 }
 
-/// Quotas so narrow that each request is beyond them: its answer tells whether the node goes by the quota, and the connection rests.
+/// Quotas so low that every request exceeds them. The response's throttle time shows whether the node applies the quota.
 struct KeptQuotas: KeptRules {
     let history = RuleHistory()
     let guest = Principal.anonymous
 
-    /// Bytes in a second, which is also how long clients save what they do not use here.
+    /// Bytes per second. In the simulator a client may burst up to one second of its quota.
     private static let rate = 1000.0
     private static let requestBytes = 1500
 
@@ -112,7 +112,7 @@ struct KeptQuotas: KeptRules {
     func attempt(
         _ rule: Int, _ link: ClientLink, _ world: SimulatedWorld, done: @escaping (Bool?, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
-        // The topic does not exist: nothing comes of it but the quota's share.
+        // The topic does not exist, so the request's only effect is to use up the quota.
         let request = ProduceRequest.with {
             ($0.acks, $0.timeoutMs) = (1, 1000)
             $0.topicData = [

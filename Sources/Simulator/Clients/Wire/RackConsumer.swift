@@ -2,18 +2,18 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// Reads all partitions from replicas in one rack, where their leaders send it (KIP-392), as Kafka's own consumers do: whatever goes wrong there, it asks the
-/// leader again.
+/// Fetches all partitions from the preferred read replicas in one rack (KIP-392). Like Kafka's consumers, it returns to the leader after
+/// any error.
 ///
-/// What holds: it sees every record once and in order, none that is not committed, and is never told by a replica that it has read too far.
+/// Checks that it sees every record once and in order, sees no uncommitted record, and gets OFFSET_OUT_OF_RANGE only for deleted records.
 final class RackConsumer: SimulatedClient {
     private struct Position {
         var place: PartitionPlace
         var offset: Int64 = 0
-        /// From 0; nil: it reads from the leader.
+        /// The zero-based index of the preferred read replica; nil to fetch from the leader.
         var replica: Int?
         var isAsking = false
-        /// Asks for the start of the log.
+        /// Whether the offset is out of range, so that the log start offset must be looked up.
         var isLost = false
     }
 
@@ -33,7 +33,7 @@ final class RackConsumer: SimulatedClient {
         positions = places.map { Position(place: $0) }
     }
 
-    /// It has read everything.
+    /// Whether the consumer has read everything.
     var isIdle: Bool { isCaughtUp }
     var answers: Int { cluster.answers }
 
@@ -44,9 +44,9 @@ final class RackConsumer: SimulatedClient {
         defer { world.wake(index, after: Int64.random(in: 1...50_000_000, using: &random)) }
         isCaughtUp = finishing && positions.allSatisfy { $0.offset >= world.model($0.place.group).acknowledgedEnd }
         cluster.step(world, mayHangUp: !finishing)
-        // In any order: a connection takes only a few requests at a time, and the last partitions would never have their turn.
+        // Shuffle: a connection allows only a few requests in flight, so a fixed order would starve the last partitions.
         for number in positions.indices.shuffled(using: &random) where !positions[number].isAsking {
-            // Its lease is over now and then, and it asks the leader.
+            // Occasionally let the preferred replica expire, and return to the leader.
             if random.chance(0.01) { positions[number].replica = nil }
             if positions[number].isLost { findStart(number, world) } else { fetch(number, world) }
         }
@@ -67,7 +67,7 @@ final class RackConsumer: SimulatedClient {
         var request = FetchRequest()
         request.topics = [.with { ($0.topic, $0.topicId, $0.partitions) = (place.topic, place.topicID, [partition]) }]
         request.rackId = rack
-        // Answers come in order: one partition that waits for news would hold up another that has much to catch up with.
+        // Responses arrive in order, so a long poll on one partition would delay another that is catching up.
         request.maxWaitMs = finishing ? 0 : Int32.random(in: 0...300, using: &random)
         request.minBytes = 1
         request.maxBytes = 1 << 20
@@ -80,7 +80,7 @@ final class RackConsumer: SimulatedClient {
         link.flush(world)
     }
 
-    /// - Parameter replica: nil: who was taken for the leader.
+    /// - Parameter replica: the node that was fetched from; nil if it was the presumed leader.
     private func received(
         _ answer: FetchResponse.PartitionData, _ number: Int, from replica: Int?, _ world: SimulatedWorld
     ) throws(SimulationFailure) {
@@ -91,7 +91,7 @@ final class RackConsumer: SimulatedClient {
             guard world.model(place.group).mayHaveTrimmed(beyond: offset) else {
                 throw failure("\(offset) of group \(place.group) is out of range\(replica.map { " on node \($0), which follows" } ?? "")")
             }
-            // As Kafka's clients: only the leader's word counts.
+            // Like Kafka's clients, reset the offset only if the leader reports this error.
             if replica == nil { positions[number].isLost = true }
             positions[number].replica = nil
             return

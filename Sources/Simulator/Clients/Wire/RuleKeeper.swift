@@ -1,7 +1,7 @@
 import Environment
 import KafkaProtocol
 
-/// The cluster's owner: makes a rule for guests, and takes it back after a while, over and over.
+/// An admin client that repeatedly creates a rule for guests and deletes it a little later.
 final class RuleKeeper: SimulatedClient {
     private let index: Int
     private let nodes: Int
@@ -38,7 +38,7 @@ final class RuleKeeper: SimulatedClient {
         guard let rule = rules.history.latest else { return }
         let settle = { [unowned self] (code: ErrorCode?, _: SimulatedWorld) throws(SimulationFailure) in
             isAsking = false
-            // What was not answered may still be done, or was: the next rule is another.
+            // The request may have taken effect, or may still do so. Move on to a new rule.
             if code != ErrorCode.none { rules.history.losesTrack() }
             isMade = isMaking && code == ErrorCode.none
         }

@@ -3,10 +3,10 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// Fetches all partitions of all topics in sessions, one with each node: names only what changed and is told only what is news. Partitions come
-/// and go, and are read from anew.
+/// Fetches all partitions of all topics with incremental fetch sessions, one per node. It adds and removes partitions at random, and
+/// sometimes seeks.
 ///
-/// What holds: it sees every record of a partition once and in order, and a session does not keep from it what it has not seen.
+/// Checks that it sees every record of a partition once and in order, and that a session does not withhold records.
 final class SessionConsumer: SimulatedClient {
     private struct Position {
         var place: PartitionPlace
@@ -14,9 +14,9 @@ final class SessionConsumer: SimulatedClient {
         var highWatermark: Int64 = 0
         var bytesMax: Int32 = 1 << 20
         var isWanted = true
-        /// Asks for the start of the log.
+        /// Whether the offset is out of range, so that the log start offset must be looked up.
         var isLost = false
-        /// Answers in a row without records, though there were some to read.
+        /// The number of consecutive responses without records although some were available.
         var vainAnswers = 0
     }
 
@@ -37,7 +37,7 @@ final class SessionConsumer: SimulatedClient {
         for _ in 0..<nodes { sessions.append(FetchSessionClient(usesIDs: Bool.random(using: &self.random))) }
     }
 
-    /// It has read everything.
+    /// Whether the consumer has read everything.
     var isIdle: Bool { isCaughtUp }
     var answers: Int { cluster.answers }
 
@@ -45,7 +45,7 @@ final class SessionConsumer: SimulatedClient {
         finishing = true
         for number in positions.indices {
             positions[number].isWanted = true
-            // One batch an answer would take the rest of its life.
+            // At one batch per response, it would not catch up before the run ends.
             positions[number].bytesMax = 1 << 20
         }
     }
@@ -61,7 +61,7 @@ final class SessionConsumer: SimulatedClient {
         findStarts(world)
     }
 
-    /// Wants other partitions, less of them, or what it has read once more.
+    /// Occasionally adds or removes a partition, changes its size limit, or seeks.
     private func turnAway() {
         let number = Int.random(in: 0..<positions.count, using: &random)
         switch Int.random(in: 0..<200, using: &random) {
@@ -111,9 +111,9 @@ final class SessionConsumer: SimulatedClient {
     private struct Asked {
         var number: Int
         var offset: Int64
-        /// Records beyond the offset had been acknowledged.
+        /// Whether records at or after the offset had been acknowledged when the request was sent.
         var hasMore: Bool
-        /// The log start that had been acknowledged.
+        /// The acknowledged log start offset when the request was sent.
         var trimmed: Int64
         var askedAt: Int64
     }
@@ -168,7 +168,7 @@ final class SessionConsumer: SimulatedClient {
         case .notLeaderOrFollower, .fencedLeaderEpoch, .unknownLeaderEpoch, .unknownTopicOrPartition, .unknownTopicId:
             positions[asked.number].vainAnswers = 0
             return cluster.forgetLeader(of: place.topic, place.partition)
-        // The archive is away.
+        // The archive is unavailable.
         case .kafkaStorageError where world.profile.traffic.isArchived: return
         case .kafkaStorageError where world.bitRot != nil:
             positions[asked.number].vainAnswers = 0
@@ -193,22 +193,22 @@ final class SessionConsumer: SimulatedClient {
         if positions[asked.number].offset == asked.offset { positions[asked.number].offset = end }
     }
 
-    /// Committed records are immutable: a node that stood still while another came to lead may go on to serve what it has.
+    /// A leader that was deposed while it was paused may keep serving the records that it has, because committed records are immutable.
     private func isDeposed(_ node: Int, _ group: RaftGroupID, _ world: SimulatedWorld) -> Bool {
         world.committed(group).isDeposed(NodeID(Int32(node + 1)))
     }
 
-    /// An answer's bytes go to one partition first and to another the next time: none waits for more answers than there are partitions.
+    /// Counts a response without records. A session rotates through its partitions, so none may starve for many responses.
     private func vain(_ asked: Asked, _ world: SimulatedWorld) throws(SimulationFailure) {
         guard asked.hasMore, !world.caretaking.mayAnswer(positions[asked.number].place.group, askedAt: asked.askedAt) else { return }
-        // Records that stand in the archive alone come when the store gives them.
+        // Records that exist only in the archive are delayed for as long as the object store takes.
         if world.replicas(of: positions[asked.number].place.group).contains(where: { asked.offset < $0.inspector.localStart }) { return }
         positions[asked.number].vainAnswers += 1
         guard positions[asked.number].vainAnswers > 20 + 4 * positions.count else { return }
         throw failure("the session keeps back what group \(positions[asked.number].place.group) has at \(asked.offset)")
     }
 
-    // MARK: - The log's start
+    // MARK: - Log start offsets
 
     private func findStarts(_ world: SimulatedWorld) {
         for number in positions.indices where positions[number].isLost {

@@ -3,10 +3,10 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// Makes, changes and deletes topics of its own, one operation at a time, and uses what it made.
+/// Creates, uses, grows and deletes topics of its own, one operation at a time.
 ///
-/// What holds: ``AdministeredTopic``; a new topic has nothing of an earlier one of its name; and at the end every node has just these topics and
-/// no file of others.
+/// Checks responses against ``AdministeredTopic``. A new topic must have no records from an earlier topic with its name. At the end, every
+/// node must have exactly the expected topics, and no files of others.
 final class TopicAdmin: SimulatedClient {
     let index: Int
     var random: SeededRandom
@@ -15,12 +15,12 @@ final class TopicAdmin: SimulatedClient {
     private var operations = 0
     private var nextName = 0
     private var topics: [AdministeredTopic] = []
-    /// Names of which nothing is known any more.
+    /// Names of topics whose state is unknown.
     private var abandoned: Set<String> = []
     private var isAsking = false
     private var nextAt: Int64 = 0
     private var finishing = false
-    /// Numbers the batches.
+    /// The counter that makes each batch unique.
     var made = 0
     private let history: TopicHistory
 
@@ -70,7 +70,7 @@ final class TopicAdmin: SimulatedClient {
         }
     }
 
-    /// The link to the controller; nil while it is not known, or not reached.
+    /// The link to the controller; nil while the controller is unknown or not connected.
     private func controller(_ world: SimulatedWorld) -> ClientLink? {
         guard let node = cluster.controller else {
             cluster.forgetController()
@@ -80,8 +80,8 @@ final class TopicAdmin: SimulatedClient {
     }
 
     /// - Parameters:
-    ///   - exists: whether the topic is to be made or deleted by it; nil: neither.
-    ///   - code: of the one topic asked for; nil if the answer has none.
+    ///   - exists: true if the request creates the topic, false if it deletes it, nil otherwise.
+    ///   - code: extracts the topic's error code; nil if the response lacks the topic.
     private func ask<Message: RequestMessage>(
         _ request: Message, _ versions: ClosedRange<Int16>, of number: Int, exists: Bool? = nil, _ world: SimulatedWorld,
         code: @escaping (Message.Response) -> ErrorCode?,
@@ -103,7 +103,7 @@ final class TopicAdmin: SimulatedClient {
             case .notController:
                 cluster.forgetController()
                 history.settles(name, changed: false, at: world.queue.now)
-            // It may yet happen.
+            // The operation may still take effect.
             case .requestTimedOut: abandon(number)
             default:
                 let before = topics[number]
@@ -153,7 +153,7 @@ final class TopicAdmin: SimulatedClient {
         if topics[number].living == nil { cluster.forgetTopic(name) }
     }
 
-    /// Asks any node whether the topic could be made, which changes nothing: one that does not lead the metadata must say so.
+    /// Sends CreateTopics with `validate_only` to any node. A node that is not the controller must return NOT_CONTROLLER.
     private func probe(_ number: Int, _ world: SimulatedWorld) {
         let node = Int.random(in: 0..<world.profile.nodes, using: &random)
         guard let link = cluster.link(to: node, world) else { return }
@@ -176,7 +176,7 @@ final class TopicAdmin: SimulatedClient {
         let name = topics[number].name
         var request = DeleteTopicsRequest()
         request.timeoutMs = 2000
-        // By id only what there is: an id that is gone is another error.
+        // Delete by id only if the topic exists. A stale id gives a different error.
         let id = topics[number].living?.id
         if let id, random.chance(0.5) {
             request.topics = [.with { $0.topicId = id }]
@@ -209,7 +209,7 @@ final class TopicAdmin: SimulatedClient {
         }
     }
 
-    // MARK: - Using it
+    // MARK: - Producing and fetching
 
     private func use(_ living: AdministeredTopic.Living, of topic: AdministeredTopic, _ world: SimulatedWorld) {
         let partition = Int.random(in: 0..<living.partitions.count, using: &random)
@@ -229,7 +229,7 @@ final class TopicAdmin: SimulatedClient {
             }
         }
         made += 1
-        // By name a node may still find an earlier topic of the name.
+        // DeleteRecords uses the topic's name, so skip it for a recreated topic: a node may still resolve the name to the old one.
         switch Int.random(in: 0..<(topic.lives == 1 ? 4 : 3), using: &random) {
         case 0: use.fetch(link, world, done)
         case 3: use.deleteRecords(link, world, using: &random, done)
@@ -238,7 +238,7 @@ final class TopicAdmin: SimulatedClient {
         link.flush(world)
     }
 
-    // MARK: - At the end
+    // MARK: - Final checks
 
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) {
         for node in world.nodes {

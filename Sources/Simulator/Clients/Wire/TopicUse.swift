@@ -4,8 +4,8 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 
-/// What a ``TopicAdmin`` does with a partition that it made: a batch goes in, and all that is in it comes out. By topic id, so that nothing but
-/// this topic can be meant.
+/// Produces to, fetches from and deletes records of a ``TopicAdmin``'s partition. Produce and Fetch use the topic id, so that they cannot
+/// reach an earlier topic with the same name.
 struct TopicUse {
     typealias Done = (SimulatedWorld, ErrorCode?) -> Void
 
@@ -36,7 +36,7 @@ struct TopicUse {
         }
     }
 
-    /// All that is acknowledged now. One answer may end before that, where a segment does: then it goes on from there.
+    /// Fetches everything acknowledged so far. A response may stop at a segment boundary, so this can take several requests.
     func fetch(_ link: ClientLink, _ world: SimulatedWorld, _ done: @escaping Done) {
         fetch(from: model.trimmed, upTo: model.acknowledgedEnd, link, world, done)
     }

@@ -2,11 +2,11 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// Asks one node, over and over, whether topics that others make and delete could be made, which changes nothing: only who leads the metadata may
-/// tell, and then what is so now.
+/// Repeatedly sends one node CreateTopics with `validate_only`, for topics that other clients create and delete. Only the controller may
+/// report whether the topic exists, and its response must be current.
 ///
-/// What holds: ``TopicHistory``. It stays with its node through every election: a node that was cut off, or stood still, while another came to lead has
-/// somebody to tell what is over.
+/// ``TopicHistory`` checks the responses. The watcher stays with its node across elections, so that a controller that was deposed while
+/// isolated or paused has a client to give stale responses to.
 final class TopicWatcher: SimulatedClient {
     private let index: Int
     private let node: Int

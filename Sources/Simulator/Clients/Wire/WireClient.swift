@@ -4,7 +4,7 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 
-/// A client that asks one partition for everything, several requests at once, of whichever node, hanging up at random.
+/// Sends pipelined requests of many kinds for one partition, to any node, and disconnects at random.
 final class WireClient: SimulatedClient {
     private let index: Int
     private let place: PartitionPlace
@@ -18,7 +18,7 @@ final class WireClient: SimulatedClient {
 
     private static let pipelineMax = 4
 
-    /// - Parameter deletes: asks to delete records, too.
+    /// - Parameter deletes: whether the client also sends DeleteRecords.
     init(index: Int, place: PartitionPlace, deletes: Bool, random: SeededRandom) {
         self.index = index
         self.place = place
@@ -126,7 +126,7 @@ final class WireClient: SimulatedClient {
     private func produce(_ world: SimulatedWorld) {
         let count = Int32.random(in: 1...Int32(world.profile.recordsMax), using: &random)
         let batch = batch(count, value: nil, world)
-        // A batch beyond the topic's limit is never made known: read anywhere, it is one that nobody made.
+        // Do not register an oversized batch with the model, so that reading it anywhere is a failure.
         let fits = batch.readableBytes <= place.messageBytesMax
         let hash = PartitionModel.hash(batch)
         if fits { world.model(place.group).produced(hash, by: -1, sequence: -1, count: count) }
@@ -142,7 +142,7 @@ final class WireClient: SimulatedClient {
         }
     }
 
-    /// More than the topic takes.
+    /// Produces a batch that exceeds the topic's `max.message.bytes`.
     private func produceTooMuch(_ world: SimulatedWorld) {
         guard place.messageBytesMax < 10_000 else { return produce(world) }
         let batch = batch(1, value: ByteBuffer(repeating: 7, count: place.messageBytesMax), world)
