@@ -1,4 +1,3 @@
-import ClusterMetadata
 import Coordination
 import Environment
 import Gateway
@@ -13,6 +12,7 @@ import Storage
 import Testing
 import TransactionCoordinator
 
+@testable import ClusterMetadata
 @testable import Node
 
 /// Nodes of two releases ask each other while a cluster is upgraded: how the first release asks and answers never changes.
@@ -125,5 +125,69 @@ import TransactionCoordinator
         let news = SyncCoding.encode([RaftGroupID(4): [NodeID(3)]], core: 1)
         expect(news, "85", "0001", "00000001", "0000000000000004", "00000001", "00000003")
         #expect(try SyncCoding.decode(news).lacking == [RaftGroupID(4): [NodeID(3)]])
+    }
+
+    @Test func ledGroups() throws {
+        expect(MemberCoding.encode(Self.groups), Self.groupBytes)
+    }
+
+    @Test func endpoints() throws {
+        expect(EndpointCoding.request, "a0")
+        let endpoints = [Endpoint(listener: "SSL", host: "h", port: 9093)]
+        expect(EndpointCoding.response(endpoints), "a0", "00000001", "00000003", "53534c", "00000001", "68", "2385")
+    }
+
+    @Test func compactionProgress() throws {
+        let notification = CleaningCoding.encode([(RaftGroupID(4096), 258)], by: Self.voter)
+        expect(notification, "87", Self.voterBytes, "00000001", "0000000000001000", "0000000000000102")
+    }
+
+    @Test func transactionMarkers() throws {
+        var end = TransactionEnd(producerID: 7, producerEpoch: 2, commits: true, serial: 3, coordinatorEpoch: 5)
+        let bytes = "89" + "0000000000001000" + "0000000000000007" + "0002" + "01" + "0000000000000003" + "00000005"
+        expect(TransactionEndCoding.question(end, in: RaftGroupID(4096)), bytes)
+        end.raisesEpoch = true
+        expect(TransactionEndCoding.question(end, in: RaftGroupID(4096)), bytes, "01")
+        expect(TransactionEndCoding.answer(true), "89", "01")
+        expect(TransactionEndCoding.answer(false), "89", "00")
+    }
+
+    @Test func clientTraces() throws {
+        let client = LostClient(ClientPlace(clientID: "c", address: "h"), ago: .milliseconds(258))
+        expect(ClientTraceCoding.question([client]), "8c", "00000001", "00000001", "63", "00000001", "68", "0000000000000102")
+        expect(ClientTraceCoding.answer([ClientTrace(hasLostOthers: true), ClientTrace(isBack: true)]), "00000002", "0100", "0001")
+    }
+
+    @Test func diskReports() throws {
+        expect(DiskReport(isSuspect: true, latency: .nanoseconds(258)).encoded, "96", "010000", "0000000000000102")
+        expect(DiskReport(isSlow: true).encoded, "96", "000100", "ffffffffffffffff")
+        expect(DiskReport(isStalled: true, latency: .zero).encoded, "96", "000001", "0000000000000000")
+    }
+
+    @Test func repairs() throws {
+        let position = LogPosition(index: LogIndex(9), term: Term(2))
+        let requests: [(RepairRequest, String)] = [
+            (
+                .records(1..<258, cleanedUpTo: 3, bytesMax: 4096),
+                "00" + "0000000000000001" + "0000000000000102" + "0000000000000003" + "00001000"
+            ),
+            (.manifest(including: position), "01" + "0000000000000009" + "0000000000000002"),
+        ]
+        for (request, bytes) in requests { expect(RepairCoding.encode(request, of: RaftGroupID(4096)), "97", "0000000000001000", bytes) }
+        let responses: [(RepairResponse, String)] = [
+            (.records(ByteBuffer(string: "ab"), end: 258), "00" + "0000000000000102" + "00000002" + "6162"),
+            (.manifest(ByteBuffer(string: "ab")), "01" + "00000002" + "6162"), (.noHealthyCopy, "02"), (.unavailable, "03"),
+        ]
+        for (response, bytes) in responses { expect(RepairCoding.encode(response), "97", bytes) }
+    }
+
+    @Test func controllerRequests() throws {
+        let proposal = ControllerRequest.propose(version: 258, commands: [ByteBuffer(string: "ab")])
+        expect(proposal.encoded, "01", "0000000000000102", "00000001", "00000002", "6162")
+        expect(ControllerRequest.confirm.encoded, "02")
+        let outcomes: [(ControllerResponse, String)] = [
+            (.stands, "01"), (.notController, "02"), (.diskFull, "03"), (.overloaded, "04"), (.unreadable, "05"),
+        ]
+        for (outcome, byte) in outcomes { expect(outcome.encoded(version: 258), byte, "0000000000000102") }
     }
 }
