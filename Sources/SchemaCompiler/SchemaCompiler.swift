@@ -1,8 +1,9 @@
 import Foundation
 import SchemaModel
 
-/// `schema-compiler [--check] SCHEMAS OUTPUT`: writes the message types that the schemas describe, and for layouts what reads and writes them; with
-/// `--check` it only compares them with the files there, and fails if any differs.
+/// `schema-compiler [--check] [--calls] SCHEMAS OUTPUT`: generates the message types and the codecs that the schemas describe.
+///
+/// With `--calls`, the schemas describe calls between nodes. With `--check`, it writes nothing, and fails if any file in OUTPUT differs.
 @main
 struct SchemaCompiler {
     struct Failure: Error, CustomStringConvertible {
@@ -13,11 +14,13 @@ struct SchemaCompiler {
         var arguments = Array(CommandLine.arguments.dropFirst())
         let isCheck = arguments.first == "--check"
         if isCheck { arguments.removeFirst() }
-        guard arguments.count == 2 else { return exit(2, "usage: schema-compiler [--check] SCHEMAS OUTPUT") }
+        let isCalls = arguments.first == "--calls"
+        if isCalls { arguments.removeFirst() }
+        guard arguments.count == 2 else { return exit(2, "usage: schema-compiler [--check] [--calls] SCHEMAS OUTPUT") }
         do {
-            let files = try compile(directory: arguments[0])
+            let files = try isCalls ? compileCalls(directory: arguments[0]) : compile(directory: arguments[0])
             if isCheck {
-                try check(files, against: arguments[1])
+                try check(files, against: arguments[1], arguments: (isCalls ? ["--calls"] : []) + arguments)
             } else {
                 try write(files, to: arguments[1])
             }
@@ -54,6 +57,24 @@ struct SchemaCompiler {
         return files
     }
 
+    private static func compileCalls(directory: String) throws -> [String: String] {
+        var files: [String: String] = [:]
+        var definitions: [CallDefinition] = []
+        for name in try FileManager.default.contentsOfDirectory(atPath: directory).sorted() where name.hasSuffix(".schema") {
+            let text = try String(contentsOfFile: directory + "/" + name, encoding: .utf8)
+            do {
+                let schema = try CallSchema(text)
+                definitions += schema.definitions
+                files[name.replacingOccurrences(of: ".schema", with: ".swift")] = CallEmitter.source(of: schema, origin: name)
+            } catch {
+                throw Failure(description: "\(directory)/\(name): \(error)")
+            }
+        }
+        if files.isEmpty { throw Failure(description: "no schemas in \(directory)") }
+        files["AllPeerRequests.swift"] = try CallEmitter.table(of: definitions)
+        return files
+    }
+
     private static func folder(_ message: MessageSchema) -> String {
         switch message.kind {
         case .request: "Requests"
@@ -77,7 +98,7 @@ struct SchemaCompiler {
         }
     }
 
-    private static func check(_ files: [String: String], against directory: String) throws {
+    private static func check(_ files: [String: String], against directory: String, arguments: [String]) throws {
         var differences: [String] = []
         for (path, source) in files.sorted(by: { $0.key < $1.key }) {
             guard let old = FileManager.default.contents(atPath: directory + "/" + path) else {
@@ -91,7 +112,8 @@ struct SchemaCompiler {
         }
         for path in existing(in: directory) where files[path] == nil { differences.append("not from any schema: \(path)") }
         if differences.isEmpty { return print("\(files.count) files match the schemas") }
-        throw Failure(description: differences.joined(separator: "\n") + "\nrun: swift run schema-compiler Schemas \(directory)")
+        differences.append("run: scripts/swift run schema-compiler " + arguments.joined(separator: " "))
+        throw Failure(description: differences.joined(separator: "\n"))
     }
 
     private static func lines(_ text: String) -> [Substring] { text.split(separator: "\n", omittingEmptySubsequences: false) }

@@ -55,8 +55,21 @@ struct SourceText {
     mutating func call(_ head: String, _ arguments: String, _ tail: String) {
         if fits(head + arguments + tail) { return line(head + arguments + tail) }
         line(head)
-        indented { $0.line(arguments + (tail.first == ")" && tail.count == 1 ? tail : "")) }
+        indented { $0.list(arguments + (tail.first == ")" && tail.count == 1 ? tail : "")) }
         if tail.count > 1 { line(tail) }
+    }
+
+    /// Items separated by commas, on as many lines as they need.
+    private mutating func list(_ items: String) {
+        var current = ""
+        for item in items.split(separator: ", ") {
+            if !current.isEmpty, !fits(current + ", " + item + ",") {
+                line(current + ",")
+                current = ""
+            }
+            current += (current.isEmpty ? "" : ", ") + item
+        }
+        line(current)
     }
 
     private func fits(_ content: String) -> Bool { 4 * depth + content.count <= Self.lineLength }

@@ -5,21 +5,31 @@ struct SourceLine {
     var depth: Int
     /// At least one.
     var words: [String]
+    /// The comment directly above the line.
+    var comment = ""
 
     /// A file's lines without those that are empty or a comment, and the comment before the first of them.
     static func lines(of text: String) throws(SchemaError) -> (comment: String, lines: [SourceLine]) {
         var comment: [Substring] = []
+        var above: [Substring] = []
         var lines: [SourceLine] = []
         for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
             let content = line.drop { $0 == " " }
-            if content.isEmpty { continue }
+            if content.isEmpty {
+                above = []
+                continue
+            }
             if content.hasPrefix("#") {
-                if lines.isEmpty { comment.append(content.dropFirst().drop { $0 == " " }) }
+                let text = content.dropFirst().drop { $0 == " " }
+                if lines.isEmpty { comment.append(text) }
+                above.append(text)
                 continue
             }
             let indent = line.count - content.count
             if indent % 2 != 0 { throw SchemaError(line: index + 1, "indentation must be by two spaces") }
-            lines.append(SourceLine(number: index + 1, depth: indent / 2, words: content.split(separator: " ").map(String.init)))
+            let words = content.split(separator: " ").map(String.init)
+            lines.append(SourceLine(number: index + 1, depth: indent / 2, words: words, comment: above.joined(separator: " ")))
+            above = []
         }
         return (comment.joined(separator: " "), lines)
     }
