@@ -103,6 +103,12 @@ let package = Package(
         module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Coordination", bytes, deque]),
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Coordination", bytes]),
         module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque]),
+        module(
+            "PeerCalls",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "Raft", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
+                "TransactionCoordinator", "Storage", bytes,
+            ]),
 
         // The node, its clients and the program
         module(
@@ -110,7 +116,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "CPCRE2", logging, bytes, deque,
+                "PeerCalls", "CPCRE2", logging, bytes, deque,
             ]),
         module("NetworkErrors", [bytes, nioPosix]),
         module(
@@ -131,14 +137,14 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "PeerProtocol", bytes,
+                "Gateway", "PeerProtocol", "PeerCalls", bytes,
             ]),
         module(
             "AdminAPI",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
-                "Platform", "CConsoleFiles", logging, bytes, nioPosix, nioHTTP1, metrics,
+                "Platform", "PeerCalls", "CConsoleFiles", logging, bytes, nioPosix, nioHTTP1, metrics,
             ]),
         module(
             "Simulator",
@@ -161,7 +167,7 @@ let package = Package(
                 "ClusterHealth", "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway",
                 "Node", "Platform", "ClientListeners", "Simulator", "KafkaClient", "KafkaProtocol", "ObjectStorage", "SeaweedMQ",
                 "Browsing", "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
-                "TransportSecurity", logging, bytes, yaml, metrics, argumentParser,
+                "TransportSecurity", "PeerCalls", logging, bytes, yaml, metrics, argumentParser,
             ], flags: settingsUnoptimised),
 
         // Tools
@@ -205,7 +211,7 @@ let package = Package(
             [
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", bytes,
+                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "PeerCalls", "Simulator", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
@@ -217,7 +223,7 @@ let package = Package(
             "MartletTests",
             [
                 "ClusterHealth", "martlet", "AdminAPI", "ClusterMetadata", "Environment", "Gateway", "Journal", "KafkaClient",
-                "KafkaMessages", "KafkaRecords", "Node", "Platform", "TransportSecurity", logging, bytes, argumentParser,
+                "KafkaMessages", "KafkaRecords", "Node", "PeerCalls", "Platform", "TransportSecurity", logging, bytes, argumentParser,
             ]),
         tests(
             "SimulatorTests",
@@ -241,7 +247,7 @@ let package = Package(
 // Notes on a module's design are in a README.md beside its code.
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
-    "Replication", "Storage", "TransactionCoordinator", "martlet", "ClusterHealth",
+    "Replication", "Storage", "TransactionCoordinator", "martlet", "ClusterHealth", "PeerCalls",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

@@ -1,8 +1,7 @@
 import ClusterMetadata
-import Coordination
 import Environment
 import Journal
-import NIOCore
+import PeerCalls
 import Replication
 
 /// Runs the ``SlowDiskDetector`` of a node: feeds it the journal's timings and the peers' reports, and passes its verdict to the cores and
@@ -37,7 +36,7 @@ struct DiskWatch {
             let actions = detector.observe(node.journal.takeActivity(), living: living, at: now)
             if actions.probes { node.journal.probe() }
             if let report = actions.report {
-                for peer in living { node.peers.send(PeerFrame(notes: [.request(number: 0, report.encoded)]), to: peer) }
+                for peer in living { node.peerClient.notify(peer, of: report) }
             }
             tellCores(at: now)
             tellOperators()
@@ -45,14 +44,10 @@ struct DiskWatch {
         return detector.isAlert ? next : nil
     }
 
-    mutating func hear(_ bytes: ByteBuffer, from peer: NodeID) {
-        do throws(EntryCodingError) {
-            let now = node.environment.clock.now
-            detector.hear(try DiskReport(decoding: bytes), from: peer, at: now)
-            tellCores(at: now)
-        } catch {
-            node.environment.log(.warning, "cannot decode the disk report from node \(peer): \(error)")
-        }
+    mutating func receive(_ report: DiskReport, from peer: NodeID) {
+        let now = node.environment.clock.now
+        detector.hear(report, from: peer, at: now)
+        tellCores(at: now)
     }
 
     private mutating func tellCores(at now: Instant) {
@@ -82,27 +77,5 @@ struct DiskWatch {
         problem = text.map { NodeProblem(.slowDisk, $0, remedy: Self.remedy) }
         node.problems.set(Self.problemKey, problem)
         node.environment.log(text == nil ? .info : .warning, text ?? "the disk is healthy again")
-    }
-}
-
-extension DiskReport {
-    /// A notification between nodes: it gets no response.
-    var encoded: ByteBuffer {
-        var writer = EntryWriter(capacity: 12)
-        writer.int(PeerRequestKind.disk.rawValue)
-        for flag in [isSuspect, isSlow, isStalled] { writer.flag(flag) }
-        writer.int(latency?.nanosecondsSaturating ?? -1)
-        return writer.buffer
-    }
-
-    init(decoding bytes: ByteBuffer) throws(EntryCodingError) {
-        var reader = EntryReader(bytes)
-        _ = try reader.int(UInt8.self)
-        self.init()
-        isSuspect = try reader.flag()
-        isSlow = try reader.flag()
-        isStalled = try reader.flag()
-        let nanoseconds = try reader.int(Int64.self)
-        latency = nanoseconds < 0 ? nil : .nanoseconds(nanoseconds)
     }
 }

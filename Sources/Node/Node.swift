@@ -4,6 +4,7 @@ public import Environment
 public import Gateway
 import Journal
 import KafkaProtocol
+package import PeerCalls
 import Raft
 public import Replication
 import Storage
@@ -25,8 +26,9 @@ public final class Node: Sendable {
     let inboxes: [Inbox<NodeCore>]
     /// The metadata as the last checkpoint has it, and where that stands.
     let metadataCheckpoint: MetadataCheckpoint?
-    let questions: PeerRequests
-    let members: NodePeerClient
+    package let peerClient: any PeerClient
+    let peerRequests: PeerRequests
+    let peerHandlers: PeerHandlerTable
     let elections: ElectionLog
     /// What is wrong on this node now.
     public let problems = NodeProblems()
@@ -83,14 +85,20 @@ public final class Node: Sendable {
         let replicationInboxes = (0..<cores).map { Inbox<ReplicationCore>(host: environment.cores, core: $0) }
         self.replicationInboxes = replicationInboxes
         inboxes = (0..<cores).map { Inbox<NodeCore>(host: environment.cores, core: $0) }
-        questions = PeerRequests(environment, peers)
-        members = NodePeerClient(configuration.id, environment, peers, questions, replicationInboxes)
-        addresses = AddressProbes(environment, questions)
+        peerRequests = PeerRequests(environment, peers)
+        addresses = AddressProbes(peerRequests)
+        let sync = SyncTable()
+        let handlers = PeerHandlers(
+            environment: environment, endpoints: configuration.endpoints, cores: inboxes, replicationCores: replicationInboxes,
+            addresses: addresses, sync: sync)
+        peerHandlers = handlers.table
+        peerClient = NodePeerClient(own: configuration.id, remote: peerRequests, handlers: peerHandlers)
         let elections = ElectionLog(environment)
         self.elections = elections
         gateway = GatewayShared(
             node: configuration.id, environment: environment, limits: configuration.limits, metadata: MetadataCell(),
-            leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) }, nodes: nodes, members: members,
+            leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) }, nodes: nodes, sync: sync,
+            peerClient: peerClient,
             staticConfigs: configuration.settings, logins: configuration.logins, authorization: configuration.authorization,
             security: configuration.security,
             health: NodeHealth(release: configuration.release, problems: problems), mutant: configuration.mutant)

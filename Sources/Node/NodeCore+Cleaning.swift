@@ -1,7 +1,6 @@
 import ClusterMetadata
-import Coordination
 import Environment
-import NIOCore
+import PeerCalls
 import Replication
 import Storage
 
@@ -56,55 +55,19 @@ extension NodeCore {
 
     /// Tells those who lead how far this node's replicas are.
     private func tellCleaned(_ partitions: [Partition]) {
-        var news: [NodeID: [(group: RaftGroupID, end: Int64)]] = [:]
+        var news: [NodeID: [CompactionProgress]] = [:]
         for partition in partitions {
             guard let end = partition.cleanedNews, let leader = partition.leader else { continue }
-            news[leader, default: []].append((partition.group, end))
+            news[leader, default: []].append(CompactionProgress(group: partition.group, end: end))
         }
         for (leader, groups) in news.sorted(by: { $0.key < $1.key }) {
-            node.peers.send(PeerFrame(notes: [.request(number: 0, CleaningCoding.encode(groups, by: node.identity.voter))]), to: leader)
+            let report = CompactionReport(voter: node.identity.voter, partitions: Array(groups.prefix(CompactionReport.partitionsMax)))
+            node.peerClient.notify(leader, of: report)
         }
     }
 }
 
-/// How it is told. Not answered.
-enum CleaningCoding {
-    /// Partitions in one message. The rest is told when these are agreed upon.
-    private static let groupsMax = 10_000
-
-    static func encode(_ groups: [(group: RaftGroupID, end: Int64)], by voter: VoterID) -> ByteBuffer {
-        var writer = EntryWriter(capacity: 32 + 16 * min(groups.count, groupsMax))
-        writer.int(PeerRequestKind.cleaned.rawValue)
-        writer.int(voter.node.rawValue)
-        writer.int(voter.directory)
-        writer.list(groups.prefix(groupsMax)) {
-            $0.int($1.group.rawValue)
-            $0.int($1.end)
-        }
-        return writer.buffer
-    }
-
-    static func decode(_ bytes: ByteBuffer) throws(EntryCodingError) -> (voter: VoterID, groups: [(group: RaftGroupID, end: Int64)]) {
-        var reader = EntryReader(bytes)
-        _ = try reader.int(UInt8.self)
-        let voter = VoterID(node: NodeID(try reader.int()), directory: try reader.int())
-        return (
-            voter,
-            try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in (RaftGroupID(try reader.int()), try reader.int()) }
-        )
-    }
-}
-
-extension Node {
-    /// Another node tells how far it has compacted its replicas of what is led here.
-    func hearCleaned(_ bytes: ByteBuffer, from peer: NodeID) {
-        do throws(EntryCodingError) {
-            let (voter, groups) = try CleaningCoding.decode(bytes)
-            for (group, end) in groups {
-                inboxes[gateway.owner(of: group)].post { $0.engine.partition(group)?.noteCleaned(upTo: end, by: voter) }
-            }
-        } catch {
-            environment.log(.warning, "cannot decode the compaction progress report from node \(peer): \(error)")
-        }
-    }
+extension CompactionReport {
+    /// Partitions in one report. Further partitions are reported when the leader has committed the progress of these.
+    static let partitionsMax = 10_000
 }

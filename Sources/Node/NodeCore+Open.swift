@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import Journal
 import KafkaProtocol
+import PeerCalls
 import Raft
 import RecordLog
 import Replication
@@ -20,8 +21,8 @@ extension NodeCore {
             mutant: node.configuration.mutant,
             changed: { [unowned self] delta, image in spread(delta, image) },
             roleChange: { [unowned self] role in controllerChanged(role) },
-            ask: { [peers = node.peers] node, number, question in
-                peers.send(PeerFrame(notes: [.request(number: number, question)]), to: node)
+            sendRequest: { [peers = node.peers] node, number, request in
+                peers.send(PeerFrame(notes: [.request(number: number, request.encodedValue())]), to: node)
             })
         machine.replica = try add(.metadata, machine, mark, in: MetadataMachine.directory)
         if voters.min()?.node == node.configuration.id { machine.replica.campaign() }

@@ -2,7 +2,7 @@ import ClusterMetadata
 import Coordination
 import Environment
 import Gateway
-import NIOCore
+import PeerCalls
 import Raft
 import Replication
 import Storage
@@ -66,37 +66,33 @@ extension NodeCore {
     /// - Parameter done: gets nil if nobody has told: it is asked again.
     private func hasOpenTransaction(of producer: Int64, in participant: RaftGroupID, done: @escaping (Bool?) -> Void) {
         askLeader(
-            of: participant, gone: false, OpenTransactionCoding.question(producer, in: participant), read: OpenTransactionCoding.isOpen,
-            here: { gateway.hasOpenTransaction(of: producer, in: participant, done: $0) }, done: done)
+            of: participant, gone: false, OpenTransactionCall(participant: participant, producerID: producer),
+            here: { gateway.hasOpenTransaction(of: producer, in: participant, done: $0) }, done: { done($0 ?? nil) })
     }
 
     private func write(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Bool) -> Void) {
         askLeader(
-            of: partition, gone: true, TransactionEndCoding.question(end, in: partition),
-            read: { answer throws(EntryCodingError) in try TransactionEndCoding.isWritten(answer) },
+            of: partition, gone: true, WriteMarkerCall(participant: partition, marker: end),
             here: { done in gateway.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
     }
 
-    /// Asks whoever leads what takes part in a transaction.
+    /// Sends a call to the leader of a transaction's participant.
     /// - Parameters:
-    ///   - gone: the answer for one that was deleted.
-    ///   - here: asks this node.
-    ///   - done: gets nil if there was no answer.
-    private func askLeader(
-        of participant: RaftGroupID, gone: Bool, _ question: @autoclosure () -> ByteBuffer,
-        read: @escaping @Sendable (ByteBuffer) throws(EntryCodingError) -> Bool?, here: (@escaping (Bool?) -> Void) -> Void,
-        done: @escaping (Bool?) -> Void
+    ///   - gone: the response for a participant that was deleted.
+    ///   - here: handles the call if this node is the leader.
+    ///   - done: gets nil if there was no response.
+    private func askLeader<Call: PeerCall>(
+        of participant: RaftGroupID, gone: Call.Response, _ call: Call, here: (@escaping (Call.Response) -> Void) -> Void,
+        done: @escaping (Call.Response?) -> Void
     ) {
         guard let leader = gateway.shared.leaders.leader(of: participant)?.node else {
             return done(gateway.metadata.isDeleted(participant) ? gone : nil)
         }
-        guard leader != node.configuration.id else { return here(done) }
-        let question = question()
-        gateway.ask(for: Transactions.retryPause) { [questions = node.questions] answer in
-            let number = questions.ask(leader, question, read: read, done: { answer($0 ?? nil) })
-            return { questions.close(number) }
-        } done: { (told: Bool??) in
-            done(told ?? nil)
+        guard leader != node.configuration.id else { return here { done($0) } }
+        gateway.ask(for: Transactions.retryPause) {
+            node.peerClient.send(call, to: leader, done: $0)
+        } done: {
+            done($0 ?? nil)
         }
     }
 }
@@ -105,29 +101,5 @@ extension MetadataImage {
     /// Whether a partition was deleted: it has a number that was given out, and no topic has it.
     fileprivate func isDeleted(_ partition: RaftGroupID) -> Bool {
         partition.isPartition && partition < nextGroup && !topics.values.contains { $0.partitions.contains { $0.group == partition } }
-    }
-}
-
-extension Node {
-    /// Another node coordinates a transaction with records in a partition that is led here.
-    func take(end question: ByteBuffer, number: UInt64, from peer: NodeID) {
-        guard let (partition, end) = understood(question, from: peer, TransactionEndCoding.end) else { return }
-        inboxes[gateway.owner(of: partition)].post { [questions] core in
-            core.gateway.endTransaction(end, in: partition) { isWritten in
-                questions.answer(number, of: peer, TransactionEndCoding.answer(isWritten))
-            }
-        }
-    }
-
-    /// What another node asks, or tells; nil if it does so in a way that this one does not know.
-    func understood<Asked>(
-        _ question: ByteBuffer, from peer: NodeID, _ read: (ByteBuffer) throws(EntryCodingError) -> Asked
-    ) -> Asked? {
-        do throws(EntryCodingError) {
-            return try read(question)
-        } catch {
-            environment.log(.warning, "cannot decode a request from node \(peer): \(error)")
-            return nil
-        }
     }
 }

@@ -1,18 +1,7 @@
 import Environment
 import Journal
+import PeerCalls
 import Replication
-
-/// What a node tells its peers about its disk, while any disk in the cluster is under suspicion.
-struct DiskReport: Equatable, Sendable {
-    /// Its syncs are above the limit. The peers respond by measuring their own disks.
-    var isSuspect = false
-    /// See ``SlowDisks/slow``.
-    var isSlow = false
-    /// See ``SlowDisks/stalled``.
-    var isStalled = false
-    /// The worst sync time of the last half second; nil if no probe completed in that time.
-    var latency: Duration?
-}
 
 /// Decides whether this node's disk is slow compared with those of its peers. Pure.
 ///

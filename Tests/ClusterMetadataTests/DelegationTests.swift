@@ -57,7 +57,7 @@ struct DelegationTests {
         let first = try #require(proceed())
         now = now + .milliseconds(300)
         let second = try #require(proceed())
-        guard case .propose(let a, _) = first.question, case .propose(let b, _) = second.question else {
+        guard case .propose(let a, _) = first.request, case .propose(let b, _) = second.request else {
             Issue.record("commands are proposed")
             return
         }
@@ -75,7 +75,7 @@ struct DelegationTests {
         apply(Self.registration(3))
         #expect(!outcome.isDone)
         let message = try #require(proceed())
-        guard case .propose(let version, _) = message.question else {
+        guard case .propose(let version, _) = message.request else {
             Issue.record("commands are proposed")
             return
         }

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import KafkaClient
 import Node
+import PeerCalls
 import Testing
 import TransportSecurity
 

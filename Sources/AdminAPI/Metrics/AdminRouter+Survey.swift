@@ -1,6 +1,7 @@
 import Environment
 import NIOCore
 import Node
+import PeerCalls
 import RecordLog
 import Storage
 
@@ -10,6 +11,9 @@ import Storage
 extension AdminRouter {
     /// How long other nodes may take to tell the ends of what they lead. A replica here tells it well enough then.
     private static let peerMax: TimeAmount = .milliseconds(400)
+
+    /// Partitions, or offsets in them, in one call to another node. Votes and heartbeats share the connection.
+    private static let partitionsPerCallMax = 4096
 
     /// How long the node's own cores may take. One that works takes a turn.
     private static let coresMax: TimeAmount = .seconds(10)
@@ -72,7 +76,7 @@ extension AdminRouter {
     private func endsElsewhere(_ survey: Survey) -> EventLoopFuture<[RaftGroupID: LogEnds]> {
         let elsewhere = survey.lags.partitions.map(\.group).filter { survey.partitions[$0]?.isLeading != true }
         let answers = byLeader(elsewhere, survey.node) { $0 }.map { leader, partitions in
-            ask([], by: survey.node) { survey.node.askLogEnds(of: partitions, ledBy: leader, $0) }
+            send(LogEndsCall(groups: partitions), to: leader, by: survey.node)
         }
         return EventLoopFuture.whenAllSucceed(answers, on: loop).map { answers in
             Dictionary(answers.joined().lazy.map { ($0.group, $0) }) { $1 }
@@ -84,14 +88,15 @@ extension AdminRouter {
         guard !places.isEmpty else { return loop.makeSucceededFuture([]) }
         let here = places.indices.filter { places[$0].offset < survey.partitions[places[$0].group]?.logEnd ?? 0 }
         let local = answer([RecordTime?].self)
-        survey.node.times(of: here.map { places[$0] }) { local.succeed($0) }
+        let call = RecordTimesCall(offsets: here.map { places[$0] })
+        _ = survey.node.peerClient.send(call, to: survey.node.configuration.id) { local.succeed($0 ?? []) }
         var answers = [local.futureResult.map { (here, $0) }]
         if here.count < places.count {
             let hereToo = Set(here)
             let elsewhere = places.indices.filter { !hereToo.contains($0) }
             for (leader, entries) in byLeader(elsewhere, survey.node, { places[$0].group }) {
                 let asked = entries.map { places[$0] }
-                answers.append(ask([], by: survey.node) { survey.node.askTimes(of: asked, ledBy: leader, $0) }.map { (entries, $0) })
+                answers.append(send(RecordTimesCall(offsets: asked), to: leader, by: survey.node).map { (entries, $0) })
             }
         }
         return EventLoopFuture.whenAllSucceed(answers, on: loop).map { answers in
@@ -110,21 +115,20 @@ extension AdminRouter {
             if let leader, leader.node != node.configuration.id { byLeader[leader.node, default: []].append(one) }
         }
         return byLeader.sorted { $0.key < $1.key }.flatMap { leader, asked in
-            stride(from: 0, to: asked.count, by: Node.askedMax).map { (leader, Array(asked[$0...].prefix(Node.askedMax))) }
+            stride(from: 0, to: asked.count, by: Self.partitionsPerCallMax).map { (leader, Array(asked[$0...].prefix(Self.partitionsPerCallMax))) }
         }
     }
 
-    /// Succeeds in any case: with `fallback` if there is no answer in time.
-    private func ask<Answer: Sendable>(
-        _ fallback: Answer, by node: Node, _ question: (@escaping @Sendable (Answer) -> Void) -> UInt64
-    ) -> EventLoopFuture<Answer> {
-        let answer = loop.makePromise(of: Answer.self)
-        let number = question { answer.succeed($0) }
-        let patience = loop.scheduleTask(in: Self.peerMax) {
-            node.forget(number)
-            answer.succeed(fallback)
+    /// Always succeeds: the list is empty if there is no response in time.
+    private func send<Call: PeerCall, Element: Sendable>(_ call: Call, to peer: NodeID, by node: Node) -> EventLoopFuture<[Element]>
+    where Call.Response == [Element] {
+        let response = loop.makePromise(of: [Element].self)
+        let cancel = node.peerClient.send(call, to: peer) { response.succeed($0 ?? []) }
+        let timeout = loop.scheduleTask(in: Self.peerMax) {
+            cancel()
+            response.succeed([])
         }
-        answer.futureResult.whenComplete { _ in patience.cancel() }
-        return answer.futureResult
+        response.futureResult.whenComplete { _ in timeout.cancel() }
+        return response.futureResult
     }
 }

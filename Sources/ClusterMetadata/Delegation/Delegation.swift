@@ -20,11 +20,11 @@ struct Delegation {
         var deadline: Instant
     }
 
-    /// A question to be sent.
+    /// A request to be sent.
     struct Message {
         var to: NodeID
         var number: UInt64
-        var question: ControllerRequest
+        var request: ControllerRequest
     }
 
     private struct Attempt {
@@ -128,9 +128,9 @@ struct Delegation {
         attempt.askedOf = leader
         attempt.number = nextNumber
         nextNumber += 1
-        let question =
+        let request =
             attempt.commands.isEmpty ? .confirm : ControllerRequest.propose(version: attempt.version, commands: attempt.commands)
-        return Message(to: leader, number: attempt.number, question: question)
+        return Message(to: leader, number: attempt.number, request: request)
     }
 
     /// When there is something to do though nothing comes.
@@ -141,9 +141,9 @@ struct Delegation {
         return min(operation.deadline, again > now ? again : now + Self.patience)
     }
 
-    mutating func answered(_ number: UInt64, _ answer: ControllerResponse, version: UInt64) {
+    mutating func answered(_ number: UInt64, _ outcome: ControllerResponse.Outcome, version: UInt64) {
         guard let attempt, attempt.number == number, attempt.seen == 0 else { return }
-        switch answer {
+        switch outcome {
         // Commands that were not taken show in the log as others in their place.
         case .stands: if attempt.commands.isEmpty { self.attempt?.confirmed = version }
         // Asked again when another leads, or after a while.

@@ -1,6 +1,6 @@
+package import Coordination
 public import Environment
-public import NIOCore
-import Coordination
+import NIOCore
 import Raft
 import Replication
 
@@ -41,7 +41,7 @@ extension MetadataMachine {
         } else {
             let leader = replica.leader?.node
             if let message = delegation.proceed(image, leader: leader == replica.node ? nil : leader, at: now) {
-                ask(message.to, message.number, message.question.encoded)
+                sendRequest(message.to, message.number, message.request)
             }
         }
         for (operation, result) in delegation.takeFinished() { operation.done(result) }
@@ -52,23 +52,18 @@ extension MetadataMachine {
         perform({ image in MetadataDecision(operation.decide(image), ()) }, done: operation.done)
     }
 
-    /// The leader's answer to a question of this node.
-    public func answered(_ number: UInt64, _ bytes: ByteBuffer) {
-        do throws(EntryCodingError) {
-            let (answer, version) = try ControllerResponse.decode(bytes)
-            delegation.answered(number, answer, version: version)
-            replica.wakeCore()
-        } catch {
-            environment.log(.warning, "metadata: \(error)")
-        }
+    /// Handles the controller's response to a request of this node.
+    package func receive(_ response: ControllerResponse, to number: UInt64) {
+        delegation.answered(number, response.outcome, version: response.version)
+        replica.wakeCore()
     }
 
-    /// A question of another node.
-    public func asked(_ bytes: ByteBuffer, reply: @escaping (ByteBuffer) -> Void) {
-        guard isLeading else { return reply(ControllerResponse.notController.encoded(version: 0)) }
+    /// Handles another node's request, or the error that decoding it gave.
+    package func handle(_ request: Result<ControllerRequest, EntryCodingError>, respond: @escaping (ControllerResponse) -> Void) {
+        guard isLeading else { return respond(ControllerResponse(.notController)) }
         let (version, commands): (UInt64?, [MetadataCommand])
         do throws(EntryCodingError) {
-            switch try ControllerRequest(decoding: bytes) {
+            switch try request.get() {
             case .confirm: (version, commands) = (nil, [])
             case .propose(let seen, let encoded):
                 var decoded: [MetadataCommand] = []
@@ -77,16 +72,16 @@ extension MetadataMachine {
             }
         } catch {
             environment.log(.warning, "metadata: cannot decode a request from another node: \(error)")
-            return reply(ControllerResponse.unreadable.encoded(version: 0))
+            return respond(ControllerResponse(.unreadable))
         }
         perform { image in
             MetadataDecision(image.version == version ? commands : [], image.version)
         } done: { result in
             switch result {
-            case .success(let version): reply(ControllerResponse.stands.encoded(version: version))
-            case .failure(.refused(.diskFull)): reply(ControllerResponse.diskFull.encoded(version: 0))
-            case .failure(.refused(.raft(.uncommittedBytesLimit))): reply(ControllerResponse.overloaded.encoded(version: 0))
-            case .failure: reply(ControllerResponse.notController.encoded(version: 0))
+            case .success(let version): respond(ControllerResponse(.stands, version: version))
+            case .failure(.refused(.diskFull)): respond(ControllerResponse(.diskFull))
+            case .failure(.refused(.raft(.uncommittedBytesLimit))): respond(ControllerResponse(.overloaded))
+            case .failure: respond(ControllerResponse(.notController))
             }
         }
     }

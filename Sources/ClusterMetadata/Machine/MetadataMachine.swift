@@ -17,8 +17,8 @@ public final class MetadataMachine: StateMachine {
     public private(set) var image: MetadataImage
     private let cell: MetadataCell
     let environment: any NodeEnvironment
-    /// Asks another node's controller: node, number of the question, question.
-    let ask: (NodeID, UInt64, ByteBuffer) -> Void
+    /// Sends a numbered request to the controller on another node.
+    let sendRequest: (NodeID, UInt64, ControllerRequest) -> Void
     /// Operations that another node has to take up.
     var delegation = Delegation()
     private let changed: (MetadataDelta, MetadataImage) -> Void
@@ -44,11 +44,11 @@ public final class MetadataMachine: StateMachine {
     ///   - cell: every new image is published there.
     ///   - changed: told what each run of entries changed, after it was published.
     ///   - roleChange: told when this node became or ceased to be the controller.
-    ///   - ask: sends a question to another node's machine (``asked(_:reply:)``); its answer is given to ``answered(_:_:)``.
-    public init(
+    ///   - sendRequest: sends a request to another node's ``handle(_:respond:)``. The response goes to ``receive(_:to:)``.
+    package init(
         image: MetadataImage, cell: MetadataCell, environment: any NodeEnvironment, mutant: Mutant? = nil,
         changed: @escaping (MetadataDelta, MetadataImage) -> Void, roleChange: @escaping (GroupRole) -> Void,
-        ask: @escaping (NodeID, UInt64, ByteBuffer) -> Void = { _, _, _ in }
+        sendRequest: @escaping (NodeID, UInt64, ControllerRequest) -> Void = { _, _, _ in }
     ) {
         self.image = image
         self.cell = cell
@@ -56,7 +56,7 @@ public final class MetadataMachine: StateMachine {
         self.mutant = mutant
         self.changed = changed
         self.roleChange = roleChange
-        self.ask = ask
+        self.sendRequest = sendRequest
         cell.publish(image)
     }
 

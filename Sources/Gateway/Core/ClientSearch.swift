@@ -1,4 +1,5 @@
 import Environment
+import PeerCalls
 import Replication
 
 /// Asks all cores and all nodes for clients that lost the connection over which they spoke for members. That one alone may have been dropped on the way, by a
@@ -27,7 +28,8 @@ final class ClientSearch {
         }
         guard !nodes.isEmpty else { return }
         for node in nodes {
-            search.giveUp.append(core.ask({ core.shared.members.askTraces(of: clients, on: node, $0) }) { search.heard($0) })
+            let call = ClientTracesCall(clients: clients)
+            search.giveUp.append(core.ask({ core.shared.peerClient.send(call, to: node, done: $0) }) { search.heard($0 ?? []) })
         }
         let timer = core.setTimer(at: core.now + patience) { search.end() }
         search.giveUp.append { [unowned core] in core.cancelTimer(timer) }

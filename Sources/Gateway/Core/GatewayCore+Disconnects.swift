@@ -1,5 +1,6 @@
 import Environment
 import GroupCoordinator
+import PeerCalls
 
 // What coordinators are told of connections: that another request came while a heartbeat was held open, and that a client has gone.
 

@@ -1,6 +1,7 @@
-public import Authorization
+package import Authorization
 public import ClusterMetadata
 public import Environment
+package import PeerCalls
 public import Quotas
 public import Replication
 import Synchronization
@@ -13,10 +14,10 @@ public final class GatewayShared: Sendable {
     public let metadata: MetadataCell
     public let recovery = RecoveryGate()
     public let leaders: LeaderTable
-    public let sync = SyncTable()
+    public let sync: SyncTable
     /// The other nodes, as this one hears them.
     let nodes: PeerTable
-    let members: any PeerClient
+    let peerClient: any PeerClient
     /// The node's static settings (Kafka's names), as given at start.
     public let staticConfigs: [String: String]
     public let certificates = NodeCertificates()
@@ -46,9 +47,10 @@ public final class GatewayShared: Sendable {
     let autoCreationLog = LogLimiter()
     let mutant: Mutant?
 
-    public init(
+    package init(
         node: NodeID, environment: any NodeEnvironment, limits: Limits, metadata: MetadataCell, leaders: LeaderTable,
-        nodes: PeerTable = PeerTable(), members: any PeerClient = NoMembers(), staticConfigs: [String: String],
+        nodes: PeerTable = PeerTable(), sync: SyncTable = SyncTable(), peerClient: any PeerClient = DetachedPeerClient(),
+        staticConfigs: [String: String],
         logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
         health: NodeHealth = NodeHealth(), mutant: Mutant? = nil
     ) {
@@ -58,7 +60,8 @@ public final class GatewayShared: Sendable {
         self.metadata = metadata
         self.leaders = leaders
         self.nodes = nodes
-        self.members = members
+        self.sync = sync
+        self.peerClient = peerClient
         self.staticConfigs = staticConfigs
         self.logins = logins
         self.authorization = authorization

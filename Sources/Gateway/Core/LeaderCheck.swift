@@ -1,4 +1,5 @@
 import Environment
+import PeerCalls
 import Replication
 
 /// Asks the nodes that are said to lead some groups whether they do. Clients ask for a coordinator in the very moment in which its node dies or hands over; what was
@@ -37,7 +38,10 @@ final class LeaderCheck {
         open = Set(led.keys)
         for (node, groups) in led.sorted(by: { $0.key < $1.key }) {
             giveUp.append(
-                core.ask({ core.shared.members.askLed(among: groups, by: node, $0) }) { [self] in heard($0, of: groups, from: node) })
+                core.ask({ core.shared.peerClient.send(LedGroupsCall(groups: groups), to: node, done: $0) }) { [self] led in
+                    // A node whose release does not know the call is assumed to lead still.
+                    heard(led ?? groups, of: groups, from: node)
+                })
         }
         let timer = core.setTimer(at: min(deadline, core.now + Self.patience)) { [self] in again() }
         giveUp.append { [unowned core] in core.cancelTimer(timer) }

@@ -1,6 +1,5 @@
 import Environment
-import Gateway
-import NIOCore
+import PeerCalls
 import Replication
 import Storage
 
@@ -8,8 +7,8 @@ import Storage
 final class RepairLink: RepairPeers {
     private struct Pending {
         var deadline: Instant
-        /// The number under which ``PeerRequests`` awaits the response; nil if the request was not sent.
-        var number: UInt64?
+        /// Cancels the call; nil if the request was not sent.
+        var cancel: (@Sendable () -> Void)?
         var done: (RepairResponse) -> Void
     }
 
@@ -28,9 +27,7 @@ final class RepairLink: RepairPeers {
         guard node.nodes.living.contains(peer) else { return }
         pending[id]?.deadline = now + node.configuration.limits.snapshots.answerMax * 4
         // An older release responds with something that cannot be decoded.
-        pending[id]?.number = node.questions.ask(
-            peer, RepairCoding.encode(request, of: group), endsWithNode: true, read: RepairCoding.response
-        ) { response in
+        pending[id]?.cancel = node.peerClient.send(RepairCall(group: group, request: request), to: peer) { response in
             inbox.post { $0.selfRepair.link.pending.removeValue(forKey: id)?.done(response ?? .unavailable) }
         }
     }
@@ -41,19 +38,9 @@ final class RepairLink: RepairPeers {
         guard !pending.isEmpty else { return nil }
         for id in pending.filter({ $0.value.deadline <= now }).keys.sorted() {
             guard let request = pending.removeValue(forKey: id) else { continue }
-            if let number = request.number { node.questions.close(number) }
+            request.cancel?()
             request.done(.unavailable)
         }
         return pending.values.map(\.deadline).min()
-    }
-
-    /// Responds to another node's request. Any thread.
-    static func respond(to bytes: ByteBuffer, number: UInt64, of peer: NodeID, on node: Node) {
-        guard let (group, request) = node.understood(bytes, from: peer, RepairCoding.request) else { return }
-        node.inboxes[node.gateway.owner(of: group)].post { [questions = node.questions] core in
-            func respond(_ response: RepairResponse) { questions.answer(number, of: peer, RepairCoding.encode(response)) }
-            guard let partition = core.engine.partition(group) else { return respond(.unavailable) }
-            RepairSource(partition).respond(to: request, of: peer, done: respond)
-        }
     }
 }

@@ -1,61 +1,50 @@
-import Coordination
 public import Environment
-import NIOCore
-import Replication
+public import PeerCalls
 import Synchronization
 
-/// Has other nodes try the addresses that this one tells clients, and theirs tried for them. Any thread.
+/// Has other nodes probe the addresses that this node advertises, and probes theirs in return. Any thread.
 public final class AddressProbes: Sendable {
-    /// Tries the addresses of a node as a client would. `done` is told for each what keeps clients from that node there: "" if nothing does.
-    public typealias Visit =
+    /// Connects to a node's addresses as a client would. `done` gets a problem for each address, or "" if the address works.
+    public typealias Prober =
         @Sendable (
             _ addresses: [ClientAddress], _ node: NodeID, _ done: @escaping @Sendable ([String]) -> Void
         ) -> Void
 
     private struct State {
-        var visit: Visit?
-        /// Nodes for which addresses are being tried: one question of each at a time.
-        var asking: Set<NodeID> = []
+        var prober: Prober?
+        /// The nodes whose addresses are being probed. Each gets one probe at a time.
+        var requesters: Set<NodeID> = []
     }
 
-    /// Addresses of one question that are tried; who has more hears nothing of the others.
+    /// The addresses that are probed for one request. Further addresses are ignored.
     static let addressesMax = 8
 
-    private let environment: any NodeEnvironment
-    private let questions: PeerRequests
+    private let client: any PeerClient
     private let state = Mutex(State())
 
-    init(_ environment: any NodeEnvironment, _ questions: PeerRequests) {
-        (self.environment, self.questions) = (environment, questions)
-    }
+    init(_ client: any PeerClient) { self.client = client }
 
-    /// How addresses are tried, as whoever hosts the node can: until then, other nodes get no answer.
-    public func areTried(by visit: @escaping Visit) { state.withLock { $0.visit = visit } }
+    /// Other nodes get no response until there is a prober.
+    public func setProber(_ prober: @escaping Prober) { state.withLock { $0.prober = prober } }
 
-    /// Has another node try addresses of this one.
+    /// Has another node probe addresses of this node.
     ///
-    /// - Parameter done: as of ``Visit``. Never called if the node does not answer, or does not know the question.
-    /// - Returns: to be called when the answer is not waited for any more.
+    /// - Parameter done: see ``Prober``. It is never called if the node does not respond, or does not know the call.
+    /// - Returns: cancels the call.
     public func ask(
         _ peer: NodeID, toTry addresses: [ClientAddress], _ done: @escaping @Sendable ([String]) -> Void
     ) -> @Sendable () -> Void {
-        let question = AddressCoding.question(Array(addresses.prefix(Self.addressesMax)))
-        let number = questions.ask(peer, question, read: AddressCoding.troubles) { if let troubles = $0 { done(troubles) } }
-        return { [questions] in questions.close(number) }
+        client.send(ProbeAddressesCall(addresses: Array(addresses.prefix(Self.addressesMax))), to: peer) { problems in
+            if let problems { done(problems) }
+        }
     }
 
-    /// The same question of another node.
-    func asked(_ question: ByteBuffer, number: UInt64, by peer: NodeID) {
-        let addresses: [ClientAddress]
-        do throws(EntryCodingError) {
-            addresses = try AddressCoding.addresses(question)
-        } catch {
-            return environment.log(.warning, "cannot decode an address check request from node \(peer): \(error)")
-        }
-        let visit = state.withLock { state in state.visit.flatMap { state.asking.insert(peer).inserted ? $0 : nil } }
-        visit?(Array(addresses.prefix(Self.addressesMax)), peer) { [self] troubles in
-            state.withLock { _ = $0.asking.remove(peer) }
-            questions.answer(number, of: peer, AddressCoding.answer(troubles))
+    /// Probes the addresses of another node.
+    func probe(_ addresses: [ClientAddress], for peer: NodeID, respond: @escaping @Sendable ([String]) -> Void) {
+        let prober = state.withLock { state in state.prober.flatMap { state.requesters.insert(peer).inserted ? $0 : nil } }
+        prober?(Array(addresses.prefix(Self.addressesMax)), peer) { [self] problems in
+            state.withLock { _ = $0.requesters.remove(peer) }
+            respond(problems)
         }
     }
 }

@@ -1,6 +1,9 @@
+import ClusterMetadata
+import Coordination
 public import Environment
 import Gateway
 import NIOCore
+import PeerCalls
 public import Replication
 
 // What comes from other nodes. Any thread.
@@ -30,32 +33,26 @@ extension Node {
         switch note {
         case .leaders(let leaders):
             for note in leaders { gateway.leaders.announce(note.group, LeaderTable.Leader(node: note.leader, term: note.term)) }
-        case .request(let number, let question): take(question, number: number, from: peer)
-        case .answer(let number, let answer):
-            if let awaits = questions.close(number) { return awaits(answer) }
-            // One that nobody waits for any more.
-            guard number < PeerRequests.first else { return }
-            inboxes[home].post { core in core.gateway.controller?.answered(number, answer) }
+        case .request(let number, let bytes): handleRequest(bytes, number: number, from: peer)
+        case .answer(let number, let bytes): handleResponse(bytes, number: number)
         }
     }
 
-    private func take(_ question: ByteBuffer, number: UInt64, from peer: NodeID) {
-        switch PeerRequestKind(of: question) {
-        case .logEnds: tellLogEnds(question, number: number, to: peer)
-        case .recordTimes: tellTimes(question, number: number, to: peer)
-        case .memberReport, .refound, .led: members.asked(question, number: number, by: peer)
-        case .addresses: addresses.asked(question, number: number, by: peer)
-        case .endpoints: questions.answer(number, of: peer, EndpointCoding.response(configuration.endpoints))
-        case .sync: hearSync(question, from: peer)
-        case .repair: RepairLink.respond(to: question, number: number, of: peer, on: self)
-        case .disk: inboxes[home].post { $0.diskWatch?.hear(question, from: peer) }
-        case .cleaned: hearCleaned(question, from: peer)
-        case .clientTraces: tellTraces(question, number: number, to: peer)
-        case .leave: take(leave: question, number: number, from: peer)
-        case .endTransaction: take(end: question, number: number, from: peer)
-        case .joinTransaction: take(join: question, number: number, from: peer)
-        case .openTransaction: tellOpenTransaction(question, number: number, to: peer)
-        case nil: inboxes[home].post { core in core.asked(number, question, by: peer) }
+    private func handleRequest(_ bytes: ByteBuffer, number: UInt64, from peer: NodeID) {
+        let respond: @Sendable (ByteBuffer) -> Void = { [peers] in peers.send(PeerFrame(notes: [.answer(number: number, $0)]), to: peer) }
+        if peerHandlers.handle(bytes, from: peer, respond: respond) { return }
+        // The controller also responds to the unknown calls of a newer release, so that their callers need not wait for a timeout.
+        let request = Result { () throws(EntryCodingError) in try ControllerRequest.decodeValue(bytes) }
+        inboxes[home].post { $0.gateway.controller?.handle(request) { respond($0.encodedValue()) } }
+    }
+
+    private func handleResponse(_ bytes: ByteBuffer, number: UInt64) {
+        guard number < PeerRequests.firstNumber else { return peerRequests.complete(number, with: bytes) }
+        do throws(EntryCodingError) {
+            let response = try ControllerResponse.decodeValue(bytes)
+            inboxes[home].post { $0.gateway.controller?.receive(response, to: number) }
+        } catch {
+            environment.log(.warning, "metadata: \(error)")
         }
     }
 
@@ -89,7 +86,7 @@ extension Node {
         noteStanding(of: peer)
         environment.log(.warning, "node \(peer) is unresponsive: the Raft groups that it led elect new leaders")
         for inbox in replicationInboxes { inbox.post { $0.peerLost(peer) } }
-        questions.lost(peer)
+        peerRequests.failCalls(to: peer)
     }
 
     /// The core of what a node has once: it drives the metadata, and watches the peers.

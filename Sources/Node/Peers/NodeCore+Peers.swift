@@ -1,6 +1,5 @@
 import ClusterMetadata
 import Environment
-import NIOCore
 import Raft
 import Replication
 
@@ -48,13 +47,6 @@ extension NodeCore {
         // An emptied node knows the others only from their connections.
         let met: [NodeID] = node.acquaintances.map(\.node)
         return Set(known).union(first).union(met).subtracting([node.configuration.id]).sorted()
-    }
-
-    /// A question of another node: so far they ask only the controller.
-    func asked(_ number: UInt64, _ question: ByteBuffer, by peer: NodeID) {
-        gateway.controller?.asked(question) { [peers = node.peers] answer in
-            peers.send(PeerFrame(notes: [.answer(number: number, answer)]), to: peer)
-        }
     }
 
     /// Nodes may have come, or moved.

@@ -1,24 +1,25 @@
 import Coordination
 import Environment
 import NIOCore
+import PeerCalls
 import Replication
 import Synchronization
 
-/// Questions between nodes, and their answers. Numbered apart from those to the controller. Any thread.
-final class PeerRequests: Sendable {
-    /// All numbers below are of questions to the controller.
-    static let first: UInt64 = 1 << 63
+/// Sends requests to other nodes, and matches responses to the calls that wait for them. Any thread.
+final class PeerRequests: PeerClient {
+    /// Lower numbers belong to requests to the controller.
+    static let firstNumber: UInt64 = 1 << 63
 
-    private struct Question {
+    private struct PendingCall {
         var node: NodeID
-        var endsWithNode: Bool
-        /// Nil: it will not be answered.
-        var take: @Sendable (ByteBuffer?) -> Void
+        var failsWithNode: Bool
+        /// Gets nil if no response will come.
+        var complete: @Sendable (ByteBuffer?) -> Void
     }
 
     private struct State {
-        var next = PeerRequests.first
-        var open: [UInt64: Question] = [:]
+        var nextNumber = PeerRequests.firstNumber
+        var pending: [UInt64: PendingCall] = [:]
     }
 
     private let environment: any NodeEnvironment
@@ -27,50 +28,57 @@ final class PeerRequests: Sendable {
 
     init(_ environment: any NodeEnvironment, _ peers: any PeerLinks) { (self.environment, self.peers) = (environment, peers) }
 
-    /// Asks another node.
-    ///
-    /// - Parameters:
-    ///   - endsWithNode: `done` gets nil when the node is not heard from any more, too: another is to be asked.
-    ///   - read: what an answer says.
-    ///   - done: gets nil if it cannot be read: an older release answers so to what it does not know. Else never called if there is no answer.
-    /// - Returns: the question's number, for ``close(_:)`` when nobody waits any more.
-    func ask<Answer>(
-        _ node: NodeID, _ question: ByteBuffer, endsWithNode: Bool = false,
-        read: @escaping @Sendable (ByteBuffer) throws(EntryCodingError) -> Answer,
-        done: @escaping @Sendable (Answer?) -> Void
-    ) -> UInt64 {
-        let number = state.withLock { state in
-            defer { state.next += 1 }
-            state.open[state.next] = Question(node: node, endsWithNode: endsWithNode) { [environment] answer in
-                guard let answer else { return done(nil) }
-                do throws(EntryCodingError) {
-                    done(try read(answer))
-                } catch {
-                    environment.log(.debug, "cannot decode a response from node \(node): \(error)")
-                    done(nil)
-                }
+    func send<Call: PeerCall>(_ call: Call, to node: NodeID, done: @escaping @Sendable (Call.Response?) -> Void) -> @Sendable () -> Void {
+        let pending = PendingCall(node: node, failsWithNode: Call.failsWithNode) { [environment] bytes in
+            guard let bytes else { return done(nil) }
+            do throws(EntryCodingError) {
+                done(.some(try Call.decodeResponse(bytes)))
+            } catch {
+                environment.log(.debug, "cannot decode a response from node \(node): \(error)")
+                done(nil)
             }
-            return state.next
         }
-        peers.send(PeerFrame(notes: [.request(number: number, question)]), to: node)
-        return number
+        let number = state.withLock { state in
+            defer { state.nextNumber += 1 }
+            state.pending[state.nextNumber] = pending
+            return state.nextNumber
+        }
+        peers.send(PeerFrame(notes: [.request(number: number, call.encodedRequest())]), to: node)
+        return { [self] in _ = remove(number) }
     }
 
-    /// Answers another node's question.
-    func answer(_ number: UInt64, of peer: NodeID, _ answer: ByteBuffer) {
-        peers.send(PeerFrame(notes: [.answer(number: number, answer)]), to: peer)
+    func notify(_ node: NodeID, of notification: some PeerNotification) {
+        peers.send(PeerFrame(notes: [.request(number: 0, notification.encodedRequest())]), to: node)
     }
 
-    /// - Returns: who awaits the answer; nil if nobody does (any more).
-    @discardableResult
-    func close(_ number: UInt64) -> (@Sendable (ByteBuffer?) -> Void)? { state.withLock { $0.open.removeValue(forKey: number)?.take } }
+    /// Passes a response to its caller, unless the call was cancelled.
+    func complete(_ number: UInt64, with response: ByteBuffer) { remove(number)?.complete(response) }
 
-    /// The node is not heard from any more.
-    func lost(_ node: NodeID) {
-        let unanswered = state.withLock { state in
-            let numbers = state.open.filter { $0.value.node == node && $0.value.endsWithNode }.keys.sorted()
-            return numbers.compactMap { state.open.removeValue(forKey: $0)?.take }
+    /// Fails the calls that do not wait for a node that has become unresponsive.
+    func failCalls(to node: NodeID) {
+        let failed = state.withLock { state in
+            let numbers = state.pending.filter { $0.value.node == node && $0.value.failsWithNode }.keys.sorted()
+            return numbers.compactMap { state.pending.removeValue(forKey: $0) }
         }
-        for take in unanswered { take(nil) }
+        for call in failed { call.complete(nil) }
+    }
+
+    private func remove(_ number: UInt64) -> PendingCall? { state.withLock { $0.pending.removeValue(forKey: number) } }
+}
+
+/// Sends requests to any node of the cluster: to other nodes over the network, and to this node straight to the handler.
+struct NodePeerClient: PeerClient {
+    let own: NodeID
+    let remote: PeerRequests
+    let handlers: PeerHandlerTable
+
+    func send<Call: PeerCall>(_ call: Call, to node: NodeID, done: @escaping @Sendable (Call.Response?) -> Void) -> @Sendable () -> Void {
+        guard node == own else { return remote.send(call, to: node, done: done) }
+        handlers.handleLocally(call, on: own) { done(.some($0)) }
+        return {}
+    }
+
+    func notify(_ node: NodeID, of notification: some PeerNotification) {
+        if node == own { handlers.handleLocally(notification, on: own) } else { remote.notify(node, of: notification) }
     }
 }

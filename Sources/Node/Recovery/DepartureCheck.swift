@@ -26,7 +26,7 @@ struct DepartureCheck {
             }.map(\.group))
         let open = suspects.filter { !removed.contains($0.group) }.prefix(Self.groupsMax)
         asked = Dictionary(uniqueKeysWithValues: open.map { ($0.group, $0) })
-        poll = open.isEmpty ? nil : MemberPoll(of: open.map(\.group), on: node.nodes.living, node.members)
+        poll = open.isEmpty ? nil : MemberPoll(of: open.map(\.group), on: node.nodes.living, node.peerClient)
         return removed
     }
 }

@@ -1,4 +1,5 @@
 import Environment
+import PeerCalls
 import Replication
 import Synchronization
 
@@ -11,11 +12,11 @@ struct MemberPoll: Sendable {
     private let responses: Responses
     private let cancellations: [@Sendable () -> Void]
 
-    init(of groups: [RaftGroupID], on nodes: [NodeID], _ members: NodePeerClient) {
+    init(of groups: [RaftGroupID], on nodes: [NodeID], _ client: any PeerClient) {
         let responses = Responses()
         self.responses = responses
         cancellations = nodes.sorted().map { node in
-            members.askMembers(of: groups, on: node) { reports in responses.reports.withLock { $0 += reports } }
+            client.send(MemberReportsCall(groups: groups), to: node) { reports in responses.reports.withLock { $0 += reports ?? [] } }
         }
     }
 

@@ -1,8 +1,7 @@
 import ClusterMetadata
-import Coordination
 import Environment
 import Gateway
-import NIOCore
+import PeerCalls
 import Replication
 import Synchronization
 
@@ -12,7 +11,7 @@ import Synchronization
 public struct RecoverySurvey: Sendable {
     private let node: Node
     private var round: MemberPoll?
-    private var endpointRequest: UInt64?
+    private var cancelEndpointsCall: (@Sendable () -> Void)?
     private let endpoints = EndpointCache()
     private var logged: String?
 
@@ -34,7 +33,7 @@ public struct RecoverySurvey: Sendable {
         if let text, text != logged { node.environment.log(.error, text) }
         logged = text
         let nodes = node.nodes.living + [node.configuration.id]
-        round = leaderless.isEmpty ? nil : MemberPoll(of: leaderless.map(\.group), on: nodes, node.members)
+        round = leaderless.isEmpty ? nil : MemberPoll(of: leaderless.map(\.group), on: nodes, node.peerClient)
     }
 
     private struct Leaderless {
@@ -85,8 +84,8 @@ public struct RecoverySurvey: Sendable {
     /// A node without metadata does not know where clients reach the survivor. A node of an earlier release does not say.
     private mutating func endpoints(of survivor: NodeID) -> [Endpoint] {
         guard survivor != node.configuration.id else { return node.configuration.endpoints }
-        if let endpointRequest { node.questions.close(endpointRequest) }
-        endpointRequest = node.questions.ask(survivor, EndpointCoding.request, read: EndpointCoding.endpoints) { [endpoints] found in
+        cancelEndpointsCall?()
+        cancelEndpointsCall = node.peerClient.send(EndpointsCall(), to: survivor) { [endpoints] found in
             endpoints.byNode.withLock { $0[survivor] = found }
         }
         return endpoints.byNode.withLock { $0[survivor] } ?? node.gateway.metadata.current.nodes[survivor]?.endpoints ?? []
@@ -94,31 +93,5 @@ public struct RecoverySurvey: Sendable {
 
     private final class EndpointCache: Sendable {
         let byNode = Mutex<[NodeID: [Endpoint]]>([:])
-    }
-}
-
-/// Asks a node for its advertised addresses. The response begins like the request, which distinguishes it from an earlier release's response.
-enum EndpointCoding {
-    static var request: ByteBuffer { ByteBuffer(integer: PeerRequestKind.endpoints.rawValue) }
-
-    static func response(_ endpoints: [Endpoint]) -> ByteBuffer {
-        var writer = EntryWriter()
-        writer.int(PeerRequestKind.endpoints.rawValue)
-        writer.list(endpoints) {
-            $0.text($1.listener)
-            $0.text($1.host)
-            $0.int($1.port)
-        }
-        return writer.buffer
-    }
-
-    static func endpoints(_ response: ByteBuffer) throws(EntryCodingError) -> [Endpoint] {
-        var reader = EntryReader(response)
-        guard try reader.int(UInt8.self) == PeerRequestKind.endpoints.rawValue else {
-            throw EntryCodingError(description: "the response belongs to a different request")
-        }
-        return try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
-            Endpoint(listener: try reader.text(), host: try reader.text(), port: try reader.int())
-        }
     }
 }

@@ -1,6 +1,5 @@
-import Coordination
 import Environment
-import NIOCore
+import PeerCalls
 import Replication
 
 /// What a core has told the other nodes of replicas that lack something: each hears of a change at once, and of all from time to time, since frames can
@@ -24,31 +23,13 @@ struct LaggingReplicaAnnouncer {
     }
 }
 
-/// How it is told. Not answered; a node that does not know it goes on without.
-enum SyncCoding {
-    /// Groups in one message; of more, the rest counts as complete until these are.
+extension LaggingReplicasReport {
+    /// Raft groups in one report. Further groups count as fully replicated until these are.
     private static let groupsMax = 65_536
 
-    static func encode(_ lacking: SyncTable.Lacking, core: Int) -> ByteBuffer {
-        var writer = EntryWriter(capacity: 16 + 20 * min(lacking.count, groupsMax))
-        writer.int(PeerRequestKind.sync.rawValue)
-        writer.int(UInt16(clamping: core))
-        writer.list(lacking.sorted { $0.key < $1.key }.prefix(groupsMax)) {
-            $0.int($1.key.rawValue)
-            $0.list($1.value) { $0.int($1.rawValue) }
-        }
-        return writer.buffer
-    }
-
-    static func decode(_ bytes: ByteBuffer) throws(EntryCodingError) -> (core: Int, lacking: SyncTable.Lacking) {
-        var reader = EntryReader(bytes)
-        _ = try reader.int(UInt8.self)
-        let core = Int(try reader.int(UInt16.self))
-        let groups = try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
-            let group = RaftGroupID(try reader.int())
-            return (group, try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in NodeID(try reader.int()) })
-        }
-        return (core, SyncTable.Lacking(groups, uniquingKeysWith: { first, _ in first }))
+    init(_ lacking: SyncTable.Lacking, core: Int) {
+        let groups = lacking.sorted { $0.key < $1.key }.prefix(Self.groupsMax).map { LaggingReplicas(group: $0.key, nodes: $0.value) }
+        self.init(core: UInt16(clamping: core), groups: groups)
     }
 }
 
@@ -57,19 +38,7 @@ extension NodeCore {
     func tell(_ lacking: SyncTable.Lacking, at now: Instant) {
         node.gateway.sync.note(lacking, from: node.configuration.id, core: index)
         for other in syncNews.listeners(for: lacking, among: node.nodes.living, at: now) {
-            node.peers.send(PeerFrame(notes: [.request(number: 0, SyncCoding.encode(lacking, core: index))]), to: other)
-        }
-    }
-}
-
-extension Node {
-    /// Another node has told the same.
-    func hearSync(_ bytes: ByteBuffer, from peer: NodeID) {
-        do throws(EntryCodingError) {
-            let (core, lacking) = try SyncCoding.decode(bytes)
-            gateway.sync.note(lacking, from: peer, core: core)
-        } catch {
-            environment.log(.warning, "cannot decode the replica status report from node \(peer): \(error)")
+            node.peerClient.notify(other, of: LaggingReplicasReport(lacking, core: index))
         }
     }
 }

@@ -4,6 +4,7 @@ import Environment
 import Foundation
 import Gateway
 import Node
+import PeerCalls
 import Platform
 import TransportSecurity
 

@@ -1,5 +1,5 @@
 import Environment
-import KafkaMessages
+import PeerCalls
 import Raft
 import Replication
 import Synchronization
@@ -13,7 +13,7 @@ import Testing
     private let members = ScriptedMembers()
     private let fixture: GatewayFixture
 
-    init() { fixture = GatewayFixture(partitions: 1, members: members) }
+    init() { fixture = GatewayFixture(partitions: 1, peerClient: members) }
 
     private final class Told { var leader: NodeID?? }
 
@@ -81,30 +81,14 @@ private final class ScriptedMembers: PeerClient {
 
     func answer(_ led: [RaftGroupID]) { state.withLock { $0.answer }?(led) }
 
-    func askLed(among groups: [RaftGroupID], by node: NodeID, _ done: @escaping @Sendable ([RaftGroupID]) -> Void) -> @Sendable () -> Void {
+    func send<Call: PeerCall>(_ call: Call, to node: NodeID, done: @escaping @Sendable (Call.Response?) -> Void) -> @Sendable () -> Void {
+        guard call is LedGroupsCall else { return {} }
         state.withLock {
             $0.asked.append(node)
-            $0.answer = done
+            $0.answer = { done($0 as? Call.Response) }
         }
         return {}
     }
 
-    func askMembers(of groups: [RaftGroupID], on node: NodeID, _ done: @escaping @Sendable ([MemberReport]) -> Void) -> @Sendable () -> Void
-    {
-        {}
-    }
-
-    func askTraces(of clients: [LostClient], on node: NodeID, _ done: @escaping @Sendable ([ClientTrace]) -> Void) -> @Sendable () -> Void {
-        {}
-    }
-
-    func leave(_ leave: GroupLeave, on node: NodeID, _ done: @escaping @Sendable (LeaveGroupResponse?) -> Void) -> @Sendable () -> Void {
-        {}
-    }
-
-    func join(_ join: TransactionJoin, on node: NodeID, _ done: @escaping @Sendable (TransactionNumber?) -> Void) -> @Sendable () -> Void {
-        {}
-    }
-
-    func refound(_ group: RaftGroupID, after term: Term, on node: NodeID) {}
+    func notify(_ node: NodeID, of notification: some PeerNotification) {}
 }

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import NIOCore
 import NodeFixtures
+import PeerCalls
 import Replication
 import Simulator
 import Synchronization
@@ -40,8 +41,8 @@ struct AddressProbesTests {
     }
 
     private let sent = SentNotes()
-    private let questions: PeerRequests
-    private let desk: AddressProbes
+    private let requests: PeerRequests
+    private let probes: AddressProbes
     private let addresses = [
         ClientAddress(Endpoint(listener: "HOST", host: "127.0.0.1", port: 9093), speaksTLS: true),
         ClientAddress(Endpoint(listener: "DOCKER", host: "martlet-1", port: 9092), speaksTLS: false),
@@ -49,60 +50,56 @@ struct AddressProbesTests {
 
     init() {
         let environment = NodeFixtureEnvironment(disk: SimulatedDisk(seed: 1), now: .origin)
-        questions = PeerRequests(environment, sent)
-        desk = AddressProbes(environment, questions)
+        requests = PeerRequests(environment, sent)
+        probes = AddressProbes(requests)
     }
 
     @Test func whatIsAskedIsTriedAndWhatWasFoundIsTold() throws {
         let heard = Heard<[String]>()
-        _ = desk.ask(NodeID(2), toTry: addresses) { heard.note($0) }
-        let question = try sent.request()
-        #expect(PeerRequestKind(of: question.bytes) == .addresses)
+        _ = probes.ask(NodeID(2), toTry: addresses) { heard.note($0) }
+        let request = try sent.request()
 
         let asked = Heard<[ClientAddress]>()
-        desk.areTried { addresses, node, done in
+        probes.setProber { addresses, node, done in
             #expect(node == NodeID(1))
             asked.note(addresses)
             done(["refuses connections", ""])
         }
-        desk.asked(question.bytes, number: question.number, by: NodeID(1))
+        probes.probe(try ProbeAddressesCall.decodeRequest(request.bytes).addresses, for: NodeID(1)) { [requests] problems in
+            requests.complete(request.number, with: ProbeAddressesCall.encodeResponse(problems))
+        }
         #expect(asked.all == [addresses])
-        guard case .answer(question.number, let answer)? = sent.take().last else { throw NoSuchNote() }
-        questions.close(question.number)?(answer)
         #expect(heard.all == [["refuses connections", ""]])
     }
 
     /// It takes the question for one to the controller, and says so.
     @Test func aNodeThatDoesNotKnowTheQuestionSaysNothing() throws {
         let heard = Heard<[String]>()
-        _ = desk.ask(NodeID(2), toTry: addresses) { heard.note($0) }
+        _ = probes.ask(NodeID(2), toTry: addresses) { heard.note($0) }
         var answer = ByteBuffer(bytes: [1])
         answer.writeInteger(UInt64(0))
-        questions.close(try sent.request().number)?(answer)
+        requests.complete(try sent.request().number, with: answer)
         #expect(heard.all == [])
     }
 
     @Test func aNodeGetsOneQuestionTriedAtATimeAndAFewAddressesOfEach() throws {
         let tried = Heard<Int>()
         let pending = Heard<@Sendable ([String]) -> Void>()
-        desk.areTried { addresses, _, done in
+        probes.setProber { addresses, _, done in
             tried.note(addresses.count)
             pending.note(done)
         }
-        let many = AddressCoding.question(Array(repeating: addresses[0], count: 100))
-        desk.asked(many, number: 1, by: NodeID(1))
-        desk.asked(many, number: 2, by: NodeID(1))
-        desk.asked(many, number: 3, by: NodeID(3))
+        let many = Array(repeating: addresses[0], count: 100)
+        probes.probe(many, for: NodeID(1)) { _ in }
+        probes.probe(many, for: NodeID(1)) { _ in }
+        probes.probe(many, for: NodeID(3)) { _ in }
         #expect(tried.all == [AddressProbes.addressesMax, AddressProbes.addressesMax])
         pending.all[0]([])
-        desk.asked(many, number: 4, by: NodeID(1))
+        probes.probe(many, for: NodeID(1)) { _ in }
         #expect(tried.all.count == 3)
     }
 
-    @Test func whoHasNoWayToTryAddressesAndWhoIsAskedInGarbageStaySilent() {
-        desk.asked(AddressCoding.question(addresses), number: 1, by: NodeID(1))
-        desk.areTried { _, _, done in done([]) }
-        desk.asked(ByteBuffer(bytes: [130, 0, 0, 0, 9, 1]), number: 2, by: NodeID(1))
-        #expect(sent.take().isEmpty)
+    @Test func aNodeWithoutAProberDoesNotRespond() {
+        probes.probe(addresses, for: NodeID(1)) { _ in Issue.record("it responded") }
     }
 }

@@ -6,6 +6,7 @@ import KafkaRecords
 import NIOCore
 import Node
 import NodeFixtures
+import PeerCalls
 import Simulator
 import Storage
 import Synchronization
@@ -127,7 +128,10 @@ import Testing
         let before = fixture.environment.simulatedDisk.statistics.bytesRead
         fixture.environment.reads.hold()
         let told = Mutex<[Int64?]>([])
-        fixture.node.times(of: [PartitionOffset(group: group, offset: 5)]) { times in told.withLock { $0 = times.map { $0?.milliseconds } }
+        let call = RecordTimesCall(offsets: [PartitionOffset(group: group, offset: 5)])
+        _ = fixture.node.peerClient.send(call, to: fixture.node.configuration.id) { times in
+            told.withLock { $0 = (times ?? []).map { $0?.milliseconds } }
+       
         }
         fixture.settle()
         #expect(fixture.environment.simulatedDisk.statistics.bytesRead == before && told.withLock { $0.isEmpty })

@@ -7,6 +7,7 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import NodeFixtures
+import PeerCalls
 import Replication
 import Storage
 
@@ -21,7 +22,8 @@ final class GatewayFixture {
     private let first = RaftGroupID.firstPartition.rawValue
 
     init(
-        partitions: Int, configs: [String: String] = [:], limits: Limits = Limits(), members: any PeerClient = NoMembers(),
+        partitions: Int, configs: [String: String] = [:], limits: Limits = Limits(),
+        peerClient: any PeerClient = DetachedPeerClient(),
         logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil,
         change: (inout MetadataImage) -> Void = { _ in }
     ) {
@@ -36,7 +38,7 @@ final class GatewayFixture {
         metadata.publish(image)
         let shared = GatewayShared(
             node: NodeID(1), environment: environment, limits: limits, metadata: metadata, leaders: LeaderTable(cores: environment.cores),
-            members: members, staticConfigs: [:], logins: logins, authorization: authorization)
+            peerClient: peerClient, staticConfigs: [:], logins: logins, authorization: authorization)
         self.shared = shared
         let budget = NodeBudget(bytesMax: limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let engines = engines

@@ -1,4 +1,5 @@
 import Environment
+import PeerCalls
 import Replication
 
 /// Asks every node that lives what it has of some Raft groups. Confined to its core.
@@ -28,7 +29,8 @@ final class QuorumSurvey {
         giveUp.append { [unowned core] in core.cancelTimer(timer) }
         for node in open.sorted() {
             giveUp.append(
-                core.ask({ core.shared.members.askMembers(of: groups, on: node, $0) }) { [self] reports in
+                core.ask({ core.shared.peerClient.send(MemberReportsCall(groups: groups), to: node, done: $0) }) { [self] reports in
+                    guard let reports else { return }
                     self.reports += reports
                     open.remove(node)
                     if open.isEmpty { end() }

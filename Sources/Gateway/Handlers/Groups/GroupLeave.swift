@@ -2,6 +2,7 @@ public import Coordination
 import Environment
 public import GroupCoordinator
 public import KafkaMessages
+import PeerCalls
 
 /// Members that leave a group, wherever that is coordinated. Clients that close send it once, to the coordinator that they know, and wait for no better one: left
 /// there, their partitions would lie still until their sessions end.
@@ -29,10 +30,11 @@ extension GatewayCore {
     /// Has the members leave a group that another node coordinates.
     /// - Parameter done: gets nil if that does not answer.
     func passOn(_ leave: GroupLeave, to node: NodeID, _ done: @escaping (LeaveGroupResponse?) -> Void) {
+        let call = LeaveGroupCall(clientID: leave.client.clientID, host: leave.client.host, version: leave.version, message: leave.message)
         ask(for: Self.leavePatience) {
-            shared.members.leave(leave, on: node, $0)
+            shared.peerClient.send(call, to: node, done: $0)
         } done: {
-            done($0 ?? nil)
+            done(($0 ?? nil) ?? nil)
         }
     }
 }

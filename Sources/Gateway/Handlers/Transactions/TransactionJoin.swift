@@ -1,6 +1,7 @@
 import Coordination
 public import Environment
 public import KafkaProtocol
+import PeerCalls
 public import TransactionCoordinator
 
 /// A producer that has records for partitions, or offsets for coordinators of groups: its transaction must know of them, or they would never hear its outcome.
@@ -36,10 +37,12 @@ extension GatewayCore {
             }
             guard let leader = shared.leaders.leader(of: shard)?.node else { return answered(nil) }
             guard leader != shared.node else { return take(join, done: answered) }
+            let call = JoinTransactionCall(
+                transactionalID: join.name, producer: join.producer, participants: join.participants, adds: join.adds)
             ask(for: Self.joinPatience) {
-                shared.members.join(join, on: leader, $0)
+                shared.peerClient.send(call, to: leader, done: $0)
             } done: {
-                answered($0 ?? nil)
+                answered(($0 ?? nil) ?? nil)
             }
         }
     }

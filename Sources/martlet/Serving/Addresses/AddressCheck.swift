@@ -1,5 +1,6 @@
 import Environment
 import Node
+import PeerCalls
 import TransportSecurity
 
 /// Soon after a start, has other nodes try the addresses that this one tells clients, and tells the log what clients would find only later.
@@ -20,7 +21,7 @@ struct AddressCheck {
         let visitor = AddressVisitor(
             own: node.configuration.id, clusterID: { [gateway = node.gateway] in "\(gateway.metadata.current.clusterID)" },
             certificate: certificate)
-        node.addresses.areTried { [environment = node.environment] addresses, peer, done in
+        node.addresses.setProber { [environment = node.environment] addresses, peer, done in
             Task {
                 do {
                     done(try await visitor.troubles(at: addresses, of: peer))

@@ -1,5 +1,6 @@
 import Environment
 import Node
+import PeerCalls
 
 /// What another node has found where this one tells clients to connect.
 struct AddressVerdict: Equatable {

@@ -3,6 +3,7 @@ import Foundation
 import KafkaClient
 import Node
 import NIOPosix
+import PeerCalls
 import TransportSecurity
 
 /// Tries the addresses that other nodes tell clients, as a client on this machine would.

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import PeerCalls
 import Raft
 import Replication
 
@@ -77,7 +78,10 @@ final class UncleanElection {
         asked = core.presence.living.union([core.shared.node])
         for node in asked.sorted() {
             giveUp.append(
-                core.ask({ core.shared.members.askMembers(of: groups, on: node, $0) }) { [self] in heard($0, from: node) })
+                core.ask({ core.shared.peerClient.send(MemberReportsCall(groups: groups), to: node, done: $0) }) { [self] reports in
+                    // A node that sends no reports counts as absent, not as a node without replicas.
+                    if let reports { heard(reports, from: node) }
+                })
         }
         _ = core.setTimer(at: core.now + Self.patience) { [self] in decide() }
     }
@@ -107,7 +111,7 @@ final class UncleanElection {
             switch lost.verdict(preferring: place.replicas) {
             case .isWell: break
             case .waits(let nodes): waits[group] = nodes
-            case .refound(let node, let term): core.shared.members.refound(group, after: term, on: node)
+            case .refound(let node, let term): core.shared.peerClient.notify(node, of: RefoundGroup(group: group, after: term))
             }
         }
         finish(waits)

@@ -1,0 +1,166 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import GroupCoordinator
+import KafkaMessages
+import PeerCalls
+import RecordLog
+import Replication
+import Storage
+
+/// The handler of every call and notification. A handler runs on the thread that received the request, and posts its work to a core.
+struct PeerHandlers: Sendable {
+    private typealias Respond<Call: PeerCall> = PeerHandlerTable.Respond<Call>
+
+    let environment: any NodeEnvironment
+    let endpoints: [Endpoint]
+    let cores: [Inbox<NodeCore>]
+    let replicationCores: [Inbox<ReplicationCore>]
+    let addresses: AddressProbes
+    let sync: SyncTable
+
+    /// The records that one core looks up in files for one request. Each lookup reads a few kB.
+    private static let searchesMax = 32
+
+    var table: PeerHandlerTable {
+        let members = "a request about Raft group members"
+        var table = PeerHandlerTable(environment)
+        table.add(LogEndsCall.self, "a request about partitions") { findLogEnds($0, respond: $2) }
+        table.add(RecordTimesCall.self, "a request for record timestamps") { findRecordTimes($0, respond: $2) }
+        table.add(ProbeAddressesCall.self, "an address check request") { addresses.probe($0.addresses, for: $1, respond: $2) }
+        table.add(EndpointsCall.self) { _, _, respond in respond(endpoints) }
+        table.add(MemberReportsCall.self, members) { reportMembers($0, respond: $2) }
+        table.add(LedGroupsCall.self, members) { findLedGroups($0, respond: $2) }
+        table.add(RefoundGroup.self, members) { request, _ in refoundGroup(request) }
+        table.add(LaggingReplicasReport.self, "the replica status report") { noteLaggingReplicas($0, from: $1) }
+        table.add(CompactionReport.self, "the compaction progress report") { report, _ in noteCompaction(report) }
+        table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
+        table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
+        table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
+        table.add(ClientTracesCall.self, "a request about clients") { traceClients($0, respond: $2) }
+        table.add(WriteMarkerCall.self) { writeMarker($0, respond: $2) }
+        table.add(JoinTransactionCall.self) { joinTransaction($0, respond: $2) }
+        table.add(OpenTransactionCall.self) { findOpenTransaction($0, respond: $2) }
+        return table
+    }
+
+    // MARK: - Lag
+
+    private func findLogEnds(_ call: LogEndsCall, respond: @escaping Respond<LogEndsCall>) {
+        gather(from: cores) { core in
+            call.groups.compactMap { group -> LogEnds? in
+                guard core.owns(group), let partition = core.engine.report(group), partition.isLeading else { return nil }
+                return LogEnds(group: group, start: partition.logStart, end: partition.logEnd)
+            }
+        } done: {
+            respond($0.flatMap { $0 })
+        }
+    }
+
+    private func findRecordTimes(_ call: RecordTimesCall, respond: @escaping Respond<RecordTimesCall>) {
+        let offsets = call.offsets
+        gather(from: cores) { core in
+            let own = offsets.indices.filter { core.owns(offsets[$0].group) }
+            return (own, core.engine.times(of: own.lazy.map { offsets[$0] }, searchesMax: Self.searchesMax))
+        } done: { (results: [([Int], [RecordTimeLookup])]) in
+            environment.readLane.run {
+                var times: [RecordTime?] = Array(repeating: nil, count: offsets.count)
+                for (own, lookups) in results { for (position, lookup) in zip(own, lookups) { times[position] = lookup.time() } }
+                respond(times)
+            }
+        }
+    }
+
+    // MARK: - Raft groups
+
+    private func reportMembers(_ call: MemberReportsCall, respond: @escaping Respond<MemberReportsCall>) {
+        gather(from: replicationCores, { core in call.groups.compactMap(core.memberReport) }, done: { respond($0.flatMap { $0 }) })
+    }
+
+    private func findLedGroups(_ call: LedGroupsCall, respond: @escaping Respond<LedGroupsCall>) {
+        gather(from: replicationCores, { core in call.groups.filter(core.isLed) }, done: { respond($0.flatMap { $0 }) })
+    }
+
+    private func refoundGroup(_ request: RefoundGroup) {
+        replicationCores[owner(of: request.group)].post { $0.refound(request.group, after: request.after) }
+    }
+
+    private func noteLaggingReplicas(_ report: LaggingReplicasReport, from peer: NodeID) {
+        let lacking = SyncTable.Lacking(report.groups.map { ($0.group, $0.nodes) }, uniquingKeysWith: { first, _ in first })
+        sync.note(lacking, from: peer, core: Int(report.core))
+    }
+
+    // MARK: - Storage
+
+    private func noteCompaction(_ report: CompactionReport) {
+        for progress in report.partitions {
+            cores[owner(of: progress.group)].post { $0.engine.partition(progress.group)?.noteCleaned(upTo: progress.end, by: report.voter) }
+        }
+    }
+
+    private func noteDisk(_ report: DiskReport, from peer: NodeID) {
+        home.post { $0.diskWatch?.receive(report, from: peer) }
+    }
+
+    private func serveRepair(_ call: RepairCall, from peer: NodeID, respond: @escaping Respond<RepairCall>) {
+        cores[owner(of: call.group)].post { core in
+            guard let partition = core.engine.partition(call.group) else { return respond(.unavailable) }
+            RepairSource(partition).respond(to: call.request, of: peer, done: respond)
+        }
+    }
+
+    // MARK: - Consumer groups
+
+    private func leaveGroup(_ call: LeaveGroupCall, respond: @escaping Respond<LeaveGroupCall>) {
+        // The client's connection is on another node, so its id must not match any connection here.
+        let client = GroupClient(connection: ConnectionID(core: .max, serial: .max), clientID: call.clientID, host: call.host)
+        home.post { core in
+            core.gateway.leave(GroupLeave(call.message, version: call.version, client: client)) { result in
+                if case .success(let response) = result { respond(response) } else { respond(nil) }
+            }
+        }
+    }
+
+    private func traceClients(_ call: ClientTracesCall, respond: @escaping Respond<ClientTracesCall>) {
+        gather(from: cores) { core in
+            core.gateway.traces(of: call.clients)
+        } done: { (traces: [[ClientTrace]]) in
+            let combined = call.clients.indices.map { position in
+                ClientTrace(
+                    hasLostOthers: traces.contains { $0[position].hasLostOthers }, isBack: traces.contains { $0[position].isBack })
+            }
+            respond(combined)
+        }
+    }
+
+    // MARK: - Transactions
+
+    private func writeMarker(_ call: WriteMarkerCall, respond: @escaping Respond<WriteMarkerCall>) {
+        cores[owner(of: call.participant)].post { core in core.gateway.endTransaction(call.marker, in: call.participant) { respond($0) } }
+    }
+
+    private func joinTransaction(_ call: JoinTransactionCall, respond: @escaping Respond<JoinTransactionCall>) {
+        let join = TransactionJoin(call.transactionalID, call.producer, call.participants, adds: call.adds)
+        home.post { $0.gateway.take(join, done: respond) }
+    }
+
+    private func findOpenTransaction(_ call: OpenTransactionCall, respond: @escaping Respond<OpenTransactionCall>) {
+        cores[owner(of: call.participant)].post { $0.gateway.hasOpenTransaction(of: call.producerID, in: call.participant, done: respond) }
+    }
+
+    // MARK: - Cores
+
+    private var home: Inbox<NodeCore> { cores[owner(of: .metadata)] }
+
+    private func owner(of group: RaftGroupID) -> Int { GatewayShared.owner(of: group, cores: cores.count) }
+
+    /// Runs `work` on every core, and passes the results to `done` in order of core.
+    private func gather<Core, Value: Sendable>(
+        from inboxes: [Inbox<Core>], _ work: @escaping @Sendable (Core) -> Value, done: @escaping @Sendable ([Value]) -> Void
+    ) {
+        let results = Answers<Value>(count: inboxes.count)
+        for (index, inbox) in inboxes.enumerated() {
+            inbox.post { core in if let all = results.add(work(core), at: index) { done(all) } }
+        }
+    }
+}

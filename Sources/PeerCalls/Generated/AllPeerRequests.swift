@@ -1,0 +1,21 @@
+// Made by schema-compiler from Schemas/Peers/Calls. Do not edit: change the schemas and run it again.
+
+/// Every call and notification, in order of kind.
+package let allPeerRequests: [any PeerRequest.Type] = [
+    LogEndsCall.self,  // 128
+    RecordTimesCall.self,  // 129
+    ProbeAddressesCall.self,  // 130
+    MemberReportsCall.self,  // 131
+    RefoundGroup.self,  // 132
+    LaggingReplicasReport.self,  // 133
+    LedGroupsCall.self,  // 134
+    CompactionReport.self,  // 135
+    LeaveGroupCall.self,  // 136
+    WriteMarkerCall.self,  // 137
+    JoinTransactionCall.self,  // 138
+    OpenTransactionCall.self,  // 139
+    ClientTracesCall.self,  // 140
+    DiskReport.self,  // 150
+    RepairCall.self,  // 151
+    EndpointsCall.self,  // 160
+]

@@ -1,0 +1,143 @@
+// Made by schema-compiler from Schemas/Peers/Calls/Members.schema. Do not edit: change the schema and run it again.
+
+package import Coordination
+package import Environment
+package import Raft
+package import Replication
+
+/// Requests the state of a node's replicas of some Raft groups.
+package struct MemberReportsCall: PeerCall {
+    package static let kind: UInt8 = 131
+    package typealias Response = [MemberReport]
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = false
+    package static let failsWithNode = false
+
+    package var groups: [RaftGroupID]
+
+    package init(groups: [RaftGroupID]) {
+        self.groups = groups
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let groups = try [RaftGroupID](from: &reader)
+        self.init(groups: groups)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.groups.write(to: &writer)
+    }
+}
+
+extension MemberReport: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try RaftGroupID(from: &reader)
+        let member = try VoterID(from: &reader)
+        let voters = try [VoterID](from: &reader)
+        let last = try LogPosition(from: &reader)
+        let isLed = try Bool(from: &reader)
+        self.init(group: group, member: member, voters: voters, last: last, isLed: isLed)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.member.write(to: &writer)
+        self.voters.write(to: &writer)
+        self.last.write(to: &writer)
+        self.isLed.write(to: &writer)
+    }
+}
+
+/// Has a Raft group that lost its majority continue from the node's replica. It has succeeded when the group has a leader.
+package struct RefoundGroup: PeerNotification {
+    package static let kind: UInt8 = 132
+
+    package var group: RaftGroupID
+    package var after: Term
+
+    package init(group: RaftGroupID, after: Term) {
+        self.group = group
+        self.after = after
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try RaftGroupID(from: &reader)
+        let after = try Term(from: &reader)
+        self.init(group: group, after: after)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.after.write(to: &writer)
+    }
+}
+
+/// Reports the under-replicated Raft groups that one core leads. It replaces that core's previous report.
+package struct LaggingReplicasReport: PeerNotification {
+    package static let kind: UInt8 = 133
+
+    package var core: UInt16
+    package var groups: [LaggingReplicas]
+
+    package init(core: UInt16, groups: [LaggingReplicas]) {
+        self.core = core
+        self.groups = groups
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let core = try UInt16(from: &reader)
+        let groups = try [LaggingReplicas](from: &reader)
+        self.init(core: core, groups: groups)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.core.write(to: &writer)
+        self.groups.write(to: &writer)
+    }
+}
+
+/// The replicas of a Raft group that lack entries.
+package struct LaggingReplicas: PeerValue, Equatable {
+    package var group: RaftGroupID
+    package var nodes: [NodeID]
+
+    package init(group: RaftGroupID, nodes: [NodeID]) {
+        self.group = group
+        self.nodes = nodes
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try RaftGroupID(from: &reader)
+        let nodes = try [NodeID](from: &reader)
+        self.init(group: group, nodes: nodes)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.nodes.write(to: &writer)
+    }
+}
+
+/// Requests which of some Raft groups a node leads.
+package struct LedGroupsCall: PeerCall {
+    package static let kind: UInt8 = 134
+    package typealias Response = [RaftGroupID]
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = false
+    package static let failsWithNode = false
+
+    package var groups: [RaftGroupID]
+
+    package init(groups: [RaftGroupID]) {
+        self.groups = groups
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let groups = try [RaftGroupID](from: &reader)
+        self.init(groups: groups)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.groups.write(to: &writer)
+    }
+}

@@ -1,0 +1,179 @@
+// Made by schema-compiler from Schemas/Peers/Calls/Storage.schema. Do not edit: change the schema and run it again.
+
+package import Coordination
+package import Environment
+package import Storage
+
+/// Reports to the leader of some partitions how far the sender has compacted its replicas.
+package struct CompactionReport: PeerNotification {
+    package static let kind: UInt8 = 135
+
+    package var voter: VoterID
+    package var partitions: [CompactionProgress]
+
+    package init(voter: VoterID, partitions: [CompactionProgress]) {
+        self.voter = voter
+        self.partitions = partitions
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let voter = try VoterID(from: &reader)
+        let partitions = try [CompactionProgress](from: &reader)
+        self.init(voter: voter, partitions: partitions)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.voter.write(to: &writer)
+        self.partitions.write(to: &writer)
+    }
+}
+
+/// The offset up to which a replica is compacted.
+package struct CompactionProgress: PeerValue, Equatable {
+    package var group: RaftGroupID
+    package var end: Int64
+
+    package init(group: RaftGroupID, end: Int64) {
+        self.group = group
+        self.end = end
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try RaftGroupID(from: &reader)
+        let end = try Int64(from: &reader)
+        self.init(group: group, end: end)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.end.write(to: &writer)
+    }
+}
+
+/// The state of the sender's disk. Nodes send it while any disk in the cluster is suspected of being slow.
+package struct DiskReport: PeerNotification {
+    package static let kind: UInt8 = 150
+
+    /// The sender's syncs are above the limit. Its peers react by measuring their own disks.
+    package var isSuspect: Bool
+    /// See `SlowDisks.slow`.
+    package var isSlow: Bool
+    /// See `SlowDisks.stalled`.
+    package var isStalled: Bool
+    /// The worst sync time of the last half second; nil if no probe completed in that time.
+    package var latency: Duration?
+
+    package init(isSuspect: Bool = false, isSlow: Bool = false, isStalled: Bool = false, latency: Duration? = nil) {
+        self.isSuspect = isSuspect
+        self.isSlow = isSlow
+        self.isStalled = isStalled
+        self.latency = latency
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let isSuspect = try Bool(from: &reader)
+        let isSlow = try Bool(from: &reader)
+        let isStalled = try Bool(from: &reader)
+        let latency = try NanosecondsOrNegative.read(from: &reader)
+        self.init(isSuspect: isSuspect, isSlow: isSlow, isStalled: isStalled, latency: latency)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.isSuspect.write(to: &writer)
+        self.isSlow.write(to: &writer)
+        self.isStalled.write(to: &writer)
+        NanosecondsOrNegative.write(self.latency, to: &writer)
+    }
+}
+
+/// Requests a healthy copy of what is damaged in the sender's replica.
+package struct RepairCall: PeerCall {
+    package static let kind: UInt8 = 151
+    package typealias Response = RepairResponse
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = true
+
+    package var group: RaftGroupID
+    package var request: RepairRequest
+
+    package init(group: RaftGroupID, request: RepairRequest) {
+        self.group = group
+        self.request = request
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try RaftGroupID(from: &reader)
+        let request = try RepairRequest(from: &reader)
+        self.init(group: group, request: request)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.request.write(to: &writer)
+    }
+}
+
+extension RepairRequest: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        switch try reader.int(UInt8.self) {
+        case 0:
+            let offsets = try OffsetRange.read(from: &reader)
+            let cleanedUpTo = try Int64(from: &reader)
+            let bytesMax = try RepairByteCount.read(from: &reader)
+            self = .records(offsets, cleanedUpTo: cleanedUpTo, bytesMax: bytesMax)
+        case 1:
+            let including = try LogPosition(from: &reader)
+            self = .manifest(including: including)
+        case let number: throw EntryCodingError(unknownKind: number, of: "a repair request")
+        }
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        switch self {
+        case .records(let offsets, let cleanedUpTo, let bytesMax):
+            writer.int(UInt8(0))
+            OffsetRange.write(offsets, to: &writer)
+            cleanedUpTo.write(to: &writer)
+            RepairByteCount.write(bytesMax, to: &writer)
+        case .manifest(let including):
+            writer.int(UInt8(1))
+            including.write(to: &writer)
+        }
+    }
+}
+
+extension RepairResponse: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        switch try reader.int(UInt8.self) {
+        case 0:
+            let end = try Int64(from: &reader)
+            let batches = try ByteBuffer(from: &reader)
+            self = .records(batches, end: end)
+        case 1:
+            let manifest = try ByteBuffer(from: &reader)
+            self = .manifest(manifest)
+        case 2:
+            self = .noHealthyCopy
+        case 3:
+            self = .unavailable
+        case let number: throw EntryCodingError(unknownKind: number, of: "a repair response")
+        }
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        switch self {
+        case .records(let batches, let end):
+            writer.int(UInt8(0))
+            end.write(to: &writer)
+            batches.write(to: &writer)
+        case .manifest(let manifest):
+            writer.int(UInt8(1))
+            manifest.write(to: &writer)
+        case .noHealthyCopy:
+            writer.int(UInt8(2))
+        case .unavailable:
+            writer.int(UInt8(3))
+        }
+    }
+}
