@@ -29,7 +29,8 @@ package struct PeerHandlerTable: Sendable {
 
     /// - Parameter subject: names the request in the warning that it cannot be decoded.
     package mutating func add<Call: PeerCall>(_: Call.Type, _ subject: String = "a request", handler: @escaping CallHandler<Call>) {
-        let entry = Entry(subject: subject, handler: TypedCallHandler<Call>(run: handler)) { bytes, sender, respond throws(EntryCodingError) in
+        let entry = Entry(subject: subject, handler: TypedCallHandler<Call>(run: handler)) {
+            bytes, sender, respond throws(EntryCodingError) in
             handler(try Call.decodeRequest(bytes), sender) { respond(Call.encodeResponse($0)) }
         }
         insert(entry, for: Call.kind)

@@ -115,7 +115,9 @@ extension AdminRouter {
             if let leader, leader.node != node.configuration.id { byLeader[leader.node, default: []].append(one) }
         }
         return byLeader.sorted { $0.key < $1.key }.flatMap { leader, asked in
-            stride(from: 0, to: asked.count, by: Self.partitionsPerCallMax).map { (leader, Array(asked[$0...].prefix(Self.partitionsPerCallMax))) }
+            stride(from: 0, to: asked.count, by: Self.partitionsPerCallMax).map {
+                (leader, Array(asked[$0...].prefix(Self.partitionsPerCallMax)))
+            }
         }
     }
 

@@ -49,7 +49,7 @@ struct PeerHandlers: Sendable {
     private func findLogEnds(_ call: LogEndsCall, respond: @escaping Respond<LogEndsCall>) {
         gather(from: cores) { core in
             call.groups.compactMap { group -> LogEnds? in
-                guard core.owns(group), let partition = core.engine.report(group), partition.isLeading else { return nil }
+                guard core.context.owns(group), let partition = core.engine.report(group), partition.isLeading else { return nil }
                 return LogEnds(group: group, start: partition.logStart, end: partition.logEnd)
             }
         } done: {
@@ -60,7 +60,7 @@ struct PeerHandlers: Sendable {
     private func findRecordTimes(_ call: RecordTimesCall, respond: @escaping Respond<RecordTimesCall>) {
         let offsets = call.offsets
         gather(from: cores) { core in
-            let own = offsets.indices.filter { core.owns(offsets[$0].group) }
+            let own = offsets.indices.filter { core.context.owns(offsets[$0].group) }
             return (own, core.engine.times(of: own.lazy.map { offsets[$0] }, searchesMax: Self.searchesMax))
         } done: { (results: [([Int], [RecordTimeLookup])]) in
             environment.readLane.run {

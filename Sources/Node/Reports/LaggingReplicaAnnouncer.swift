@@ -10,8 +10,16 @@ struct LaggingReplicaAnnouncer {
 
     private static let repeatInterval: Duration = .seconds(10)
 
-    /// - Returns: who is to be told now.
-    mutating func listeners(for lacking: SyncTable.Lacking, among living: [NodeID], at now: Instant) -> [NodeID] {
+    /// Reports to all nodes which replicas are lagging in the Raft groups that this core leads.
+    mutating func announce(_ lacking: SyncTable.Lacking, _ context: CoreContext, at now: Instant) {
+        context.node.gateway.sync.note(lacking, from: context.nodeID, core: context.index)
+        for other in listeners(for: lacking, among: context.node.nodes.living, at: now) {
+            context.node.peerClient.notify(other, of: LaggingReplicasReport(lacking, core: context.index))
+        }
+    }
+
+    /// - Returns: the nodes whose report is due.
+    private mutating func listeners(for lacking: SyncTable.Lacking, among living: [NodeID], at now: Instant) -> [NodeID] {
         if lacking != self.lacking {
             self.lacking = lacking
             told = [:]
@@ -30,15 +38,5 @@ extension LaggingReplicasReport {
     init(_ lacking: SyncTable.Lacking, core: Int) {
         let groups = lacking.sorted { $0.key < $1.key }.prefix(Self.groupsMax).map { LaggingReplicas(group: $0.key, nodes: $0.value) }
         self.init(core: UInt16(clamping: core), groups: groups)
-    }
-}
-
-extension NodeCore {
-    /// Tells everybody which replicas of the groups led here lack something.
-    func tell(_ lacking: SyncTable.Lacking, at now: Instant) {
-        node.gateway.sync.note(lacking, from: node.configuration.id, core: index)
-        for other in syncNews.listeners(for: lacking, among: node.nodes.living, at: now) {
-            node.peerClient.notify(other, of: LaggingReplicasReport(lacking, core: index))
-        }
     }
 }

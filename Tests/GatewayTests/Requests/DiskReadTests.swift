@@ -131,7 +131,7 @@ import Testing
         let call = RecordTimesCall(offsets: [PartitionOffset(group: group, offset: 5)])
         _ = fixture.node.peerClient.send(call, to: fixture.node.configuration.id) { times in
             told.withLock { $0 = (times ?? []).map { $0?.milliseconds } }
-       
+        }
         }
         fixture.settle()
         #expect(fixture.environment.simulatedDisk.statistics.bytesRead == before && told.withLock { $0.isEmpty })

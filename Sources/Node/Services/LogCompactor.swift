@@ -1,0 +1,81 @@
+import ClusterMetadata
+import Environment
+import PeerCalls
+import Replication
+import Storage
+
+/// Compacts the partitions of a core one at a time, beginning with the one that needs it most.
+final class LogCompactor: CoreService {
+    private enum State {
+        case waiting(until: Instant)
+        case compacting
+    }
+
+    private let context: CoreContext
+    private var state: State
+
+    init(_ context: CoreContext, at now: Instant) {
+        self.context = context
+        state = .waiting(until: now)
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        if case .waiting(let next) = state, now >= next { compactNext(at: now) }
+        guard case .waiting(let next) = state else { return nil }
+        return next
+    }
+
+    private func compactNext(at now: Instant) {
+        let settings = context.node.configuration.brokerSettings(in: context.gateway.metadata)
+        let pause = settings[BrokerConfigs.logCleanerBackoff]
+        state = .waiting(until: now + pause)
+        let compacted = context.engine.compacted
+        guard !compacted.isEmpty else { return }
+        reportProgress(compacted)
+        guard settings[BrokerConfigs.logCleanerEnable] else { return }
+        let wall = context.environment.clock.wallTime
+        func mostUrgent(by urgency: (Partition) -> Double?) -> Partition? {
+            compacted.compactMap { partition in urgency(partition).map { (partition, $0) } }.max {
+                ($0.1, $1.0.group) < ($1.1, $0.0.group)
+            }?.0
+        }
+        let budget = CompactionBudget(
+            keyBytesMax: Int(settings[BrokerConfigs.logCleanerDedupeBufferSize]),
+            freeBytesMin: 2 * context.node.configuration.limits.journal.freeBytesReserve)
+        // Only one archived log at a time, because each pass keeps a table of keys in memory.
+        if !compacted.contains(where: \.isCleaningArchive) {
+            mostUrgent { $0.archiveCleaningUrgency(at: wall) }?.beginCleaningArchive(at: wall, budget)
+        }
+        guard let partition = mostUrgent(by: { $0.cleaningUrgency(at: wall) }) else { return }
+        state = .compacting
+        partition.clean(at: wall, budget) { [weak self, weak partition] in
+            guard let self else { return }
+            // Continue soon, unless this pass failed. The pause leaves the disk to the journal, whose syncs are slower during a pass.
+            let end = context.environment.clock.now
+            state = .waiting(until: partition?.cleanings.trouble == nil ? end + min((end - now) * 2, pause) : now + pause)
+            if let partition {
+                context.node.gateway.compaction.note(partition.cleanings.trouble, of: partition.group)
+                context.replication.checkpoint([partition.group], always: true)
+            }
+            context.wake()
+        }
+    }
+
+    /// Reports to the leaders how far this node has compacted its replicas.
+    private func reportProgress(_ partitions: [Partition]) {
+        var progress: [NodeID: [CompactionProgress]] = [:]
+        for partition in partitions {
+            guard let end = partition.cleanedNews, let leader = partition.leader else { continue }
+            progress[leader, default: []].append(CompactionProgress(group: partition.group, end: end))
+        }
+        for (leader, groups) in progress.sorted(by: { $0.key < $1.key }) {
+            let reported = Array(groups.prefix(CompactionReport.partitionsMax))
+            context.node.peerClient.notify(leader, of: CompactionReport(voter: context.node.identity.voter, partitions: reported))
+        }
+    }
+}
+
+extension CompactionReport {
+    /// Partitions in one report. Further partitions are reported when the leader has committed the progress of these.
+    static let partitionsMax = 10_000
+}
