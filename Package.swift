@@ -74,6 +74,7 @@ let package = Package(
         .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
         .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
         .systemLibrary(name: "CPCRE2", pkgConfig: "libpcre2-8", providers: [.apt(["libpcre2-dev"])]),
+        .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
 
         // Environment and protocol
@@ -128,7 +129,7 @@ let package = Package(
         module(
             "ClientListeners", ["Environment", "KafkaProtocol", "Storage", "Gateway", "NetworkErrors", "Platform", bytes, nioPosix, deque]),
         module("TransportSecurity", ["Environment", bytes, nioSSL, nioTLS, deque]),
-        module("ObjectStorage", ["Environment", "NetworkErrors", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
+        module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
         module(
             "SeaweedMQ",
             ["Environment", "NetworkErrors", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf], exclude: ["Messages/messages.proto"]),

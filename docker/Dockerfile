@@ -7,8 +7,8 @@
 FROM swift:6.3-bookworm AS build
 # The scripts would install these themselves, but again after each change of the sources.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends busybox-static ca-certificates libicu-dev liblz4-dev libpcre2-dev libsnappy-dev libssl-dev libyaml-0-2 libzstd-dev \
-        pkg-config zlib1g-dev \
+    && apt-get install -y --no-install-recommends busybox-static ca-certificates libexpat1-dev libicu-dev liblz4-dev libpcre2-dev libsnappy-dev libssl-dev \
+        libyaml-0-2 libzstd-dev pkg-config zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /martlet
 COPY . .

@@ -1,7 +1,7 @@
 import Environment
 import NIOCore
 
-/// What a store has answered: so much of its XML as is needed. Names of ours hold nothing that XML would write otherwise.
+/// An object store's response to a request.
 struct StoreAnswer {
     let status: Int
     let content: ByteBuffer
@@ -9,29 +9,20 @@ struct StoreAnswer {
     /// The names of objects in a list, and the token of the page that follows it.
     /// - Throws: if it is no whole list. S3 may send anything with status 200, and a restore must not take that for an empty archive.
     func page() throws(ObjectStoreError) -> (names: [String], next: String?) {
-        guard String(buffer: content).contains("</ListBucketResult>") else {
+        let xml = XMLTexts(content)
+        guard xml.isComplete, !xml.all("ListBucketResult").isEmpty else {
             throw .unavailable("its response is not a complete object listing")
         }
-        return (texts(of: "Key"), texts(of: "IsTruncated") == ["true"] ? texts(of: "NextContinuationToken").first : nil)
-    }
-
-    /// The texts of all elements of a name.
-    private func texts(of element: String) -> [String] {
-        let text = String(buffer: content)
-        var found: [String] = []
-        var rest = text[...]
-        while let begin = rest.firstRange(of: "<\(element)>"), let end = rest[begin.upperBound...].firstRange(of: "</\(element)>") {
-            found.append(String(rest[begin.upperBound..<end.lowerBound]))
-            rest = rest[end.upperBound...]
-        }
-        return found
+        let next = xml.first(named: "IsTruncated") == "true" ? xml.first(named: "NextContinuationToken") : nil
+        return (xml.all("ListBucketResult", "Contents", "Key"), next)
     }
 
     /// Why it is no good one; nil if it is.
     func error(_ address: StoreAddress) -> ObjectStoreError? {
         if (200..<300).contains(status) { return nil }
-        let code = texts(of: "Code").first ?? ""
-        let why = [code, texts(of: "Message").first ?? ""].filter { !$0.isEmpty }.joined(separator: ", ")
+        let xml = XMLTexts(content)
+        let code = xml.first(named: "Code") ?? ""
+        let why = [code, xml.first(named: "Message") ?? ""].filter { !$0.isEmpty }.joined(separator: ", ")
         let told = why.isEmpty ? "status \(status)" : "status \(status), \(String(why.unicodeScalars.prefix(200)))"
         switch status {
         case 412: return .exists

@@ -75,7 +75,7 @@ struct StoreAnswerTests {
         #expect(error(412) == .exists)
         #expect(error(404, "<Error><Code>NoSuchKey</Code></Error>") == .notFound)
         #expect(error(404, "<Error><Code>NoSuchBucket</Code></Error>") == .refused("there is no bucket b"))
-        #expect(error(403, "<Code>AccessDenied</Code><Message>No</Message>") == .refused("status 403, AccessDenied, No"))
+        #expect(error(403, "<Error><Code>AccessDenied</Code><Message>No</Message></Error>") == .refused("status 403, AccessDenied, No"))
         for status in [409, 429, 500, 503] { #expect(error(status, "<Code>SlowDown</Code>") == .unavailable("status \(status), SlowDown")) }
     }
 

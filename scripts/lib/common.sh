@@ -49,7 +49,7 @@ need_packages() {
 
 # The system packages whose code is linked into the static program.
 # shellcheck disable=SC2034
-STATIC_LIBRARIES=(libc6-dev libstdc++6 liblz4-dev libpcre2-dev libsnappy-dev libssl-dev libzstd-dev zlib1g-dev)
+STATIC_LIBRARIES=(libc6-dev libstdc++6 libexpat1-dev liblz4-dev libpcre2-dev libsnappy-dev libssl-dev libzstd-dev zlib1g-dev)
 
 # SwiftPM's options for a release build without optimisation, as settingsUnoptimised in Package.swift. Asserts stay off, as in the optimised program.
 # shellcheck disable=SC2034
