@@ -128,7 +128,7 @@ let package = Package(
             ]),
         module(
             "ClientListeners", ["Environment", "KafkaProtocol", "Storage", "Gateway", "NetworkErrors", "Platform", bytes, nioPosix, deque]),
-        module("TransportSecurity", ["Environment", bytes, nioSSL, nioTLS, deque]),
+        module("TransportSecurity", ["Environment", "COpenSSL", bytes, nioSSL, nioTLS, deque]),
         module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
         module(
             "SeaweedMQ",

@@ -1,11 +1,13 @@
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>
 #include <openssl/ec.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/param_build.h>
 #include <openssl/rand.h>
 #include <openssl/rsa.h>
+#include <openssl/x509v3.h>
 
 // Swift sees no macros that are made of others.
 static const int COpenSSLPublicKey = EVP_PKEY_PUBLIC_KEY;

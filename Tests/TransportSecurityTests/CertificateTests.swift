@@ -1,3 +1,4 @@
+import COpenSSL
 import Environment
 import NIOSSL
 import Testing
@@ -45,16 +46,18 @@ struct CertificateTests {
     }
 
     @Test func timesAreReadFromBothForms() throws {
-        func read(_ tag: UInt8, _ text: String) throws(DERReader.Malformed) -> Int64 {
-            var reader = DERReader([tag, UInt8(text.utf8.count)] + Array(text.utf8)[...])
-            return try CertificateTime.read(try reader.next()).milliseconds
+        func read(_ tag: Int32, _ text: String) throws(MalformedCertificate) -> Int64 {
+            let time = ASN1_STRING_type_new(tag)
+            defer { ASN1_STRING_free(time) }
+            ASN1_STRING_set(time, text, Int32(text.utf8.count))
+            return try ASN1Values.time(time).milliseconds
         }
         #expect(try read(0x17, "700101000000Z") == 0)
         #expect(try read(0x18, "20240229235959Z") == 1_709_251_199_000)
         #expect(try read(0x17, "491231235959Z") == 2_524_607_999_000)
         #expect(try read(0x18, "00010101000000Z") == -62_135_596_800_000)
-        for wrong in ["", "Z", "70010100000Z", "701301000000Z", "7001010000000", "70010100000aZ", "7001010000000Z"] {
-            #expect(throws: DERReader.Malformed.self) { _ = try read(0x17, wrong) }
+        for wrong in ["", "Z", "70010100000Z", "701301000000Z", "7001010000000", "70010100000aZ", "7001010000000Z", "7001010000Z"] {
+            #expect(throws: MalformedCertificate.self) { _ = try read(0x17, wrong) }
         }
     }
 

@@ -1,3 +1,4 @@
+import COpenSSL
 public import Environment
 public import NIOSSL
 
@@ -48,55 +49,57 @@ public struct CertificateDetails: Hashable, Sendable {
     /// Whether a server may present it.
     var isForServers: Bool { usages.map { $0.contains(Self.forServers) || $0.contains(Self.forAnything) } ?? true }
 
-    /// RFC 5280, section 4.1.
-    private mutating func read(_ bytes: [UInt8]) throws(DERReader.Malformed) {
-        var whole = DERReader(bytes[...])
-        var certificate = try whole.next(DERReader.sequence).reader
-        var body = try certificate.next(DERReader.sequence).reader
-        if body.nextTag == 0xA0 { _ = try body.next() }  // version
-        _ = try body.next()  // serial number
-        _ = try body.next()  // signature algorithm
-        issuer = try DistinguishedName.text(try body.next(DERReader.sequence))
-        var validity = try body.next(DERReader.sequence).reader
-        notBefore = try CertificateTime.read(try validity.next())
-        notAfter = try CertificateTime.read(try validity.next())
-        subject = try DistinguishedName.text(try body.next(DERReader.sequence))
-        _ = try body.next()  // public key
-        while !body.isAtEnd {
-            let element = try body.next()
-            guard element.tag == 0xA3 else { continue }
-            var outer = element.reader
-            var extensions = try outer.next(DERReader.sequence).reader
-            while !extensions.isAtEnd { try read(extension: try extensions.next(DERReader.sequence)) }
+    /// The bytes may come from any peer. Libcrypto only decodes them here: NIOSSL's BoringSSL verifies the certificate.
+    private mutating func read(_ bytes: [UInt8]) throws(MalformedCertificate) {
+        // Otherwise the next user of libcrypto on this thread would find these errors.
+        defer { ERR_clear_error() }
+        let decoded = bytes.withUnsafeBufferPointer { bytes in
+            var next = bytes.baseAddress
+            return bytes.isEmpty ? nil : d2i_X509(nil, &next, bytes.count)
         }
-    }
-
-    private mutating func read(extension element: DERReader.Element) throws(DERReader.Malformed) {
-        var reader = element.reader
-        let kind = try DERReader.text(objectIdentifier: try reader.next(DERReader.objectIdentifier).contents)
-        guard kind == "2.5.29.17" || kind == "2.5.29.37" else { return }
-        // A flag may stand before the value.
-        while reader.nextTag != DERReader.octetString { _ = try reader.next() }
-        var value = try reader.next().reader
-        var list = try value.next(DERReader.sequence).reader
-        while !list.isAtEnd {
-            let entry = try list.next()
-            if kind == "2.5.29.37" {
-                usages = (usages ?? []) + [try DERReader.text(objectIdentifier: entry.contents)]
-                continue
-            }
-            let text = String(decoding: entry.contents, as: UTF8.self)
-            switch entry.tag {
-            case 0x81: emails.append(text)
-            case 0x82: hosts.append(text)
-            case 0x86: uris.append(text)
-            case 0x87: addresses.append(Self.address(entry.contents))
-            default: break  // Other kinds of names mean nothing here.
+        guard let certificate = decoded else { throw MalformedCertificate() }
+        defer { X509_free(certificate) }
+        issuer = try DistinguishedName.text(X509_get_issuer_name(certificate))
+        subject = try DistinguishedName.text(X509_get_subject_name(certificate))
+        notBefore = try ASN1Values.time(X509_get0_notBefore(certificate))
+        notAfter = try ASN1Values.time(X509_get0_notAfter(certificate))
+        for index in 0..<max(0, X509_get_ext_count(certificate)) {
+            let item = X509_get_ext(certificate, index)
+            switch OBJ_obj2nid(X509_EXTENSION_get_object(item)) {
+            case NID_subject_alt_name: try readAlternativeNames(item)
+            case NID_ext_key_usage: try readUsages(item)
+            default: break
             }
         }
     }
 
-    private static func address(_ bytes: ArraySlice<UInt8>) -> String {
+    private mutating func readAlternativeNames(_ item: OpaquePointer?) throws(MalformedCertificate) {
+        guard let list = OpaquePointer(X509V3_EXT_d2i(item)) else { throw MalformedCertificate() }
+        defer { GENERAL_NAMES_free(list) }
+        for index in 0..<OPENSSL_sk_num(list) {
+            var type: Int32 = 0
+            let value = GENERAL_NAME_get0_value(OPENSSL_sk_value(list, index).assumingMemoryBound(to: GENERAL_NAME.self), &type)
+            // Only these four kinds of names are strings.
+            guard [GEN_EMAIL, GEN_DNS, GEN_URI, GEN_IPADD].contains(type) else { continue }
+            let bytes = ASN1Values.bytes(value?.assumingMemoryBound(to: ASN1_STRING.self))
+            switch type {
+            case GEN_EMAIL: emails.append(String(decoding: bytes, as: UTF8.self))
+            case GEN_DNS: hosts.append(String(decoding: bytes, as: UTF8.self))
+            case GEN_URI: uris.append(String(decoding: bytes, as: UTF8.self))
+            default: addresses.append(Self.address(bytes))
+            }
+        }
+    }
+
+    private mutating func readUsages(_ item: OpaquePointer?) throws(MalformedCertificate) {
+        guard let list = OpaquePointer(X509V3_EXT_d2i(item)) else { throw MalformedCertificate() }
+        defer { EXTENDED_KEY_USAGE_free(list) }
+        for index in 0..<OPENSSL_sk_num(list) {
+            usages = (usages ?? []) + [try ASN1Values.text(objectIdentifier: OpaquePointer(OPENSSL_sk_value(list, index)))]
+        }
+    }
+
+    private static func address(_ bytes: [UInt8]) -> String {
         if bytes.count == 4 { return bytes.map(String.init).joined(separator: ".") }
         return stride(from: bytes.startIndex, to: bytes.endIndex, by: 2).map { start in
             String(bytes[start..<min(start + 2, bytes.endIndex)].reduce(0) { $0 << 8 | Int($1) }, radix: 16)

@@ -1,3 +1,5 @@
+import COpenSSL
+
 /// A certificate's subject or issuer as text, letter by letter as Java writes it (RFC 2253, `X500Principal.getName()`): `CN=alice,OU=users,C=US`.
 /// Kafka's principals, and so its ACLs and mapping rules, are made of this text.
 enum DistinguishedName {
@@ -6,44 +8,53 @@ enum DistinguishedName {
         "0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
     ]
 
-    static func text(_ name: DERReader.Element) throws(DERReader.Malformed) -> String {
-        var parts: [String] = []
-        var reader = name.reader
-        while !reader.isAtEnd {
-            var attributes: [String] = []
-            var set = try reader.next(DERReader.set).reader
-            while !set.isAtEnd { attributes.append(try attribute(try set.next(DERReader.sequence))) }
-            parts.append(attributes.joined(separator: "+"))
+    /// Libcrypto's own RFC 2253 output differs from Java's in its keywords, its escapes and the order within a multi-valued part.
+    /// - Parameter name: an `X509_NAME`.
+    static func text(_ name: OpaquePointer?) throws(MalformedCertificate) -> String {
+        var parts: [(number: Int32, text: String)] = []
+        for index in 0..<X509_NAME_entry_count(name) {
+            let entry = X509_NAME_get_entry(name, index)
+            let (number, text) = (X509_NAME_ENTRY_set(entry), try attribute(entry))
+            if parts.last?.number == number { parts[parts.count - 1].text += "+" + text } else { parts.append((number, text)) }
         }
-        // Encoded from the country down to the name; written the other way round.
-        return parts.reversed().joined(separator: ",")
+        // The encoding goes from the country down to the common name, and the text goes the other way.
+        return parts.reversed().map(\.text).joined(separator: ",")
     }
 
-    private static func attribute(_ element: DERReader.Element) throws(DERReader.Malformed) -> String {
-        var reader = element.reader
-        let type = try DERReader.text(objectIdentifier: try reader.next(DERReader.objectIdentifier).contents)
-        let value = try reader.next()
+    private static func attribute(_ entry: OpaquePointer?) throws(MalformedCertificate) -> String {
+        let type = try ASN1Values.text(objectIdentifier: X509_NAME_ENTRY_get_object(entry))
+        guard let value = X509_NAME_ENTRY_get_data(entry) else { throw MalformedCertificate() }
         guard let keyword = keywords[type], let text = string(value) else {
-            return "\(keywords[type] ?? type)=#\(value.whole.map(hexadecimal).joined())"
+            return "\(keywords[type] ?? type)=#\(try encoded(value).map(hexadecimal).joined())"
         }
         return "\(keyword)=\(escaped(text))"
     }
 
-    /// Nil for what is no text.
-    private static func string(_ value: DERReader.Element) -> String? {
-        switch value.tag {
-        case 0x0C, 0x13, 0x16, 0x1B: String(decoding: value.contents, as: UTF8.self)
-        // Teletex, read as Latin-1 as everybody does.
-        case 0x14: String(String.UnicodeScalarView(value.contents.map { Unicode.Scalar($0) }))
-        case 0x1E: String(decoding: units(value.contents, of: 2).map { UInt16($0) }, as: UTF16.self)
-        case 0x1C: String(decoding: units(value.contents, of: 4), as: UTF32.self)
+    /// Nil if the value is not text.
+    private static func string(_ value: UnsafePointer<ASN1_STRING>) -> String? {
+        let bytes = ASN1Values.bytes(value)
+        return switch ASN1_STRING_type(value) {
+        case V_ASN1_UTF8STRING, V_ASN1_PRINTABLESTRING, V_ASN1_IA5STRING, V_ASN1_GENERALSTRING: String(decoding: bytes, as: UTF8.self)
+        // Like other implementations, read Teletex as Latin-1.
+        case V_ASN1_T61STRING: String(String.UnicodeScalarView(bytes.map { Unicode.Scalar($0) }))
+        case V_ASN1_BMPSTRING: String(decoding: units(bytes, of: 2).map { UInt16($0) }, as: UTF16.self)
+        case V_ASN1_UNIVERSALSTRING: String(decoding: units(bytes, of: 4), as: UTF32.self)
         default: nil
         }
     }
 
-    private static func units(_ bytes: ArraySlice<UInt8>, of size: Int) -> [UInt32] {
-        stride(from: bytes.startIndex, to: bytes.endIndex, by: size).map { start in
-            bytes[start..<min(start + size, bytes.endIndex)].reduce(0) { $0 << 8 | UInt32($1) }
+    /// The value's DER, including its tag and length.
+    private static func encoded(_ value: UnsafePointer<ASN1_STRING>) throws(MalformedCertificate) -> [UInt8] {
+        var bytes: UnsafeMutablePointer<UInt8>?
+        let count = i2d_ASN1_PRINTABLE(value, &bytes)
+        defer { CRYPTO_free(bytes, nil, 0) }
+        guard count > 0 else { throw MalformedCertificate() }
+        return Array(UnsafeBufferPointer(start: bytes, count: Int(count)))
+    }
+
+    private static func units(_ bytes: [UInt8], of size: Int) -> [UInt32] {
+        stride(from: 0, to: bytes.count, by: size).map { start in
+            bytes[start..<min(start + size, bytes.count)].reduce(0) { $0 << 8 | UInt32($1) }
         }
     }
 
