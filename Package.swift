@@ -129,10 +129,12 @@ let package = Package(
         module(
             "ClientListeners", ["Environment", "KafkaProtocol", "Storage", "Gateway", "NetworkErrors", "Platform", bytes, nioPosix, deque]),
         module("TransportSecurity", ["Environment", "COpenSSL", bytes, nioSSL, nioTLS, deque]),
+        module("HTTPFetch", ["Environment", "NetworkErrors", "TransportSecurity", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
         module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
         module(
             "SeaweedMQ",
-            ["Environment", "NetworkErrors", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf], exclude: ["Messages/messages.proto"]),
+            ["Environment", "NetworkErrors", "HTTPFetch", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf],
+            exclude: ["Messages/messages.proto"]),
         module(
             "Node",
             [
@@ -168,7 +170,7 @@ let package = Package(
                 "ClusterHealth", "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway",
                 "Node", "Platform", "ClientListeners", "Simulator", "KafkaClient", "KafkaProtocol", "ObjectStorage", "SeaweedMQ",
                 "Browsing", "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
-                "TransportSecurity", "PeerCalls", logging, bytes, yaml, metrics, argumentParser,
+                "TransportSecurity", "HTTPFetch", "PeerCalls", logging, bytes, yaml, metrics, argumentParser,
             ], flags: settingsUnoptimised),
 
         // Tools
@@ -227,7 +229,8 @@ let package = Package(
             "MartletTests",
             [
                 "ClusterHealth", "martlet", "AdminAPI", "ClusterMetadata", "Environment", "Gateway", "Journal", "KafkaClient",
-                "KafkaMessages", "KafkaRecords", "Node", "PeerCalls", "Platform", "TransportSecurity", logging, bytes, argumentParser,
+                "KafkaMessages", "KafkaRecords", "HTTPFetch", "Node", "PeerCalls", "Platform", "TransportSecurity", logging, bytes,
+                argumentParser,
             ]),
         tests(
             "SimulatorTests",
@@ -243,7 +246,7 @@ let package = Package(
                 "Platform", "ClientListeners", "Environment", "Gateway", "KafkaProtocol", "PeerProtocol", "Raft", "Replication", logging,
                 bytes, nioPosix, nioEmbedded,
             ]),
-        tests("TransportSecurityTests", ["TransportSecurity", "Environment", bytes, nioSSL, nioPosix]),
+        tests("TransportSecurityTests", ["HTTPFetch", "TransportSecurity", "Environment", bytes, nioSSL, nioPosix]),
     ],
     swiftLanguageModes: [.v6]
 )

@@ -1,4 +1,5 @@
 import AdminAPI
+import HTTPFetch
 import Logging
 import Platform
 import Testing
@@ -24,12 +25,12 @@ struct HealthTests {
             AdminServer.Configuration(
                 host: "127.0.0.1", port: 0, version: "test", logLevel: LogThreshold(.info), reported: MetricRegistry()),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-        let answer = try await HTTPAnswer.get("/ready", host: "127.0.0.1", port: server.port, patience: .seconds(10))
+        let answer = try await HTTPGet("/ready", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send()
         #expect(answer.status == 503 && answer.text.hasPrefix("not ready: ") && !answer.text.hasSuffix("\n"))
-        #expect(try await HTTPAnswer.get("/live", host: "127.0.0.1", port: server.port, patience: .seconds(10)).isGood)
+        #expect(try await HTTPGet("/live", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send().status == 200)
         try await server.close()
         do {
-            _ = try await HTTPAnswer.get("/ready", host: "127.0.0.1", port: server.port, patience: .seconds(10))
+            _ = try await HTTPGet("/ready", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send()
             Issue.record("nobody is there, and an answer came")
         } catch {
             #expect(error.description.contains("connection refused"))

@@ -1,7 +1,6 @@
+import HTTPFetch
 import NIOCore
 import NIOHTTP1
-import NIOPosix
-import NetworkErrors
 import SwiftProtobuf
 
 /// Reads directories and files of SeaweedFS. Each request has a connection of its own: there are few. Lives on one event loop.
@@ -70,28 +69,26 @@ final class FilerClient {
 
     /// - Returns: nil if nothing has this name.
     private func get(_ target: String, _ headers: HTTPHeaders) -> EventLoopFuture<ByteBuffer?> {
-        let promise = loop.makePromise(of: ByteBuffer?.self)
-        var head = HTTPRequestHead(version: .http1_1, method: .GET, uri: target, headers: headers)
-        head.headers.add(name: "host", value: address.description)
-        head.headers.add(name: "connection", value: "close")
-        let request = head
-        let made = ClientBootstrap(group: loop).connectTimeout(patience.connecting).channelInitializer { channel in
-            channel.eventLoop.makeCompletedFuture {
-                try channel.pipeline.syncOperations.addHTTPClientHandlers()
-                try channel.pipeline.syncOperations.addHandler(NIOHTTPClientResponseAggregator(maxContentLength: Self.answerMax))
-                try channel.pipeline.syncOperations.addHandler(FilerAnswer(to: request, promise))
+        var request = HTTPGet(target, host: address.host, port: address.port, timeout: .nanoseconds(patience.answer.nanoseconds))
+        (request.headers, request.connectTimeout, request.bytesMax) = (headers, patience.connecting, Self.answerMax)
+        return request.send(on: loop).flatMapThrowing { [address, patience] result -> ByteBuffer? in
+            let problem: String
+            switch result {
+            case .success(let response):
+                switch response.status {
+                case 200, 206: return response.body
+                case 404: return nil
+                case 403, 405:
+                    problem = "it does not list directories: start it without -filer.disableDirListing, and with -filer.exposeDirectoryData"
+                default: problem = "it responded with HTTP status \(response.status)"
+                }
+            case .failure(.cannotConnect(let cause)): problem = "cannot connect: \(cause)"
+            case .failure(.timedOut): problem = "no response within \(patience.answer.text)"
+            case .failure(.closed): problem = "the connection was lost"
+            case .failure(let failure): problem = failure.description
             }
-        }.connect(host: address.host, port: address.port)
-        made.whenFailure { promise.fail(CallFailure("cannot connect: \(NetworkErrorText.cause($0))")) }
-        let timer = loop.scheduleTask(in: patience.answer) { [patience] in
-            promise.fail(CallFailure("no response within \(patience.answer.text)"))
+            throw CallFailure("the filer at \(address): \(problem)")
         }
-        promise.futureResult.whenComplete { _ in
-            timer.cancel()
-            made.whenSuccess { $0.close(promise: nil) }
-        }
-        let address = address
-        return promise.futureResult.flatMapErrorThrowing { error in throw CallFailure("the filer at \(address): \(error)") }
     }
 
     private static func escaped(_ path: String) -> String {
@@ -106,37 +103,6 @@ final class FilerClient {
                 }
             }, as: UTF8.self)
     }
-}
-
-/// Sends one request, and takes its answer.
-private final class FilerAnswer: ChannelInboundHandler {
-    typealias InboundIn = NIOHTTPClientResponseFull
-    typealias OutboundOut = HTTPClientRequestPart
-
-    private let request: HTTPRequestHead
-    private let promise: EventLoopPromise<ByteBuffer?>
-
-    init(to request: HTTPRequestHead, _ promise: EventLoopPromise<ByteBuffer?>) { (self.request, self.promise) = (request, promise) }
-
-    func channelActive(context: ChannelHandlerContext) {
-        context.write(wrapOutboundOut(.head(request)), promise: nil)
-        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
-    }
-
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        let answer = unwrapInboundIn(data)
-        switch answer.head.status.code {
-        case 200, 206: promise.succeed(answer.body ?? ByteBuffer())
-        case 404: promise.succeed(nil)
-        case 403, 405:
-            promise.fail(
-                CallFailure("it does not list directories: start it without -filer.disableDirListing, and with -filer.exposeDirectoryData"))
-        default: promise.fail(CallFailure("it responded with HTTP status \(answer.head.status.code)"))
-        }
-    }
-
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { promise.fail(error) }
-    func channelInactive(context: ChannelHandlerContext) { promise.fail(CallFailure("the connection was lost")) }
 }
 
 extension MQListing.Entry {

@@ -1,10 +1,12 @@
 import Environment
 public import NIOCore
-import NIOSSL
+package import NIOSSL
 
 /// TLS for a program that dials: whom it trusts, and who it is. One for all its connections.
 public struct TLSDialler: Sendable {
     private let context: NIOSSLContext
+    /// For libraries that set up TLS themselves.
+    package let configuration: TLSConfiguration
 
     /// Reads the files; blocks on the disk.
     ///
@@ -18,13 +20,16 @@ public struct TLSDialler: Sendable {
         if let authorities { configuration.trustRoots = .certificates(try TLSMaterial.certificates(authorities)) }
         if let certificate { try Self.show(TLSFiles(certificate: certificate, key: key ?? certificate), by: &configuration) }
         do {
-            context = try NIOSSLContext(configuration: configuration)
+            try self.init(configuration)
         } catch {
             throw TLSProblem("\(certificate ?? authorities ?? "the system trust store") cannot be used: \(error)")
         }
     }
 
-    private init(_ context: NIOSSLContext) { self.context = context }
+    private init(_ configuration: TLSConfiguration) throws {
+        context = try NIOSSLContext(configuration: configuration)
+        self.configuration = configuration
+    }
 
     private static func show(_ files: TLSFiles, by configuration: inout TLSConfiguration) throws(TLSProblem) {
         configuration.certificateChain = try TLSMaterial.certificates(files.certificate).map { .certificate($0) }
@@ -39,7 +44,7 @@ public struct TLSDialler: Sendable {
         configuration.shutdownTimeout = .seconds(1)
         if let files { try show(files, by: &configuration) }
         do {
-            return TLSDialler(try NIOSSLContext(configuration: configuration))
+            return try TLSDialler(configuration)
         } catch {
             throw TLSProblem("TLS cannot be set up: \(error)")
         }

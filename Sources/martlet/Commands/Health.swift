@@ -1,5 +1,5 @@
-import AdminAPI
 import ArgumentParser
+import HTTPFetch
 import TransportSecurity
 
 struct Health: AsyncParsableCommand {
@@ -38,21 +38,16 @@ struct Health: AsyncParsableCommand {
         }
         let options = try ServeOptions.gather(config: config, flags: flags).admin
         let address = options.listen.dialled
-        let secure = try options.tls.map { try Self.secure($0, address.host) }
-        let answer: HTTPAnswer
-        do throws(HTTPAnswer.Missing) {
-            answer = try await .get("/ready", host: address.host, port: Int(address.port), secure: secure, patience: .seconds(timeout))
+        // Readiness is no secret, so any certificate is accepted. A node that requires client certificates accepts its own.
+        let tls = try options.tls.map { try TLSDialler.trustingAnybody(as: $0.policy.peerCertificate == .none ? nil : $0.files) }
+        let response: HTTPGet.Response
+        do throws(HTTPGet.Failure) {
+            response = try await HTTPGet("/ready", host: address.host, port: Int(address.port), tls: tls, timeout: .seconds(timeout)).send()
         } catch {
-            throw HTTPAnswer.Missing("the request to the admin port at \(address) failed: \(error)")
+            throw HTTPGet.Failure.other("the request to the admin port at \(address) failed: \(error)")
         }
-        Console.line(answer.text)
-        if !answer.isGood { throw ExitCode.failure }
-    }
-
-    /// Health is no secret: whoever listens there on this machine is believed. A node that asks for certificates takes its own.
-    private static func secure(_ tls: TLSOptions, _ host: String) throws(TLSProblem) -> HTTPAnswer.Secure {
-        let dialler = try TLSDialler.trustingAnybody(as: tls.policy.peerCertificate == .none ? nil : tls.files)
-        return { channel, failed in try dialler.secure(channel, host: host, secured: { _ in }, failed: failed) }
+        Console.line(response.text)
+        if response.status != 200 { throw ExitCode.failure }
     }
 }
 

@@ -1,6 +1,6 @@
-import AdminAPI
 import Authentication
 import Environment
+import HTTPFetch
 import TransportSecurity
 
 /// Keeps the keys by which tokens are checked as their provider has them now.
@@ -84,18 +84,19 @@ struct TokenKeyUpdates {
             }
         case .server(let server, let path, let isSecure):
             let token = try bearerToken()
-            let answer: HTTPAnswer
+            let response: HTTPGet.Response
             do {
-                answer = try await .get(
-                    path, host: server.host, port: Int(server.port), secure: isSecure ? try secured(server.host) : nil,
-                    bearerToken: token, patience: Self.patience)
+                let tls = isSecure ? try TLSDialler(authorities: options.authorities) : nil
+                var request = HTTPGet(path, host: server.host, port: Int(server.port), tls: tls, timeout: Self.patience)
+                if let token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
+                response = try await request.send()
             } catch {
                 throw Problem(description: "\(options.address) cannot be read: \(error)")
             }
-            guard answer.isGood else {
-                throw Problem(description: "\(options.address) returned status \(answer.status) instead of keys")
+            guard response.status == 200 else {
+                throw Problem(description: "\(options.address) returned status \(response.status) instead of keys")
             }
-            return answer.text
+            return response.text
         }
     }
 
@@ -113,10 +114,5 @@ struct TokenKeyUpdates {
             throw Problem(description: "\(options.address) needs the bearer token in \(path), which must be one word of ASCII characters")
         }
         return String(words[0])
-    }
-
-    private func secured(_ host: String) throws(TLSProblem) -> HTTPAnswer.Secure {
-        let dialler = try TLSDialler(authorities: options.authorities)
-        return { channel, failed in try dialler.secure(channel, host: host, secured: { _ in }, failed: failed) }
     }
 }

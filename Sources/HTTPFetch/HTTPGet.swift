@@ -1,0 +1,154 @@
+import AsyncHTTPClient
+import Environment
+package import NIOCore
+package import NIOHTTP1
+import NIOPosix
+import NIOSSL
+import NetworkErrors
+package import TransportSecurity
+
+/// One GET request on a connection of its own. It follows no redirect and uses no proxy, so its headers reach no other host.
+package struct HTTPGet: Sendable {
+    package struct Response: Sendable {
+        package var status: Int
+        package var body: ByteBuffer
+
+        /// The body without its final line break.
+        package var text: String {
+            let text = String(buffer: body)
+            return text.hasSuffix("\n") ? String(text.dropLast()) : text
+        }
+    }
+
+    /// Why there is no response, in words for an operator.
+    package enum Failure: Error, Hashable, CustomStringConvertible {
+        case cannotConnect(String)
+        case timedOut(Duration)
+        case tooLarge(bytesMax: Int)
+        case closed
+        case tls(TLSRefusal)
+        case other(String)
+
+        package var description: String {
+            switch self {
+            case .cannotConnect(let cause), .other(let cause): cause
+            case .timedOut(let timeout): "no response within \(timeout)"
+            case .tooLarge(let bytesMax): "the response is larger than \(bytesMax) bytes"
+            case .closed: "the server closed the connection without a response"
+            case .tls(let refusal): refusal.description
+            }
+        }
+    }
+
+    private let target: String
+    private let host: String
+    private let port: Int
+    private let tls: TLSDialler?
+    private let timeout: Duration
+    package var headers = HTTPHeaders()
+    package var connectTimeout = TimeAmount.seconds(10)
+    /// The largest body that is accepted.
+    package var bytesMax = 64 << 20
+
+    /// - Parameters:
+    ///   - target: the path and the query, percent-encoded.
+    ///   - tls: nil for plain HTTP.
+    ///   - timeout: for the whole request, from connecting to the last byte.
+    package init(_ target: String, host: String, port: Int, tls: TLSDialler? = nil, timeout: Duration) {
+        (self.target, self.host, self.port, self.tls, self.timeout) = (target, host, port, tls, timeout)
+    }
+
+    package func send() async throws(Failure) -> Response {
+        let result: Result<Response, Failure> = await withCheckedContinuation { continuation in
+            send(on: MultiThreadedEventLoopGroup.singleton.next()).whenSuccess { continuation.resume(returning: $0) }
+        }
+        return try result.get()
+    }
+
+    /// - Returns: a future on `loop` that always succeeds.
+    package func send(on loop: any EventLoop) -> EventLoopFuture<Result<Response, Failure>> {
+        let request: HTTPClient.Request
+        do {
+            request = try makeRequest()
+        } catch {
+            return loop.makeSucceededFuture(.failure(.other("the URL is invalid")))
+        }
+        let deadline = NIODeadline.now() + .nanoseconds(timeout.nanosecondsSaturating)
+        let client = HTTPClient(eventLoopGroupProvider: .shared(loop), configuration: configuration)
+        let accumulator = ResponseAccumulator(request: request, maxBodySize: bytesMax)
+        let response = client.execute(request: request, delegate: accumulator, deadline: deadline).futureResult.hop(to: loop)
+        // The caller does not wait for the shutdown, which lasts until an attempt to connect has ended.
+        response.whenComplete { _ in _ = client.shutdown() }
+        return response.map { .success(Response(status: Int($0.status.code), body: $0.body ?? ByteBuffer())) }
+            .flatMapError { error in explain(error, until: deadline, on: loop).map { .failure($0) } }
+    }
+
+    private var configuration: HTTPClient.Configuration {
+        var configuration = HTTPClient.Configuration()
+        configuration.redirectConfiguration = .disallow
+        configuration.httpVersion = .http1Only
+        configuration.timeout.connect = connectTimeout
+        configuration.connectionPool.retryConnectionEstablishment = false
+        configuration.tlsConfiguration = tls?.configuration
+        return configuration
+    }
+
+    private func makeRequest() throws -> HTTPClient.Request {
+        let name = host.contains(":") ? "[\(host)]" : host
+        var headers = headers
+        // Like a browser, omit the usual ports: some servers recognise their name only without them.
+        headers.replaceOrAdd(name: "Host", value: port == 80 || port == 443 ? name : "\(name):\(port)")
+        headers.replaceOrAdd(name: "Connection", value: "close")
+        return try HTTPClient.Request(url: "\(tls == nil ? "http" : "https")://\(name):\(port)\(target)", headers: headers)
+    }
+
+    // MARK: - Failures
+
+    private func explain(_ error: any Error, until deadline: NIODeadline, on loop: any EventLoop) -> EventLoopFuture<Failure> {
+        let failure = failure(for: error)
+        switch failure {
+        case .tls, .closed:
+            guard let tls else { break }
+            return handshake(tls, until: deadline, on: loop).map { $0.map(Failure.tls) ?? failure }
+        default: break
+        }
+        return loop.makeSucceededFuture(failure)
+    }
+
+    private func failure(for error: any Error) -> Failure {
+        if let refusal = TLSRefusal(error) { return .tls(refusal) }
+        if NetworkErrorText.isDisconnect(error) { return .closed }
+        switch error {
+        case let error as HTTPClientError:
+            switch error {
+            case .deadlineExceeded: return .timedOut(timeout)
+            case .connectTimeout, .tlsHandshakeTimeout, .getConnectionFromPoolTimeout: return .cannotConnect("no response")
+            case .remoteConnectionClosed: return .closed
+            default: return .other(error.shortDescription)
+            }
+        case is ResponseAccumulator.ResponseTooBigError: return .tooLarge(bytesMax: bytesMax)
+        case let error as NIOSSLExtraError where error == .failedToValidateHostname: return .tls(.otherName(dialled: host, nil))
+        case is NIOSSLError, ChannelError.ioOnClosedChannel, HTTPParserError.invalidEOFState: return .closed
+        case is NIOConnectionError, is IOError: return .cannotConnect(NetworkErrorText.cause(error))
+        default: return .other(NetworkErrorText.cause(error))
+        }
+    }
+
+    /// Repeats only the TLS handshake, because the HTTP client does not reveal the certificate that it rejected.
+    /// - Returns: nil if the handshake succeeds, or does not end in time.
+    private func handshake(_ tls: TLSDialler, until deadline: NIODeadline, on loop: any EventLoop) -> EventLoopFuture<TLSRefusal?> {
+        let refusal = loop.makePromise(of: TLSRefusal?.self)
+        let timer = loop.scheduleTask(deadline: deadline) { refusal.succeed(nil) }
+        let connected = ClientBootstrap(group: loop).connectTimeout(connectTimeout).channelInitializer { channel in
+            channel.eventLoop.makeCompletedFuture {
+                try tls.secure(channel, host: host, secured: { _ in refusal.succeed(nil) }, failed: { refusal.succeed($0) })
+            }
+        }.connect(host: host, port: port)
+        connected.whenFailure { _ in refusal.succeed(nil) }
+        refusal.futureResult.whenComplete { _ in
+            timer.cancel()
+            connected.whenSuccess { $0.close(promise: nil) }
+        }
+        return refusal.futureResult
+    }
+}
