@@ -1,5 +1,5 @@
 package import Coordination
-package import KafkaProtocol
+import KafkaProtocol
 package import NIOCore
 
 /// A value that a request or a response can carry. The conformances of structs and enums are generated from `Schemas/Peers/Calls`.

@@ -11,7 +11,9 @@ enum CallEmitter {
         var out = SourceText()
         out.line("// Made by schema-compiler from Schemas/Peers/Calls/\(origin). Do not edit: change the schema and run it again.")
         out.line()
-        for module in Set(schema.imports + ["Coordination"]).sorted() { out.line("package import \(module)") }
+        for module in Set(schema.imports + ["Coordination"]).sorted() {
+            out.line("\(schema.internalImports.contains(module) ? "" : "package ")import \(module)")
+        }
         for definition in schema.definitions {
             out.line()
             emit(definition, into: &out)

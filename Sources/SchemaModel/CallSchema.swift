@@ -58,6 +58,8 @@ public struct CallDefinition: Hashable, Sendable {
 public struct CallSchema {
     /// The modules that define the existing types.
     public private(set) var imports: [String] = []
+    /// Those of the imports that only the bodies of the codecs need.
+    public private(set) var internalImports: Set<String> = []
     public private(set) var definitions: [CallDefinition] = []
     private var lines: ArraySlice<SourceLine>
 
@@ -72,7 +74,8 @@ public struct CallSchema {
             if definitions.contains(where: { $0.type == name }) { throw line.error("`\(name)` is defined twice") }
             let shape: CallDefinition.Shape
             switch (line.words[0], Array(line.words[2...])) {
-            case ("import", []):
+            case ("import", []), ("import", ["internal"]):
+                if line.words.count == 3 { internalImports.insert(name) }
                 imports.append(name)
                 continue
             case ("call", let rest): shape = .request(kind: try kind(rest, of: line), try fields(depth: 1), try response(of: line))

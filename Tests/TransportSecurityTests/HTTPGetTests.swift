@@ -58,7 +58,8 @@ struct HTTPGetTests {
         try await withServer(response) { port in
             var request = request(port)
             request.bytesMax = 4
-            await #expect(throws: HTTPGet.Failure.tooLarge(bytesMax: 4)) { [request] in try await request.send() }
+            let limited = request
+            await #expect(throws: HTTPGet.Failure.tooLarge(bytesMax: 4)) { try await limited.send() }
         }
     }
 
@@ -68,7 +69,8 @@ struct HTTPGetTests {
             await #expect(throws: HTTPGet.Failure.timedOut(.milliseconds(50))) { try await request.send() }
         }
         try await withServer("") { port in
-            await #expect(throws: HTTPGet.Failure.closed) { try await request(port).send() }
+            let request = request(port)
+            await #expect(throws: HTTPGet.Failure.closed) { try await request.send() }
         }
     }
 

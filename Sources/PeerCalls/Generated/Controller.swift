@@ -2,7 +2,7 @@
 
 package import ClusterMetadata
 package import Coordination
-package import NIOCore
+import NIOCore
 
 extension ControllerRequest: PeerValue {
     package init(from reader: inout EntryReader) throws(EntryCodingError) {

@@ -2,6 +2,8 @@
 
 package import Coordination
 package import Environment
+import NIOCore
+import Raft
 package import Storage
 
 /// Reports to the leader of some partitions how far the sender has compacted its replicas.

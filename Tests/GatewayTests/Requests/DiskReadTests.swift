@@ -132,7 +132,6 @@ import Testing
         _ = fixture.node.peerClient.send(call, to: fixture.node.configuration.id) { times in
             told.withLock { $0 = (times ?? []).map { $0?.milliseconds } }
         }
-        }
         fixture.settle()
         #expect(fixture.environment.simulatedDisk.statistics.bytesRead == before && told.withLock { $0.isEmpty })
         fixture.environment.reads.release()
