@@ -1,5 +1,5 @@
 package import Coordination
-import KafkaProtocol
+package import KafkaProtocol
 package import NIOCore
 
 /// A value that a request or a response can carry. The conformances of structs and enums are generated from `Schemas/Peers/Calls`.
@@ -46,6 +46,11 @@ extension String: PeerValue {
 extension ByteBuffer: PeerValue {
     package init(from reader: inout EntryReader) throws(EntryCodingError) { self = try reader.bytes() }
     package func write(to writer: inout EntryWriter) { writer.bytes(self) }
+}
+
+extension ErrorCode: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) { self.init(rawValue: try reader.int(Int16.self)) }
+    package func write(to writer: inout EntryWriter) { writer.int(rawValue) }
 }
 
 extension Array: PeerValue where Element: PeerValue {

@@ -45,7 +45,7 @@ enum CallEmitter {
         switch definition.shape {
         case .request(let kind, let fields, let response):
             if !definition.comment.isEmpty { out.documentation(definition.comment) }
-            out.block("package struct \(name): \(response == nil ? "PeerNotification" : "PeerCall")") { out in
+            out.block("package struct \(name): \(response == nil ? "PeerNotification, Equatable" : "PeerCall")") { out in
                 out.line("package static let kind: UInt8 = \(kind)")
                 if let response {
                     out.line("package typealias Response = \(response.type.split(separator: ",").joined(separator: ", "))")

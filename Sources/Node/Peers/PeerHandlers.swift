@@ -33,7 +33,7 @@ struct PeerHandlers: Sendable {
         table.add(LedGroupsCall.self, members) { findLedGroups($0, respond: $2) }
         table.add(RefoundGroup.self, members) { request, _ in refoundGroup(request) }
         table.add(LaggingReplicasReport.self, "the replica status report") { noteLaggingReplicas($0, from: $1) }
-        table.add(CompactionReport.self, "the compaction progress report") { report, _ in noteCompaction(report) }
+        table.add(CompactedOffsetsReport.self, "the compaction progress report") { report, _ in noteCompaction(report) }
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
@@ -92,7 +92,7 @@ struct PeerHandlers: Sendable {
 
     // MARK: - Storage
 
-    private func noteCompaction(_ report: CompactionReport) {
+    private func noteCompaction(_ report: CompactedOffsetsReport) {
         for progress in report.partitions {
             cores[owner(of: progress.group)].post { $0.engine.partition(progress.group)?.noteCleaned(upTo: progress.end, by: report.voter) }
         }

@@ -63,19 +63,19 @@ final class LogCompactor: CoreService {
 
     /// Reports to the leaders how far this node has compacted its replicas.
     private func reportProgress(_ partitions: [Partition]) {
-        var progress: [NodeID: [CompactionProgress]] = [:]
+        var progress: [NodeID: [CompactedOffset]] = [:]
         for partition in partitions {
             guard let end = partition.cleanedNews, let leader = partition.leader else { continue }
-            progress[leader, default: []].append(CompactionProgress(group: partition.group, end: end))
+            progress[leader, default: []].append(CompactedOffset(group: partition.group, end: end))
         }
         for (leader, groups) in progress.sorted(by: { $0.key < $1.key }) {
-            let reported = Array(groups.prefix(CompactionReport.partitionsMax))
-            context.node.peerClient.notify(leader, of: CompactionReport(voter: context.node.identity.voter, partitions: reported))
+            let reported = Array(groups.prefix(CompactedOffsetsReport.partitionsMax))
+            context.node.peerClient.notify(leader, of: CompactedOffsetsReport(voter: context.node.identity.voter, partitions: reported))
         }
     }
 }
 
-extension CompactionReport {
+extension CompactedOffsetsReport {
     /// Partitions in one report. Further partitions are reported when the leader has committed the progress of these.
     static let partitionsMax = 10_000
 }

@@ -9,7 +9,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     RefoundGroup.self,  // 132
     LaggingReplicasReport.self,  // 133
     LedGroupsCall.self,  // 134
-    CompactionReport.self,  // 135
+    CompactedOffsetsReport.self,  // 135
     LeaveGroupCall.self,  // 136
     WriteMarkerCall.self,  // 137
     JoinTransactionCall.self,  // 138

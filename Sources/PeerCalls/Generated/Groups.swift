@@ -2,7 +2,7 @@
 
 package import Coordination
 package import KafkaMessages
-package import KafkaProtocol
+import KafkaProtocol
 
 /// Forwards a LeaveGroup request to the group's coordinator. The response is nil if the members could not leave.
 package struct LeaveGroupCall: PeerCall {
@@ -96,17 +96,6 @@ extension LeaveGroupResponse.MemberResponse: PeerValue {
         self.memberId.write(to: &writer)
         self.groupInstanceId.write(to: &writer)
         self.errorCode.write(to: &writer)
-    }
-}
-
-extension ErrorCode: PeerValue {
-    package init(from reader: inout EntryReader) throws(EntryCodingError) {
-        let rawValue = try Int16(from: &reader)
-        self.init(rawValue: rawValue)
-    }
-
-    package func write(to writer: inout EntryWriter) {
-        self.rawValue.write(to: &writer)
     }
 }
 

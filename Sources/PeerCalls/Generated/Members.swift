@@ -49,7 +49,7 @@ extension MemberReport: PeerValue {
 }
 
 /// Has a Raft group that lost its majority continue from the node's replica. It has succeeded when the group has a leader.
-package struct RefoundGroup: PeerNotification {
+package struct RefoundGroup: PeerNotification, Equatable {
     package static let kind: UInt8 = 132
 
     package var group: RaftGroupID
@@ -73,7 +73,7 @@ package struct RefoundGroup: PeerNotification {
 }
 
 /// Reports the under-replicated Raft groups that one core leads. It replaces that core's previous report.
-package struct LaggingReplicasReport: PeerNotification {
+package struct LaggingReplicasReport: PeerNotification, Equatable {
     package static let kind: UInt8 = 133
 
     package var core: UInt16

@@ -7,20 +7,20 @@ import Raft
 package import Storage
 
 /// Reports to the leader of some partitions how far the sender has compacted its replicas.
-package struct CompactionReport: PeerNotification {
+package struct CompactedOffsetsReport: PeerNotification, Equatable {
     package static let kind: UInt8 = 135
 
     package var voter: VoterID
-    package var partitions: [CompactionProgress]
+    package var partitions: [CompactedOffset]
 
-    package init(voter: VoterID, partitions: [CompactionProgress]) {
+    package init(voter: VoterID, partitions: [CompactedOffset]) {
         self.voter = voter
         self.partitions = partitions
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let voter = try VoterID(from: &reader)
-        let partitions = try [CompactionProgress](from: &reader)
+        let partitions = try [CompactedOffset](from: &reader)
         self.init(voter: voter, partitions: partitions)
     }
 
@@ -31,7 +31,7 @@ package struct CompactionReport: PeerNotification {
 }
 
 /// The offset up to which a replica is compacted.
-package struct CompactionProgress: PeerValue, Equatable {
+package struct CompactedOffset: PeerValue, Equatable {
     package var group: RaftGroupID
     package var end: Int64
 
@@ -53,7 +53,7 @@ package struct CompactionProgress: PeerValue, Equatable {
 }
 
 /// The state of the sender's disk. Nodes send it while any disk in the cluster is suspected of being slow.
-package struct DiskReport: PeerNotification {
+package struct DiskReport: PeerNotification, Equatable {
     package static let kind: UInt8 = 150
 
     /// The sender's syncs are above the limit. Its peers react by measuring their own disks.

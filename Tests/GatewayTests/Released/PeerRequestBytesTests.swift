@@ -119,7 +119,7 @@ import TransactionCoordinator
     }
 
     @Test func compactionProgress() throws {
-        let report = CompactionReport(voter: Self.voter, partitions: [CompactionProgress(group: RaftGroupID(4096), end: 258)])
+        let report = CompactedOffsetsReport(voter: Self.voter, partitions: [CompactedOffset(group: RaftGroupID(4096), end: 258)])
         try expectRequest(report, "87", Self.voterBytes, "00000001", "0000000000001000", "0000000000000102")
     }
 
