@@ -111,13 +111,19 @@ let package = Package(
                 "TransactionCoordinator", "Storage", bytes,
             ]),
 
-        // The node, its clients and the program
+        // The node and its clients
         module(
             "Gateway",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
                 "PeerCalls", "CPCRE2", logging, bytes, deque,
+            ]),
+        module(
+            "AdminHandlers",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
+                "Replication", "ClusterMetadata", "Storage", "Gateway", "PeerCalls", bytes,
             ]),
         module("NetworkErrors", [bytes, nioPosix]),
         module(
@@ -140,7 +146,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "PeerProtocol", "PeerCalls", bytes,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes,
             ]),
         module(
             "AdminAPI",
@@ -164,13 +170,42 @@ let package = Package(
             ]),
         module("Bench", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
         module("Browsing", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes]),
+
+        // The program
+        module(
+            "NodeConfig",
+            [
+                "Environment", "KafkaProtocol", "Authentication", "Authorization", "ClusterHealth", "Replication", "ClusterMetadata",
+                "Gateway", "Platform", "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", yaml,
+            ], flags: settingsUnoptimised),
+        module(
+            "ClusterTools",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
+                "TransportSecurity", "KafkaClient", "NodeConfig", bytes, nioPosix,
+            ], flags: settingsUnoptimised),
+        module(
+            "WebConsole",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
+                "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
+                "ClusterTools", bytes, logging,
+            ], flags: settingsUnoptimised),
+        module(
+            "NodeServer",
+            [
+                "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
+                "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
+                "WebConsole", "PeerCalls", "HTTPFetch", bytes, logging, metrics, nioPosix,
+            ], flags: settingsUnoptimised),
         executable(
             "martlet",
             [
-                "ClusterHealth", "AdminAPI", "Environment", "Authentication", "Authorization", "Quotas", "ClusterMetadata", "Gateway",
-                "Node", "Platform", "ClientListeners", "Simulator", "KafkaClient", "KafkaProtocol", "ObjectStorage", "SeaweedMQ",
-                "Browsing", "KafkaMessages", "KafkaRecords", "Bench", "Journal", "PeerProtocol", "Raft", "RecordLog", "Replication",
-                "TransportSecurity", "HTTPFetch", "PeerCalls", logging, bytes, yaml, metrics, argumentParser,
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
+                "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
+                "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
+                "HTTPFetch",
+                argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
         // Tools
@@ -217,7 +252,7 @@ let package = Package(
             [
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "PeerCalls", "Simulator", bytes,
+                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", "PeerCalls", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
@@ -228,9 +263,9 @@ let package = Package(
         tests(
             "MartletTests",
             [
-                "ClusterHealth", "martlet", "AdminAPI", "ClusterMetadata", "Environment", "Gateway", "Journal", "KafkaClient",
-                "KafkaMessages", "KafkaRecords", "HTTPFetch", "Node", "PeerCalls", "Platform", "TransportSecurity", logging, bytes,
-                argumentParser,
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
+                "Journal", "ClusterMetadata", "Gateway", "Platform", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
+                "ClusterTools", "NodeServer", "martlet", "PeerCalls", "HTTPFetch", argumentParser, bytes, logging,
             ]),
         tests(
             "SimulatorTests",
@@ -254,7 +289,8 @@ let package = Package(
 // Notes on a module's design are in a README.md beside its code.
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
-    "Replication", "Storage", "TransactionCoordinator", "martlet", "ClusterHealth", "PeerCalls",
+    "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "NodeConfig", "NodeServer", "martlet", "AdminHandlers",
+    "PeerCalls",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

@@ -21,7 +21,7 @@ extension CoordinatorHost {
         let shard = TransactionShard(
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), environment: node.environment,
             mutant: node.configuration.mutant)
-        logic.takeProducerID = { [weak gateway] in gateway?.takeProducerID() }
+        logic.takeProducerID = { [weak gateway] in gateway?.producerIDs.take() }
         logic.tell = { [weak self, weak shard] outcomes in
             guard let self, let shard else { return }
             for outcome in outcomes { tell(outcome, of: shard) }
@@ -61,13 +61,14 @@ extension CoordinatorHost {
     private func hasOpenTransaction(of producer: Int64, in participant: RaftGroupID, done: @escaping (Bool?) -> Void) {
         askLeader(
             of: participant, gone: false, OpenTransactionCall(participant: participant, producerID: producer),
-            here: { gateway.hasOpenTransaction(of: producer, in: participant, done: $0) }, done: { done($0 ?? nil) })
+            here: { gateway.transactionParticipants.hasOpenTransaction(of: producer, in: participant, done: $0) }, done: { done($0 ?? nil) }
+        )
     }
 
     private func write(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Bool) -> Void) {
         askLeader(
             of: partition, gone: true, WriteMarkerCall(participant: partition, marker: end),
-            here: { done in gateway.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
+            here: { done in gateway.transactionParticipants.endTransaction(end, in: partition) { done($0) } }, done: { done($0 ?? false) })
     }
 
     /// Sends a call to the leader of a transaction's participant.
@@ -83,7 +84,7 @@ extension CoordinatorHost {
             return done(gateway.metadata.isDeleted(participant) ? gone : nil)
         }
         guard leader != node.configuration.id else { return here { done($0) } }
-        gateway.ask(for: Transactions.retryPause) {
+        gateway.runtime.ask(for: Transactions.retryPause) {
             node.peerClient.send(call, to: leader, done: $0)
         } done: {
             done($0 ?? nil)

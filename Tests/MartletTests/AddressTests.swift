@@ -6,7 +6,8 @@ import PeerCalls
 import Testing
 import TransportSecurity
 
-@testable import martlet
+@testable import ClusterTools
+@testable import NodeServer
 
 /// Whether clients reach a node where it tells them to connect, as another node finds it.
 struct AddressTests {

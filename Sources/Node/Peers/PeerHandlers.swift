@@ -94,7 +94,9 @@ struct PeerHandlers: Sendable {
 
     private func noteCompaction(_ report: CompactedOffsetsReport) {
         for progress in report.partitions {
-            cores[owner(of: progress.group)].post { $0.engine.partition(progress.group)?.noteCleaned(upTo: progress.end, by: report.voter) }
+            cores[owner(of: progress.group)].post {
+                $0.engine.partition(progress.group)?.compactionAgreement.noteCleaned(upTo: progress.end, by: report.voter)
+            }
         }
     }
 
@@ -115,7 +117,7 @@ struct PeerHandlers: Sendable {
         // The client's connection is on another node, so its id must not match any connection here.
         let client = GroupClient(connection: ConnectionID(core: .max, serial: .max), clientID: call.clientID, host: call.host)
         home.post { core in
-            core.gateway.leave(GroupLeave(call.message, version: call.version, client: client)) { result in
+            core.gateway.coordinatorClient.leave(GroupLeave(call.message, version: call.version, client: client)) { result in
                 if case .success(let response) = result { respond(response) } else { respond(nil) }
             }
         }
@@ -123,7 +125,7 @@ struct PeerHandlers: Sendable {
 
     private func traceClients(_ call: ClientTracesCall, respond: @escaping Respond<ClientTracesCall>) {
         gather(from: cores) { core in
-            core.gateway.traces(of: call.clients)
+            core.gateway.clientTracer.traces(of: call.clients)
         } done: { (traces: [[ClientTrace]]) in
             let combined = call.clients.indices.map { position in
                 ClientTrace(
@@ -136,16 +138,20 @@ struct PeerHandlers: Sendable {
     // MARK: - Transactions
 
     private func writeMarker(_ call: WriteMarkerCall, respond: @escaping Respond<WriteMarkerCall>) {
-        cores[owner(of: call.participant)].post { core in core.gateway.endTransaction(call.marker, in: call.participant) { respond($0) } }
+        cores[owner(of: call.participant)].post { core in
+            core.gateway.transactionParticipants.endTransaction(call.marker, in: call.participant) { respond($0) }
+        }
     }
 
     private func joinTransaction(_ call: JoinTransactionCall, respond: @escaping Respond<JoinTransactionCall>) {
         let join = TransactionJoin(call.transactionalID, call.producer, call.participants, adds: call.adds)
-        home.post { $0.gateway.take(join, done: respond) }
+        home.post { $0.gateway.transactionJoiner.enterLocally(join, done: respond) }
     }
 
     private func findOpenTransaction(_ call: OpenTransactionCall, respond: @escaping Respond<OpenTransactionCall>) {
-        cores[owner(of: call.participant)].post { $0.gateway.hasOpenTransaction(of: call.producerID, in: call.participant, done: respond) }
+        cores[owner(of: call.participant)].post {
+            $0.gateway.transactionParticipants.hasOpenTransaction(of: call.producerID, in: call.participant, done: respond)
+        }
     }
 
     // MARK: - Cores

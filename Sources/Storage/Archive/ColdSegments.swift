@@ -41,7 +41,9 @@ public final class ColdSegments {
     }
 
     /// Passes the local copy of a segment to `done`, on this core. Downloads it first if necessary.
-    func findOrDownload(_ segment: ArchivedSegment, of partition: Partition, done: @escaping (Result<ColdSegment, StorageError>) -> Void) {
+    func findOrDownload(
+        _ segment: ArchivedSegment, of partition: PartitionState, done: @escaping (Result<ColdSegment, StorageError>) -> Void
+    ) {
         let key = Key(group: partition.group, segment: segment)
         if let copy = copies[key] {
             uses += 1
@@ -51,18 +53,18 @@ public final class ColdSegments {
         if startDownload(segment, of: partition) {
             downloads[key]?.append(done)
         } else {
-            done(.failure(failures[key]?.error ?? .archiveUnavailable(Partition.withoutArchive)))
+            done(.failure(failures[key]?.error ?? .archiveUnavailable(PartitionArchiver.withoutArchive)))
         }
     }
 
-    func isDownloading(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
+    func isDownloading(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
         downloads[Key(group: partition.group, segment: segment)] != nil
     }
 
     /// Starts to download a segment on a worker thread, unless it is cached, is being downloaded, or has just failed.
     /// - Returns: whether a download is running. If not, ``findOrDownload(_:of:done:)`` calls back at once.
     @discardableResult
-    func startDownload(_ segment: ArchivedSegment, of partition: Partition) -> Bool {
+    func startDownload(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
         let (key, clock) = (Key(group: partition.group, segment: segment), partition.environment.clock)
         if downloads[key] != nil { return true }
         guard copies[key] == nil, clock.now >= failures[key]?.until ?? .origin, let store = partition.environment.archive else {
@@ -86,7 +88,7 @@ public final class ColdSegments {
 
     /// Stores the result, and resumes the reads and the fetches that wait for the segment.
     private func finishDownload(
-        _ key: Key, from place: ArchivePlace, of partition: Partition, with result: Result<ColdSegment, StorageError>
+        _ key: Key, from place: ArchivePlace, of partition: PartitionState, with result: Result<ColdSegment, StorageError>
     ) {
         let (segment, clock) = (key.segment, partition.environment.clock)
         failures = failures.filter { [now = clock.now] in $0.value.until > now }
@@ -107,7 +109,7 @@ public final class ColdSegments {
     }
 
     /// Downloads a segment that will probably be read next.
-    func prefetch(_ segment: ArchivedSegment, of partition: Partition) {
+    func prefetch(_ segment: ArchivedSegment, of partition: PartitionState) {
         guard byteCount + segment.size <= bytesMax || copies.count > 1 else { return }
         startDownload(segment, of: partition)
     }

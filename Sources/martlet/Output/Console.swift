@@ -1,3 +1,5 @@
+import ArgumentParser
+import ClusterTools
 import Foundation
 
 /// Standard output.
@@ -6,9 +8,9 @@ enum Console {
 
     static func line(_ text: String) { write(Data((text.plain(keeping: layout) + "\n").utf8)) }
 
-    /// Standard error: what is no result.
+    /// Writes to standard error, for anything that is not the command's result.
     static func note(_ text: String) {
-        // Where it cannot be written there is nobody to tell.
+        // A failure to write to standard error cannot be reported anywhere.
         do { try FileHandle.standardError.write(contentsOf: Data((text.plain(keeping: layout) + "\n").utf8)) } catch { return }
     }
 
@@ -19,7 +21,7 @@ enum Console {
         line(String(decoding: try encoder.encode(value), as: UTF8.self))
     }
 
-    /// Writes all of it. Who reads may have had enough (`| head`): then the program ends as others do, by the signal.
+    /// Writes all bytes. If the reader has closed the pipe (`| head`), the program ends by SIGPIPE, as other tools do.
     static func write(_ bytes: Data) {
         do {
             try FileHandle.standardOutput.write(contentsOf: bytes)
@@ -34,19 +36,16 @@ enum Console {
         }
     }
 
-    /// Columns as wide as their widest cell; numbers are up to the caller.
+    /// Prints a table. Each column is as wide as its widest cell.
     static func table(_ heads: [String], _ rows: [[String]]) {
-        for text in Self.lines(heads, rows) { line(text) }
+        for text in TextLayout.table(heads, rows) { line(text) }
     }
+}
 
-    static func lines(_ heads: [String], _ rows: [[String]]) -> [String] {
-        let rows = rows.map { $0.map { $0.plain() } }
-        var widths = heads.map(\.count)
-        for row in rows { for (column, cell) in row.enumerated() { widths[column] = max(widths[column], cell.count) } }
-        return ([heads] + rows).map { row in
-            row.enumerated().map { column, cell in
-                column == row.count - 1 ? cell : cell + String(repeating: " ", count: widths[column] - cell.count)
-            }.joined(separator: "  ")
-        }
-    }
+/// The format of a command's output.
+enum OutputFormat: String, ExpressibleByArgument, CaseIterable {
+    /// For people.
+    case table
+    /// For programs: one JSON value, or one a line.
+    case json
 }

@@ -35,11 +35,11 @@ struct PendingFetchTests {
         let fixture = GatewayFixture(partitions: 2)
         let client = fixture.connect()
         let batch = try GatewayFixture.batch(at: 0)
-        let other = fixture.cores[1].inbox
+        let other = fixture.cores[1].runtime.inbox
         fixture.engines[1].onRead = { count in
             guard count == 1 else { return }
             other.post { core in
-                guard let engine = core.engine as? ScriptedEngine else { return }
+                guard let engine = core.partitions.engine as? ScriptedEngine else { return }
                 do { try engine.put(batch, in: RaftGroupID(RaftGroupID.firstPartition.rawValue + 1)) } catch { Issue.record(error) }
             }
         }

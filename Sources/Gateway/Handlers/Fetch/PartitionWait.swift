@@ -31,14 +31,16 @@ final class PartitionWait {
     }
 
     private weak var waiter: (any PartitionWaiter)?
-    private let core: GatewayCore
+    private let partitions: PartitionClient
+    private let fetchWaits: FetchWaits
     private var state = State.idle
     /// The registrations that the partitions' cores have confirmed so far.
     private var confirmed: [(owner: Int, registrations: [Registration])] = []
 
-    init(for waiter: any PartitionWaiter, on core: GatewayCore) {
+    init(for waiter: any PartitionWaiter, partitions: PartitionClient, fetchWaits: FetchWaits) {
         self.waiter = waiter
-        self.core = core
+        self.partitions = partitions
+        self.fetchWaits = fetchWaits
     }
 
     /// Registers with each partition. Call once. The waiter may be called before this returns.
@@ -47,10 +49,10 @@ final class PartitionWait {
     ///   - mayFollow: see `ReadRequest.mayFollow`.
     ///   - committedOnly: see `ReadRequest.committedOnly`.
     func start(at positions: [Int: [Position]], mayFollow: Bool, committedOnly: Bool) {
-        let (home, ticket) = (core.inbox, core.fetchWaits.issueTicket(for: self))
+        let (home, ticket) = (partitions.runtime.inbox, fetchWaits.issueTicket(for: self))
         state = .active(ticket)
         for (owner, positions) in positions.sorted(by: { $0.key < $1.key }) {
-            core.on(owner) { (owner, done: @escaping ([Registration]?) -> Void) in
+            partitions.on(owner) { (owner, done: @escaping ([Registration]?) -> Void) in
                 done(
                     Self.register(positions, mayFollow: mayFollow, committedOnly: committedOnly, with: owner.engine) {
                         home.post { $0.fetchWaits.wakeWait(with: ticket) }
@@ -69,7 +71,7 @@ final class PartitionWait {
 
     /// Removes the registrations. The waiter is not called again.
     func cancel() {
-        if case .active(let ticket) = state { core.fetchWaits.dropTicket(ticket) }
+        if case .active(let ticket) = state { fetchWaits.dropTicket(ticket) }
         state = .cancelled
         for (owner, registrations) in confirmed { unregister(registrations, at: owner) }
         confirmed = []
@@ -102,7 +104,7 @@ final class PartitionWait {
     }
 
     private func unregister(_ registrations: [Registration], at owner: Int) {
-        core.on(owner) { (owner, done: @escaping (Bool) -> Void) in
+        partitions.on(owner) { (owner, done: @escaping (Bool) -> Void) in
             for registration in registrations { owner.engine.cancelWait(registration.id, in: registration.group) }
             done(true)
         } done: { _ in

@@ -1,12 +1,13 @@
 import ClusterMetadata
+import ClusterTools
 import KafkaClient
 
-/// Does what ``UpgradeCourse`` decides, and tells of it.
+/// Performs the steps that ``UpgradeCourse`` decides, and prints them.
 struct UpgradeRun {
     private static let lookInterval: Duration = .milliseconds(200)
 
     let client: KafkaClient
-    /// What restarts each node.
+    /// The shell command that restarts each node.
     let lines: [Int32: String]
     var entry: UpgradeFile.Entry
     var course: UpgradeCourse
@@ -15,36 +16,36 @@ struct UpgradeRun {
 
     static func list(_ nodes: [Int32]) -> String { nodes.isEmpty ? "none" : nodes.map(String.init).joined(separator: ", ") }
 
-    /// - Returns: whether nothing stands in the way now.
+    /// - Returns: whether the upgrade could start now.
     mutating func preview() async -> Bool {
         for node in course.left { Console.line("node \(node): \(lines[node, default: ""])") }
-        let sight = await watch.look()
-        guard let obstacle = course.doubt(sight) ?? sight.lacks.first?.text else { return true }
+        let observation = await watch.look()
+        guard let obstacle = course.doubt(observation) ?? observation.lacks.first?.text else { return true }
         Console.note("blocked: \(obstacle)")
         return false
     }
 
-    /// - Returns: false if it has stopped at a doubt, or has left the cluster degraded.
+    /// - Returns: false if the upgrade stopped early, or left the cluster degraded.
     mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
         let before = try await client.report().featureLevel
-        let sight: UpgradeObservation
+        let observation: UpgradeObservation
         do {
             try file.append(entry)
-            sight = try await takeSteps(file)
+            observation = try await takeSteps(file)
         } catch {
-            tell(doubt: "\(error)", file)
+            reportStop(doubt: "\(error)", file)
             if course.progress == UpgradeProgress() { try file.remove() }
             return false
         }
         try file.remove()
-        let outcome = UpgradeOutcome(restarted: course.progress.done, sight)
+        let outcome = UpgradeOutcome(restarted: course.progress.done, observation)
         for line in outcome.lines { Console.line(line) }
-        // Its connections are to processes that have ended.
+        // The client's connections lead to processes that have exited.
         await client.close()
         let report = try await client.report()
-        if let before, let told = report.featureLevel {
-            // The controller may take another moment to raise it, and nobody is to count on a way back then.
-            let level = max(told, report.nodes.compactMap(\.knowsFeatureLevel).min() ?? told)
+        if let before, let reported = report.featureLevel {
+            // The controller may be about to raise the level. Report the coming level, so that nobody counts on a rollback.
+            let level = max(reported, report.nodes.compactMap(\.knowsFeatureLevel).min() ?? reported)
             Console.line(
                 level == before
                     ? "the feature level is \(level), as before"
@@ -54,14 +55,14 @@ struct UpgradeRun {
         return outcome.isSuccess
     }
 
-    /// - Returns: the last look at the cluster.
+    /// - Returns: the last observation of the cluster.
     private mutating func takeSteps(_ file: UpgradeFile) async throws -> UpgradeObservation {
         let began = ContinuousClock.now
         var last: UpgradeCourse.Step?
         while true {
             let command = process?.state() ?? .succeeded
-            let sight = await watch.look()
-            let step = course.next(sight, command: command, at: ContinuousClock.now - began)
+            let observation = await watch.look()
+            let step = course.next(observation, command: command, at: ContinuousClock.now - began)
             if entry.progress != course.progress {
                 entry.progress = course.progress
                 try file.append(entry)
@@ -80,14 +81,14 @@ struct UpgradeRun {
                 Console.line("node \(node): back and in sync; activating")
                 try await client.alterNodeConfigs(node, [ConfigChange(key: NodeState.setting, value: nil)])
             case .done(let node): Console.line("node \(node): done")
-            case .finish: return sight
+            case .finish: return observation
             case .stop(let doubt): throw KafkaClientError.invalid(doubt)
             }
             last = step
         }
     }
 
-    private func tell(doubt: String, _ file: UpgradeFile) {
+    private func reportStop(doubt: String, _ file: UpgradeFile) {
         let turn = course.progress.turn
         Console.note("stopped: \(doubt)")
         Console.note("nodes done: \(Self.list(course.progress.done)); not touched: \(Self.list(course.left.filter { $0 != turn?.node }))")

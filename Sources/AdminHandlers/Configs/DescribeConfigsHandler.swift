@@ -1,0 +1,141 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+
+/// DescribeConfigs, v0-v4.
+///
+/// - v1: where a value comes from, and what would stand in for it (KIP-226).
+/// - v3: types and documentation (KIP-569). v4: flexible.
+struct DescribeConfigsHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...4
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+
+    private typealias Entry = DescribeConfigsResponse.DescribeConfigsResourceResult
+
+    static func admit(_ message: inout DescribeConfigsRequest, for access: Access) -> Admission<DescribeConfigsResponse> {
+        .without(access.withheld(from: &message.resources, .describeConfigs) { ($0.resourceType, $0.resourceName) }) { answer, withheld in
+            answer.results += withheld.map { resource, code in
+                .with {
+                    ($0.errorCode, $0.errorMessage) = (code, code.message)
+                    ($0.resourceType, $0.resourceName) = (resource.resourceType, resource.resourceName)
+                }
+            }
+        }
+    }
+
+    func handle(_ message: DescribeConfigsRequest, _ request: Request) {
+        var response = DescribeConfigsResponse()
+        let isTooMuch = !request.context.take(work: message.resources.count)
+        // Most topics have the same settings: each set is worked out once.
+        var known: [[String: String]: [Entry]] = [:]
+        response.results = message.resources.map { resource in
+            .with {
+                $0.resourceType = resource.resourceType
+                $0.resourceName = resource.resourceName
+                do throws(OperationError) {
+                    if isTooMuch { throw Self.tooMuch }
+                    $0.configs = try entries(of: resource, message, &known, request.context)
+                } catch {
+                    $0.errorCode = ErrorCode(error.kind)
+                    $0.errorMessage = error.message
+                }
+            }
+        }
+        request.respond(response)
+    }
+
+    private static let tooMuch = OperationError(
+        .limitExceeded, "the response would be too large: request fewer resources at a time")
+
+    private func entries(
+        of resource: DescribeConfigsRequest.DescribeConfigsResource, _ message: DescribeConfigsRequest,
+        _ known: inout [[String: String]: [Entry]], _ context: RequestContext
+    ) throws(OperationError) -> [Entry] {
+        guard context.answerBytesMax > 0 else { throw Self.tooMuch }
+        let keys = resource.configurationKeys.flatMap { $0.isEmpty ? nil : Set($0) }
+        let isTopic = ConfigResourceType(rawValue: resource.resourceType) == .topic
+        let configs = isTopic && keys == nil ? cluster.metadata.topics[resource.resourceName]?.configs : nil
+        let entries: [Entry]
+        if let configs, let same = known[configs] {
+            entries = same
+        } else {
+            entries = try values(of: resource).filter { keys?.contains($0.definition.name) ?? true }.map { Self.entry($0, message) }
+            if let configs { known[configs] = entries }
+        }
+        guard context.take(answerBytes: entries.reduce(0) { $0 + $1.wireBytes }) else {
+            // What is left would let others in, each of which had to be described first.
+            _ = context.take(answerBytes: context.answerBytesMax)
+            throw Self.tooMuch
+        }
+        return entries
+    }
+
+    private func values(
+        of resource: DescribeConfigsRequest.DescribeConfigsResource
+    ) throws(OperationError) -> [ConfigValue] {
+        let (image, node, statics) = (cluster.metadata, shared.node, shared.staticConfigs)
+        let name = resource.resourceName
+        switch ConfigResourceType(rawValue: resource.resourceType) {
+        case .topic:
+            if let problem = TopicName.problem(name) { throw OperationError(.invalidTopicName, problem) }
+            guard let topic = image.topics[name] else { throw OperationError(.unknownTopic, "The topic '\(name)' does not exist") }
+            return image.describe(topicConfigs: topic.configs, node: node, staticConfigs: statics)
+        case .broker where name.isEmpty:
+            return image.describeClusterDefaults()
+        case .broker:
+            guard let id = Int32(name) else { throw OperationError(.invalidRequest, "Broker id must be an integer, but it is: \(name)") }
+            // Static settings are known to their node alone.
+            guard NodeID(id) == node else {
+                throw OperationError(
+                    .invalidRequest, "Unexpected broker id, expected \(node), but received \(id): send the request to that node")
+            }
+            let unlisted = image.facts + MetadataImage.undefinedSettings(in: statics)
+            return (image.describe(brokerConfigsOf: node, staticConfigs: statics) + unlisted)
+                .sorted { $0.definition.name < $1.definition.name }
+        case .group:
+            guard !name.isEmpty else { throw OperationError(.invalidRequest, "groups have no default configuration: specify a group") }
+            return image.describe(groupConfigsOf: name, node: node, staticConfigs: statics)
+        case .brokerLogger, .clientMetrics:
+            return []
+        case nil:
+            throw OperationError(.invalidRequest, "Unknown resource type \(resource.resourceType)")
+        }
+    }
+
+    private static func entry(_ value: ConfigValue, _ message: DescribeConfigsRequest) -> Entry {
+        let definition = value.definition
+        // As Kafka tells it: what no synonym names is a default.
+        let source = value.synonyms.first?.source ?? .default
+        return .with {
+            $0.name = definition.name
+            $0.value = definition.isSensitive ? nil : value.value
+            $0.readOnly = definition.update == .atStart
+            $0.configSource = source.rawValue
+            $0.isDefault = source == .default
+            $0.isSensitive = definition.isSensitive
+            if message.includeSynonyms {
+                $0.synonyms = value.synonyms.map { synonym in
+                    .with {
+                        $0.name = synonym.name
+                        $0.value = definition.isSensitive ? nil : synonym.value
+                        $0.source = synonym.source.rawValue
+                    }
+                }
+            }
+            $0.configType = definition.kind.rawValue
+            $0.documentation = message.includeDocumentation ? definition.documentation : nil
+        }
+    }
+}
+
+extension DescribeConfigsResponse.DescribeConfigsResourceResult {
+    /// About how long it is on the wire.
+    fileprivate var wireBytes: Int {
+        let texts = name.utf8.count + (value?.utf8.count ?? 0) + (documentation?.utf8.count ?? 0)
+        return synonyms.reduce(texts + 12) { $0 + $1.name.utf8.count + ($1.value?.utf8.count ?? 0) + 6 }
+    }
+}

@@ -1,0 +1,78 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+
+/// CreatePartitions, v0-v3.
+///
+/// - v2: flexible. v3: as v2.
+///
+/// Answers when the new partitions have leaders, at the latest after the request's timeout.
+struct CreatePartitionsHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...3
+
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let quotas: QuotaEnforcer
+    let leaderWaits: LeaderWaits
+    let controllerClient: ControllerClient
+
+    static func admit(_ message: inout CreatePartitionsRequest, for access: Access) -> Admission<CreatePartitionsResponse> {
+        .without(access.withhold(from: &message.topics, .alter, on: .topic, name: \.name)) { answer, withheld in
+            answer.results += withheld.map { result($0.name, .topicAuthorizationFailed, nil) }
+        }
+    }
+
+    func handle(_ message: CreatePartitionsRequest, _ request: Request) {
+        guard request.context.take(work: message.topics.count) else {
+            return request.respond(
+                CreatePartitionsResponse.with { $0.results = message.topics.map { Self.result($0.name, .policyViolation, nil) } })
+        }
+        let times = Dictionary(message.topics.map { ($0.name, 1) }, uniquingKeysWith: +)
+        let repeated = times.filter { $0.value > 1 }.keys.sorted()
+        var wanted = message.topics.filter { times[$0.name] == 1 }.map { topic in
+            PartitionIncrease(
+                topic: topic.name, count: topic.count, assignments: topic.assignments.map { $0.map { $0.brokerIds.map { NodeID($0) } } })
+        }
+        let (limits, validateOnly) = (shared.limits.metadata, message.validateOnly)
+        let charge = MutationCharge(request, quotas: quotas, strictSince: 3, validateOnly: validateOnly)
+        let throttled = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, limits: limits) }
+        controllerClient.perform { [wanted] image in
+            image.createPartitions(wanted, limits: limits, validateOnly: validateOnly)
+        } done: { [wanted] result in
+            charge.settle(result) { $0.count }
+            var response = CreatePartitionsResponse()
+            var groups: [RaftGroupID] = []
+            switch result {
+            case .failure(let error):
+                response.results = wanted.map { Self.result($0.topic, ErrorCode(error), nil) }
+            case .success(let outcomes):
+                response.results = zip(wanted, outcomes).map { increase, outcome in
+                    switch outcome {
+                    case .success(let partitions):
+                        groups += partitions.map(\.group)
+                        return .with { $0.name = increase.topic }
+                    case .failure(let error): return Self.result(increase.topic, ErrorCode(error.kind), error.message)
+                    }
+                }
+            }
+            response.results += repeated.map {
+                Self.result($0, .invalidRequest, "Duplicate topic name: the request names '\($0)' more than once")
+            }
+            response.results += throttled.map { Self.result($0.topic, .throttlingQuotaExceeded, nil) }
+            guard !validateOnly else { return request.respond(response) }
+            leaderWaits.whenLed(groups, within: leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)) { request.respond(response) }
+        }
+    }
+
+    private static func result(
+        _ name: String, _ code: ErrorCode, _ message: String?
+    ) -> CreatePartitionsResponse.CreatePartitionsTopicResult {
+        .with {
+            $0.name = name
+            $0.errorCode = code
+            $0.errorMessage = message ?? code.message
+        }
+    }
+}

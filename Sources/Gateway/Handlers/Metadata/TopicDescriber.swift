@@ -1,0 +1,91 @@
+package import ClusterMetadata
+import Environment
+import KafkaMessages
+package import KafkaProtocol
+import Replication
+
+/// Describes topics to one client: what Metadata and DescribeTopicPartitions tell of a partition.
+package struct TopicDescriber {
+    package struct Partition {
+        package var error: ErrorCode
+        package var leader: Int32
+        package var epoch: Int32
+        package var replicas: [Int32]
+        package var inSync: [Int32]
+        package var offline: [Int32]
+    }
+
+    private let leaders: LeaderTable
+    private let image: MetadataImage
+    private let listener: String
+    private let version: Int16
+    /// nil: the client has not asked what it may do.
+    private let access: Access?
+    private let lost: Set<NodeID>
+    /// Clients are not told of them. One that is named all the same is looked for without end by kafka-python.
+    private let absent: Set<NodeID>
+    private let presence: Presence
+    private let sync: SyncTable.View
+
+    /// - Parameter access: nil if the client has not requested its authorized operations.
+    package init(_ request: Request, access: Access?, shared: GatewayShared, cluster: ClusterState) {
+        self.leaders = shared.leaders
+        self.image = cluster.metadata
+        self.listener = request.context.listener.rawValue
+        self.version = request.version
+        self.access = access
+        self.lost = shared.nodes.lost
+        self.absent = cluster.unlistedNodes
+        self.presence = cluster.presence
+        self.sync = shared.sync.view
+    }
+
+    func describe(_ topic: TopicRecord) -> MetadataResponse.MetadataResponseTopic {
+        .with {
+            $0.name = topic.name
+            $0.topicId = topic.id
+            $0.isInternal = TopicName.isInternal(topic.name)
+            if let access { $0.topicAuthorizedOperations = access.operations(on: .topic, topic.name) }
+            $0.partitions = partitions(of: topic).enumerated().map { index, partition in
+                .with {
+                    $0.errorCode = partition.error
+                    $0.partitionIndex = Int32(index)
+                    $0.leaderId = partition.leader
+                    $0.leaderEpoch = partition.epoch
+                    $0.replicaNodes = partition.replicas
+                    $0.isrNodes = partition.inSync
+                    $0.offlineReplicas = partition.offline
+                }
+            }
+        }
+    }
+
+    /// The partitions of a topic, or some of them, in order.
+    package func partitions(of topic: TopicRecord, _ range: Range<Int>? = nil) -> [Partition] {
+        let partitions = topic.partitions[range ?? 0..<topic.partitions.count]
+        let known = leaders.leaders(of: partitions.lazy.map(\.group))
+        return zip(partitions, known).map { partition, leader in
+            describe(partition, leader ?? leaders.readOnlyReplica(of: partition, presence))
+        }
+    }
+
+    private func describe(_ partition: PartitionRecord, _ leader: LeaderTable.Leader?) -> Partition {
+        let replicas = partition.replicas.map(\.rawValue)
+        let offline = partition.replicas.filter { lost.contains($0) || image.nodes[$0]?.endpoint(listener: listener) == nil }
+            .map(\.rawValue)
+        let lacking = leader.map { sync.lacking(partition.group, ledBy: $0.node).map(\.rawValue) } ?? []
+        var described = Partition(
+            error: .none, leader: -1, epoch: leader?.term.leaderEpoch ?? -1, replicas: replicas,
+            inSync: replicas.filter { !offline.contains($0) && !lacking.contains($0) }, offline: offline)
+        let isAbsent = leader.map { absent.contains($0.node) } ?? true
+        if let leader, !isAbsent, image.nodes[leader.node]?.endpoint(listener: listener) != nil {
+            described.leader = leader.node.rawValue
+        } else if isAbsent {
+            described.error = .leaderNotAvailable
+        } else {
+            // The leader is there, but not on the listener that this client can reach (v6: told so).
+            described.error = version >= 6 ? .listenerNotFound : .leaderNotAvailable
+        }
+        return described
+    }
+}

@@ -1,0 +1,130 @@
+import Authentication
+import ClusterMetadata
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import NIOCore
+
+/// Runs the SASL authentication of connections, and rejects the requests that arrive before it. Confined to its core.
+final class Authenticator {
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let cluster: ClusterState
+
+    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState) {
+        self.runtime = runtime
+        self.shared = shared
+        self.cluster = cluster
+    }
+
+    /// Prepares the authentication of a new connection, if its listener uses SASL.
+    func connectionOpened(_ connection: Connection) {
+        connection.authentication.login = shared.logins[connection.listener].map { Login($0) }
+    }
+
+    /// Whether a request may be served. Closes the connection if the request needs an authentication that is missing or has expired.
+    func isAdmitted(_ request: Request) -> Bool {
+        let connection = request.connection
+        switch request.apiKey {
+        case _ where connection.authentication.login == nil, .saslHandshake: return true
+        case _ where connection.authentication.login?.hasExpired(at: runtime.now) ?? false: break
+        case .saslAuthenticate: return true
+        case .apiVersions:
+            if connection.authentication.login?.asksVersions() ?? true { return true }
+            if case .proving = connection.authentication.login?.phase {
+                request.respond(ApiVersionsResponse.with { $0.errorCode = .illegalSaslState })
+            }
+        default:
+            if connection.authentication.login?.isLoggedIn(at: runtime.now) ?? true { return true }
+        }
+        let isLate = connection.authentication.login?.hasEnded ?? false
+        let when = isLate ? "after the client's SASL session had ended" : "before the client had authenticated"
+        connection.close(noteFailedLogin(of: connection, "\(request.apiKey) arrived \(when)"))
+        return false
+    }
+
+    /// Logs a failed authentication, unless its address has caused the same or many others in the last minute.
+    /// - Returns: the reason with which to close the connection.
+    func noteFailedLogin(of connection: Connection, _ cause: String) -> CloseReason {
+        let (isLogged, opensWindow) = shared.failedLogins.note(cause, from: connection.address)
+        if isLogged { runtime.environment.log(.info, "client \(connection.remote) (connection \(connection.id)): \(cause)") }
+        if opensWindow {
+            _ = runtime.setTimer(at: runtime.now + FailedLogins.window) { [unowned self] in
+                for line in shared.failedLogins.endWindow() { runtime.environment.log(.info, line) }
+            }
+        }
+        return .authentication(cause)
+    }
+
+    /// How many characters of a user name are logged. The client chooses the name.
+    private static let userShownMax = 100
+
+    /// Checks a SASL token on a worker thread. After a failure the response is delayed, and the connection is closed.
+    /// - Parameter done: gets nil if no mechanism was chosen.
+    func authenticate(_ connection: Connection, _ token: ByteBuffer, done: @escaping (Result<[UInt8], LoginRefusal>?) -> Void) {
+        guard let login = connection.authentication.login else { return done(nil) }
+        connection.authentication.login?.beginVerifying()
+        let (now, wallTime, metadata, settings) = (runtime.now, runtime.environment.clock.wallTime, cluster.metadata, shared.staticConfigs)
+        runtime.runOnLane(runtime.environment.loginLane) { _ in
+            var login = login
+            let step = login.check(Array(token.readableBytesView), at: now, wallTime, by: metadata, settings)
+            return (login, step)
+        } done: { [unowned self] (checked: (login: Login, step: Result<Login.Step?, LoginRefusal>)) in
+            guard connection.isOpen else { return }
+            connection.authentication.login = checked.login
+            switch checked.step {
+            case .success(nil): done(nil)
+            case .success(.answer(let answer)?): done(.success(answer))
+            case .success(.loggedIn(let principal, let answer)?):
+                connection.principal = principal
+                done(.success(answer))
+            case .failure(let refusal): refuse(connection, refusal) { done(.failure(refusal)) }
+            }
+            connection.resumeIfRelieved()
+        }
+    }
+
+    private func refuse(_ connection: Connection, _ refusal: LoginRefusal, _ done: @escaping () -> Void) {
+        // No further request is read during the delay.
+        let user =
+            connection.authentication.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
+        connection.finish(noteFailedLogin(of: connection, "\(refusal.cause)\(user)"))
+        _ = runtime.setTimer(at: runtime.now + (connection.authentication.login?.rules.refusalDelay ?? .zero), done)
+    }
+
+    /// Serves a SASL token that has no request around it, as before Kafka 1.0.
+    func serveBareToken(_ token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
+        authenticate(connection, token) { result in
+            guard case .success(let answer) = result else { return connection.close(.authentication("authentication failed")) }
+            let connections = connection.coreConnections
+            connections.writer.beginFrame()
+            connections.writer.raw(ByteBuffer(bytes: answer))
+            do {
+                connection.answer(slot, try connections.writer.takeFrame())
+            } catch {
+                violated("encoding raw bytes must not fail: \(error)")
+            }
+        }
+    }
+}
+
+extension Login {
+    /// The same as ``take(_:at:_:credential:delegation:unknown:)``, with what the cluster knows of its users. Slow: for a lane.
+    fileprivate mutating func check(
+        _ token: [UInt8], at now: Instant, _ wallTime: WallTime, by metadata: MetadataImage, _ settings: [String: String]
+    ) -> Result<Step?, LoginRefusal> {
+        let unknownUsers = UnknownUsers(metadata, settings: settings)
+        do throws(LoginRefusal) {
+            return .success(
+                try take(token, at: now, wallTime) { user, mechanism in
+                    metadata.users[user]?[mechanism]
+                } delegation: { id in
+                    metadata.tokens[id].flatMap { $0.expires > wallTime ? $0 : nil }
+                } unknown: { user, mechanism in
+                    unknownUsers.credential(of: user, mechanism)
+                })
+        } catch {
+            return .failure(error)
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package import Gateway
+package import TransportSecurity
+
+/// A client listener: its bind address, its advertised address and its security protocol.
+package struct ListenerOptions {
+    package enum Security: Hashable {
+        case plaintext
+        case tls(TLSOptions)
+    }
+
+    /// In upper case, and unique within a node. A client is given the addresses of other nodes' listeners of the same name.
+    package var name: String
+    package var address: HostPort
+    /// May be nil, or have port 0. ``advertisedAddress(hostName:)`` fills in what is missing.
+    var advertised: HostPort?
+    package var security = Security.plaintext
+    /// The SASL configuration; nil if the listener does not use SASL.
+    package var login: LoginRules?
+    /// The source of the keys that verify OAUTHBEARER tokens; nil if that mechanism is not enabled.
+    package var tokenKeys: TokenKeyOptions?
+
+    /// The address to advertise to clients. If none is configured, this is the bind address, or the host name for a wildcard bind address.
+    ///
+    /// - Returns: the address, and a warning if it was guessed.
+    package func advertisedAddress(hostName: @autoclosure () -> String) -> (address: HostPort, warning: String?) {
+        if let advertised {
+            return (HostPort(host: advertised.host, port: advertised.port == 0 ? address.port : advertised.port), nil)
+        }
+        guard address.isOnAllAddresses else { return (address, nil) }
+        let guess = HostPort(host: hostName(), port: address.port)
+        return (guess, "advertising \(guess) to clients: if they cannot reach this machine by that name, set --advertised")
+    }
+}
+
+/// A listener's TLS configuration.
+package struct TLSOptions: Hashable {
+    /// Which name in a client's certificate identifies the client. `ssl.principal.mapping.rules` is then applied to it.
+    package enum ClientName: String, CaseIterable {
+        /// `CN=alice,OU=users,C=US`, as in Kafka.
+        case subject
+        /// The first subject alternative name of that kind.
+        case host, email, uri
+    }
+
+    package var files: TLSFiles
+    package var policy = TLSPolicy()
+    package var clientName = ClientName.subject
+    package var clientRules = "DEFAULT"
+}

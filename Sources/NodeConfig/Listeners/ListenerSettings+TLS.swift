@@ -1,0 +1,146 @@
+import ClusterMetadata
+import Gateway
+import TransportSecurity
+
+extension ListenerSettings {
+    /// TLS between nodes. It is always mutual, unless `peer-security` is plaintext. Its own settings have the prefix
+    /// `listener.name.peers.`.
+    ///
+    /// - Parameter areLocal: whether all nodes are on this machine. Such nodes use plaintext if they have no certificates.
+    mutating func peers(areLocal: Bool) throws(ConfigurationError) -> TLSOptions? {
+        let name = "PEERS"
+        if let security = settings[OwnKey.peerSecurity.rawValue] {
+            switch security.value.lowercased() {
+            case "plaintext": return nil
+            case "tls", "ssl": break
+            default: throw ConfigurationError(security, allowed: OwnKey.peerSecurity.about.allowed)
+            }
+        }
+        guard let certificate = setting(OwnKey.tlsCertificate.rawValue, of: name) else {
+            if let security = settings[OwnKey.peerSecurity.rawValue] {
+                throw ConfigurationError(
+                    security, "\(security.key)=\(security.value) needs tls.certificate, tls.key and tls.ca (scripts/certs creates them)")
+            }
+            if !areLocal, let peerSetting = settings[OwnKey.peers.rawValue] ?? settings[OwnKey.peerListen.rawValue] {
+                throw ConfigurationError(
+                    peerSetting,
+                    "\(peerSetting.key)=\(peerSetting.value): nodes on different machines use TLS between them: set tls.certificate, tls.key and "
+                        + "tls.ca (scripts/certs creates them), or set peer-security=plaintext on a trusted network")
+            }
+            return nil
+        }
+        guard setting(OwnKey.tlsCA.rawValue, of: name) != nil else {
+            throw ConfigurationError(
+                certificate,
+                "nodes with a certificate use TLS between them, and need tls.ca to verify each other; or set peer-security to plaintext"
+            )
+        }
+        var tls = try options(of: name, certificate)
+        tls.policy.peerCertificate = .required
+        return tls
+    }
+
+    private func setting(_ key: String, of listener: String) -> Setting? {
+        settings["\(Self.ownPrefix)\(listener.lowercased()).\(key)"] ?? settings[key]
+    }
+
+    /// The normalized value of a Kafka setting for this listener.
+    func value(_ key: String, of listener: String) throws(ConfigurationError) -> (value: String, setting: Setting)? {
+        guard let setting = setting(key, of: listener) else { return nil }
+        do throws(ConfigProblem) {
+            return (try BrokerConfigs.normalized(key, setting.value), setting)
+        } catch {
+            throw ConfigurationError(setting, error.message)
+        }
+    }
+
+    func options(of listener: String, _ listen: Setting) throws(ConfigurationError) -> TLSOptions {
+        guard let certificate = setting(OwnKey.tlsCertificate.rawValue, of: listener) else {
+            throw ConfigurationError(
+                listen,
+                "listener \(listener) uses TLS and needs a certificate: set tls.certificate and tls.key to PEM files (scripts/certs creates them)"
+            )
+        }
+        let key = setting(OwnKey.tlsKey.rawValue, of: listener)?.value ?? certificate.value
+        var options = TLSOptions(
+            files: TLSFiles(
+                certificate: certificate.value, key: key, keyPassword: setting(BrokerConfigs.sslKeyPassword.name, of: listener)?.value,
+                authorities: setting(OwnKey.tlsCA.rawValue, of: listener)?.value))
+        for type in [BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslTruststoreType.name] {
+            do throws(ConfigurationError) {
+                _ = try value(type, of: listener)
+            } catch {
+                throw ConfigurationError(
+                    "\(error); convert a store with openssl pkcs12 -in STORE -nodes -out node.pem (first convert JKS to PKCS#12 with keytool)"
+                )
+            }
+        }
+        options.policy = try policy(of: listener)
+        if options.policy.peerCertificate != .none, options.files.authorities == nil,
+            let asked = setting(BrokerConfigs.sslClientAuth.name, of: listener)
+        {
+            throw ConfigurationError(
+                asked, "\(asked.key)=\(asked.value) needs the CAs that issue clients' certificates: set tls.ca to a PEM file")
+        }
+        if let name = setting(OwnKey.tlsPrincipal.rawValue, of: listener) {
+            guard let known = TLSOptions.ClientName(rawValue: name.value) else {
+                throw ConfigurationError(name, allowed: OwnKey.tlsPrincipal.about.allowed)
+            }
+            options.clientName = known
+        }
+        if let (rules, setting) = try value(BrokerConfigs.sslPrincipalMappingRules.name, of: listener) {
+            do throws(PrincipalRules.Problem) {
+                _ = try PrincipalRules(rules)
+            } catch {
+                throw ConfigurationError(setting, allowed: error.description)
+            }
+            options.clientRules = rules
+        }
+        return options
+    }
+
+    private func policy(of listener: String) throws(ConfigurationError) -> TLSPolicy {
+        var policy = TLSPolicy()
+        if let (versions, setting) = try value(BrokerConfigs.sslEnabledProtocols.name, of: listener) {
+            switch Set(ConfigKind.list(versions)) {
+            case ["TLSv1.2"]: policy.versions = .tls12 ... .tls12
+            case ["TLSv1.3"]: policy.versions = .tls13 ... .tls13
+            case []: throw ConfigurationError(setting, allowed: "TLSv1.2, TLSv1.3 or both")
+            default: break
+            }
+        }
+        if let (suites, setting) = try value(BrokerConfigs.sslCipherSuites.name, of: listener), !suites.isEmpty {
+            try choose(ConfigKind.list(suites), setting, &policy)
+        }
+        policy.peerCertificate =
+            switch try read(BrokerConfigs.sslClientAuth, of: listener) {
+            case "required": .required
+            case "requested": .requested
+            default: .none
+            }
+        return policy
+    }
+
+    /// Java's list mixes the cipher suites of TLS 1.2 and 1.3. A version without any suite is disabled.
+    private func choose(_ names: [String], _ setting: Setting, _ policy: inout TLSPolicy) throws(ConfigurationError) {
+        let ofTLS13 = names.filter(CipherSuite.ofTLS13.contains)
+        let ofTLS12 = names.compactMap(CipherSuite.init)
+        guard ofTLS13.count + ofTLS12.count == names.count else {
+            let all = CipherSuite.ofTLS13.sorted() + CipherSuite.allCases.map(\.rawValue)
+            throw ConfigurationError(setting, allowed: "a list of \(all.joined(separator: ", "))")
+        }
+        guard ofTLS13.isEmpty || Set(ofTLS13) == CipherSuite.ofTLS13 else {
+            throw ConfigurationError(
+                setting,
+                "\(setting.key): the three TLS 1.3 cipher suites cannot be chosen separately: list all of them, or none to use TLS 1.2 only"
+            )
+        }
+        let low: TLSPolicy.Version = ofTLS12.isEmpty ? .tls13 : policy.versions.lowerBound
+        let high: TLSPolicy.Version = ofTLS13.isEmpty ? .tls12 : policy.versions.upperBound
+        guard low <= high else {
+            throw ConfigurationError(setting, "\(setting.key) and ssl.enabled.protocols have no TLS version in common")
+        }
+        policy.versions = low...high
+        if !ofTLS12.isEmpty { policy.suites = ofTLS12 }
+    }
+}

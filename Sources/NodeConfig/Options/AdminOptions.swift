@@ -1,0 +1,60 @@
+/// The admin port's address, and who may access more than its health endpoints.
+package struct AdminOptions {
+    package var listen = HostPort(host: "127.0.0.1", port: 9095)
+    /// Nil: HTTP without TLS.
+    package var tls: TLSOptions?
+    package var token: String?
+    /// The file that the token was read from. Its content may change at run time.
+    package var tokenFile: String?
+    /// `admin.security=open`
+    package var isOpen = false
+}
+
+extension ListenerSettings {
+    /// The admin port reveals who consumes what, and from where. If other machines can reach it, it therefore requires a token or a client
+    /// certificate, unless `admin.security` is `open`.
+    func admin() throws(ConfigurationError) -> AdminOptions {
+        var options = AdminOptions()
+        options.token = try adminToken()
+        options.tokenFile = settings[OwnKey.adminTokenFile.rawValue]?.value
+        let security = settings[OwnKey.adminSecurity.rawValue]
+        if let security, security.value.lowercased() != "open" {
+            throw ConfigurationError(security, allowed: "open, or unset")
+        }
+        options.isOpen = security != nil
+        guard let setting = settings[OwnKey.adminListen.rawValue] else { return options }
+        let found = try ListenAddress.list(setting, portNeeded: true)
+        guard found.count == 1, ["PLAINTEXT", "SSL"].contains(found[0].name ?? "PLAINTEXT") else {
+            throw ConfigurationError(setting, allowed: "one address, HOST:PORT, or SSL://HOST:PORT for TLS")
+        }
+        options.listen = found[0].address
+        if found[0].name == "SSL" { options.tls = try self.options(of: "ADMIN", setting) }
+        let asksForCertificates = options.tls.map { $0.policy.peerCertificate != .none } ?? false
+        guard options.listen.host.isLoopbackHost || options.token != nil || asksForCertificates || security != nil else {
+            throw ConfigurationError(
+                setting,
+                "\(setting.key)=\(setting.value) exposes metrics, groups, connections and records to other machines: set admin.token (or admin.token-file) to a secret that "
+                    + "requests must present, or require client certificates (SSL://HOST:PORT and listener.name.admin.ssl.client.auth), or set admin.security=open"
+            )
+        }
+        return options
+    }
+
+    private func adminToken() throws(ConfigurationError) -> String? {
+        let (inline, file) = (settings[OwnKey.adminToken.rawValue], settings[OwnKey.adminTokenFile.rawValue])
+        if let file, inline != nil {
+            throw ConfigurationError(file, "admin.token and admin.token-file are alternatives: set only one of them")
+        }
+        guard let setting = inline ?? file else { return nil }
+        do throws(AdminToken.Problem) {
+            return inline != nil ? try AdminToken.checked(setting.value) : try AdminToken.read(setting.value)
+        } catch {
+            throw ConfigurationError(setting, "\(setting.key): \(error)")
+        }
+    }
+}
+
+extension String {
+    /// Whether only programs on the same machine can reach this host.
+    package var isLoopbackHost: Bool { self == "localhost" || self == "::1" || hasPrefix("127.") }
+}

@@ -1,0 +1,43 @@
+import Authorization
+import KafkaClient
+
+/// Builds the data of the console's pages from the cluster's responses to one viewer. `web/types.d.ts` declares the same shapes for the
+/// browser.
+struct ConsolePages: Sendable {
+    let client: KafkaClient
+    let guest: WebConsole.Guest
+    let query: ConsoleQuery
+
+    func page(_ name: String) async throws -> any Encodable {
+        switch name {
+        case "cluster": try await cluster()
+        case "node": try await node()
+        case "topics": try await topics()
+        case "topic": try await topic()
+        case "records": try await records()
+        case "groups": try await groups()
+        case "group": try await group()
+        case "reset-preview": try await resetPreview()
+        case "transactions": try await transactions()
+        case "access": try await access()
+        default: throw ConsoleProblem(.notFound, "the console has no page \(name)")
+        }
+    }
+
+    /// Computes an optional part of a page. If that fails, the error is added to the page's notes.
+    func part<Value>(_ what: String, _ notes: inout [String], _ body: () async throws -> Value) async -> Value? {
+        do {
+            return try await body()
+        } catch {
+            notes.append("\(what): \(error)")
+            return nil
+        }
+    }
+
+    /// The operations for which the page shows buttons.
+    /// - Parameter ask: returns the viewer's authorized operations, as a bit field (KIP-430).
+    func allowed(_ ask: () async throws -> Int32?) async rethrows -> [String] {
+        guard guest.readOnly == nil, let bits = try await ask() else { return [] }
+        return AccessOperation.allCases.filter { OperationSet(rawValue: bits).contains(OperationSet($0)) }.map(\.description)
+    }
+}
