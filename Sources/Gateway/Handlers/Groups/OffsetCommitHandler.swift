@@ -47,7 +47,7 @@ struct OffsetCommitHandler: RequestHandler {
         // A commit is about as large in the log as on the wire.
         coordinatorClient.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) {
             groups, reply, decision in
-            groups.commit(asked, version: version, from: client, reply: reply, &decision)
+            groups.offsets.commit(asked, version: version, from: client, reply: reply, &decision)
         } done: { result in
             var response: OffsetCommitResponse
             switch result {

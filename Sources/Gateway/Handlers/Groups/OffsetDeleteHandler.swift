@@ -34,7 +34,7 @@ struct OffsetDeleteHandler: RequestHandler {
         }
         let (asked, refused) = Self.divide(message, cluster.metadata)
         coordinatorClient.onGroup(message.groupId, for: request) { groups, reply, decision in
-            groups.deleteOffsets(asked, reply: reply, &decision)
+            groups.offsets.deleteOffsets(asked, reply: reply, &decision)
         } done: { result in
             switch result {
             case .success(var response):

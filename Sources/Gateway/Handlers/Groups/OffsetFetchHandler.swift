@@ -49,7 +49,7 @@ struct OffsetFetchHandler: RequestHandler {
             }
             let named = group
             coordinatorClient.onGroup(group.groupId, for: request) { groups, reply, decision in
-                groups.fetch(named, version: version, requireStable: isStable, reply: reply, &decision)
+                groups.offsets.fetch(named, version: version, requireStable: isStable, reply: reply, &decision)
             } done: { result in
                 var answer: Group
                 switch result {

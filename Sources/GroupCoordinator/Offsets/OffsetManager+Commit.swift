@@ -1,0 +1,99 @@
+public import Coordination
+import Environment
+public import KafkaMessages
+import KafkaProtocol
+
+extension OffsetManager {
+    /// OffsetCommit, v0-v10. Topics that do not exist were answered by the caller, who passes only those that do, by name.
+    ///
+    /// - v1 alone carries the time of the commit; v2-v4 how long to keep it.
+    /// - v6: leader epochs (KIP-320). v7: static members (KIP-345).
+    /// - v9: an unknown group is GROUP_ID_NOT_FOUND instead of ILLEGAL_GENERATION.
+    /// - A negative generation is that of a simple consumer or an admin: it makes the group, and is refused while the group has members.
+    public func commit(
+        _ request: OffsetCommitRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<OffsetCommitResponse>,
+        _ decision: inout GroupDecision
+    ) {
+        let committer = Committer(
+            member: request.memberId, instance: request.groupInstanceId, generation: request.generationIdOrMemberEpoch, client: client)
+        var refusal = memberships.validateCommit(to: request.groupId, by: committer, version: version, at: decision.now)
+        if state.mutant == .zombieCommitAccepted, state.image.groups[request.groupId] != nil { refusal = nil }
+        if refusal == nil, state.image.groups.count >= state.limits.groupsMax, state.image.groups[request.groupId] == nil {
+            refusal = .coordinatorNotAvailable
+        }
+
+        var response = OffsetCommitResponse()
+        response.topics.reserveCapacity(request.topics.count)
+        var changes: [GroupRecord.OffsetChange] = []
+        changes.reserveCapacity(request.topics.reduce(0) { $0 + $1.partitions.count })
+        for topic in request.topics where !topic.partitions.isEmpty {
+            var answer = OffsetCommitResponse.OffsetCommitResponseTopic()
+            answer.name = topic.name
+            answer.topicId = topic.topicId
+            answer.partitions.reserveCapacity(topic.partitions.count)
+            for partition in topic.partitions {
+                var result = OffsetCommitResponse.OffsetCommitResponsePartition()
+                result.partitionIndex = partition.partitionIndex
+                if let refusal {
+                    result.errorCode = refusal
+                } else if isTooLong(partition.committedMetadata) {
+                    result.errorCode = .offsetMetadataTooLarge
+                } else {
+                    changes.append(change(partition, of: topic.name, request.retentionTimeMs, version, at: decision.wallTime))
+                }
+                answer.partitions.append(result)
+            }
+            response.topics.append(answer)
+        }
+        var growth = offsetTable(of: request.groupId).growth(by: changes)
+        if !state.memory.admits(growth, for: request.groupId, by: client) {
+            changes = rejectGrowing(changes, of: request.groupId, in: &response)
+            growth = offsetTable(of: request.groupId).growth(by: changes)
+        }
+        if !changes.isEmpty {
+            state.log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
+            if growth != 0 { state.memory.addOffsets(growth, to: request.groupId, in: state.image) }
+        }
+        decision.answer(reply, response)
+    }
+
+    /// Do not keep the result across a commit, which would then copy the table.
+    func offsetTable(of group: String) -> OffsetTable { state.image.groups[group]?.offsets ?? OffsetTable() }
+
+    /// - Parameter changes: one for each partition of the response that has no error, in the same order.
+    /// - Returns: the changes that need no more memory.
+    private func rejectGrowing(
+        _ changes: [GroupRecord.OffsetChange], of group: String, in response: inout OffsetCommitResponse
+    ) -> [GroupRecord.OffsetChange] {
+        let table = offsetTable(of: group)
+        var remaining = changes[...]
+        for topic in response.topics.indices {
+            for place in response.topics[topic].partitions.indices where response.topics[topic].partitions[place].errorCode.isNone {
+                guard let change = remaining.popFirst(), table.growth(by: change) > 0 else { continue }
+                response.topics[topic].partitions[place].errorCode = .invalidCommitOffsetSize
+            }
+        }
+        return changes.filter { table.growth(by: $0) <= 0 }
+    }
+
+    private func change(
+        _ partition: OffsetCommitRequest.OffsetCommitRequestPartition, of topic: String, _ retentionMilliseconds: Int64, _ version: Int16,
+        at now: WallTime
+    ) -> GroupRecord.OffsetChange {
+        let committedAt = version == 1 && partition.commitTimestamp >= 0 ? WallTime(milliseconds: partition.commitTimestamp) : now
+        let expiresAt =
+            (2...4).contains(version) && retentionMilliseconds >= 0
+            ? WallTime(milliseconds: now.milliseconds.saturatingAdd(retentionMilliseconds)) : nil
+        return GroupRecord.OffsetChange(
+            GroupPartition(topic: topic, partition: partition.partitionIndex),
+            CommittedOffset(
+                offset: partition.committedOffset, leaderEpoch: partition.committedLeaderEpoch, metadata: partition.committedMetadata ?? "",
+                committedAt: committedAt, expiresAt: expiresAt))
+    }
+
+    /// Kafka counts characters of UTF-16; there are never more of them than bytes of UTF-8.
+    func isTooLong(_ metadata: String?) -> Bool {
+        guard let metadata, metadata.utf8.count > state.settings.offsetMetadataMax else { return false }
+        return metadata.utf16.count > state.settings.offsetMetadataMax
+    }
+}

@@ -1,0 +1,160 @@
+import ClusterMetadata
+import Coordination
+import Environment
+import Gateway
+import GroupCoordinator
+import Raft
+import Replication
+import TransactionCoordinator
+
+/// Runs this core's shards of the group coordinator and of the transaction coordinator: opens them, and passes time and metadata changes
+/// on to them.
+final class CoordinatorHost: CoreService {
+    /// Of all consumer groups that this core has coordinated.
+    let rebalances: RebalanceMeter
+    private let context: CoreContext
+    private let opener: ReplicaOpener
+    private let cluster: CoreClusterContext
+    private let deletedTopics: DeletedTopicFinder
+
+    private var node: Node { context.node }
+    private var gateway: GatewayCore { context.gateway }
+
+    init(_ context: CoreContext, opener: ReplicaOpener) {
+        self.context = context
+        self.opener = opener
+        rebalances = RebalanceMeter { [environment = context.environment] in environment.log(.info, $0) }
+        cluster = CoreClusterContext(context)
+        deletedTopics = DeletedTopicFinder(context.gateway)
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        Instant.earliest(gateway.coordinators.timePassed(at: now), gateway.transactions.timePassed(at: now))
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        if delta.shardsPlaced {
+            do throws(StartError) {
+                try openShards(of: image, after: delta.formerShardReplicas)
+            } catch {
+                node.environment.crash("coordinator shards: \(error)")
+            }
+        }
+        if delta.brokersConfigured {
+            let (groupSettings, transactionSettings) = (groupSettings(image), transactionSettings(image))
+            for shard in gateway.coordinators.all { shard.logic.settings = groupSettings }
+            for shard in gateway.transactions.all { shard.logic.settings = transactionSettings }
+        }
+        if !delta.topicsDeleted.isEmpty { deletedTopics.topicsDeleted(Set(delta.topicsDeleted), image) }
+    }
+
+    // MARK: - Opening shards
+
+    /// Opens the shards that belong on this core and are not open yet.
+    /// - Parameter former: the previous replicas of shards that have just moved, by the first Raft group of their placement.
+    func openShards(of image: MetadataImage, after former: [RaftGroupID: [NodeID]] = [:]) throws(StartError) {
+        let (groupSettings, transactionSettings) = (groupSettings(image), transactionSettings(image))
+        for placement in image.coordinators {
+            let founders = placement.founders.isEmpty ? node.founders : placement.founders
+            let hasLeft = image.coordinatorsLeft[placement.first]?.contains(node.configuration.id) ?? false
+            let isNewcomer =
+                hasLeft || former[placement.first].map { !$0.contains(node.configuration.id) } ?? !founders.contains(node.identity.voter)
+            for group in placement.groups
+            where context.owns(group) && context.replication.replica(group) == nil && opener.isHere(group, placement.replicas) {
+                let isNewcomer = isNewcomer || opener.wasPostponedAsNewcomer(group)
+                if opener.postpones(group, isNewcomer: isNewcomer) { continue }
+                let first = Configuration(voters: founders)
+                if placement.first == .firstOfTransactions {
+                    try openTransactionShard(group, first, transactionSettings, isNewcomer: isNewcomer)
+                } else {
+                    try openGroupShard(group, first, groupSettings, isNewcomer: isNewcomer)
+                }
+                if image.preferredLeader(of: group) == node.configuration.id { context.replication.replica(group)?.campaign() }
+            }
+        }
+    }
+
+    private func openGroupShard(_ group: RaftGroupID, _ first: Configuration, _ settings: GroupSettings, isNewcomer: Bool)
+        throws(StartError)
+    {
+        let checkpoint = try checkpoint(of: group, GroupShard.self)
+        let logic = ConsumerGroups(
+            settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
+            exportsOffsets: node.environment.archive != nil, mutant: node.configuration.mutant, meter: rebalances,
+            memory: .limited(for: "a consumer group", by: gateway.shared, budget: node.coordinatorBudget))
+        let shard = GroupShard(
+            group: group, logic: logic, image: checkpoint?.image ?? GroupsImage(), cluster: cluster, performer: deletedTopics,
+            environment: node.environment, mutant: node.configuration.mutant)
+        shard.replica = try opener.add(
+            group, GroupMachine(shard), checkpoint?.mark ?? .initial(first), in: GroupShard.directory(of: group), isNewcomer: isNewcomer)
+        gateway.coordinators.insert(shard)
+    }
+
+    private func openTransactionShard(
+        _ group: RaftGroupID, _ first: Configuration, _ settings: TransactionSettings, isNewcomer: Bool
+    ) throws(StartError) {
+        let checkpoint = try checkpoint(of: group, TransactionShard.self)
+        let logic = Transactions(
+            settings: settings, producerIDs: CoreProducerIDs(gateway: gateway), mutant: node.configuration.mutant,
+            memory: .limited(for: "a transactional id", by: gateway.shared, budget: node.coordinatorBudget))
+        let shard = TransactionShard(
+            group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), cluster: cluster,
+            performer: TransactionMarkerSender(context), environment: node.environment, mutant: node.configuration.mutant)
+        shard.replica = try opener.add(
+            group, shard, checkpoint?.mark ?? .initial(first), in: TransactionShard.directory(of: group), isNewcomer: isNewcomer)
+        gateway.transactions.insert(shard)
+    }
+
+    /// A shard's newest checkpoint; nil if it has none.
+    private func checkpoint<Logic: CoordinatorLogic>(
+        of group: RaftGroupID, _ kind: CoordinatorShard<Logic>.Type
+    ) throws(StartError) -> (mark: SnapshotMark, image: Logic.Image)? {
+        do throws(ImageCheckpointError) {
+            return try kind.readCheckpoint(of: group, from: node.environment.disk)
+        } catch {
+            throw .checkpoint(error)
+        }
+    }
+
+    // MARK: - Settings
+
+    private func groupSettings(_ image: MetadataImage) -> GroupSettings { GroupSettings(node.configuration.brokerSettings(in: image)) }
+
+    private func transactionSettings(_ image: MetadataImage) -> TransactionSettings {
+        TransactionSettings(node.configuration.brokerSettings(in: image), firstEpoch: node.configuration.firstProducerEpoch)
+    }
+}
+
+/// The cluster as the coordinators of one core see it.
+private final class CoreClusterContext: ClusterContext {
+    /// A node that has been unresponsive for longer has no clients that still wait for it.
+    private static let silenceRemembered: Duration = .seconds(-30)
+    /// Nodes send a heartbeat every 100 ms.
+    private static let lateness: Duration = .milliseconds(-250)
+
+    /// Weak, because the gateway owns the shards.
+    private weak var gateway: GatewayCore?
+    private let nodes: PeerTable
+    private let environment: any NodeEnvironment
+
+    init(_ context: CoreContext) {
+        gateway = context.gateway
+        nodes = context.node.nodes
+        environment = context.environment
+    }
+
+    func hasTopic(_ name: String) -> Bool { gateway.map { $0.metadata.topics[name] != nil } ?? true }
+
+    var hasSilentPeer: Bool {
+        let now = environment.clock.now
+        return nodes.hasSilent(since: now + Self.silenceRemembered, unheardSince: now + Self.lateness)
+    }
+}
+
+/// The block of producer ids that the core has reserved.
+private struct CoreProducerIDs: ProducerIDSource {
+    /// Weak, because the gateway owns the shards.
+    weak var gateway: GatewayCore?
+
+    func takeProducerID() -> Int64? { gateway?.producerIDs.take() }
+}
