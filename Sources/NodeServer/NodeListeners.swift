@@ -5,6 +5,7 @@ import Foundation
 import Gateway
 import Node
 import NodeConfig
+import PeerCalls
 import Platform
 import TransportSecurity
 

@@ -1,5 +1,6 @@
 import Environment
 import Node
+import PeerCalls
 
 /// What another node found when it probed this node's advertised addresses.
 struct AddressVerdict: Equatable {

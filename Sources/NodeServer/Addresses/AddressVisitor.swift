@@ -4,6 +4,7 @@ import Foundation
 import KafkaClient
 import NIOPosix
 import Node
+import PeerCalls
 import TransportSecurity
 
 /// Probes other nodes' advertised addresses, as a client on this machine would.

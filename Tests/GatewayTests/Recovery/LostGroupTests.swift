@@ -1,4 +1,5 @@
 import Environment
+import Gateway
 import Raft
 import Replication
 import Testing

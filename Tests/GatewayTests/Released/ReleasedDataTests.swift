@@ -36,7 +36,11 @@ import Testing
         let offsets = billing.offsets.topics[0].partitions
         #expect(offsets.map(\.partition) == [0] && offsets.map(\.offset.offset) == [7] && offsets.map(\.offset.metadata) == ["a note"])
         #expect(groups.allSatisfy { $0["old"] == nil })
-        let members = groups.flatMap { groups in groups.names.compactMap { groups[$0] } }.flatMap(\.members.values)
+        let members = groups.flatMap { groups in groups.names.compactMap { groups[$0] } }.flatMap { group in
+            switch group.membership {
+            case .classic(let classic): Array(classic.members.values)
+            }
+        }
         #expect(members.map(\.instanceID) == ["static-1"])
     }
 

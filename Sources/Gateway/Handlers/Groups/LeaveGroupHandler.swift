@@ -1,5 +1,6 @@
 import KafkaMessages
 import KafkaProtocol
+import PeerCalls
 
 /// LeaveGroup, v0-v5.
 ///
@@ -27,10 +28,12 @@ struct LeaveGroupHandler: RequestHandler {
             switch result {
             case .success(let response): request.respond(response)
             case .failure(.notCoordinator(let leader?)) where leader != shared.node:
+                let call = LeaveGroupCall(
+                    clientID: leave.client.clientID, host: leave.client.host, version: leave.version, message: leave.message)
                 runtime.ask(for: Self.forwardingTimeout) {
-                    shared.members.leave(leave, on: leader, $0)
+                    shared.peerClient.send(call, to: leader, done: $0)
                 } done: { response in
-                    request.respond(response.flatMap(\.self) ?? .with { $0.errorCode = .notCoordinator })
+                    request.respond(response.flatMap(\.self).flatMap(\.self) ?? .with { $0.errorCode = .notCoordinator })
                 }
             case .failure(let error): request.respond(LeaveGroupResponse.with { $0.errorCode = ErrorCode(error, to: request.apiKey) })
             }
