@@ -1,3 +1,4 @@
+import Algorithms
 import KafkaProtocol
 
 /// What some rules say together of every resource: made when they change, so that a look-up takes no longer for many of them.
@@ -83,13 +84,9 @@ struct RuleTable: Sendable {
 
     /// The longest that a name begins with.
     private static func longest(of prefixes: [Prefix], of name: Name) -> Prefix? {
-        var (low, high) = (0, prefixes.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if name < prefixes[middle].name { high = middle } else { low = middle + 1 }
-        }
+        let after = prefixes.partitioningIndex { name < $0.name }
         // Whatever stands between the one looked for and the name begins with it, too.
-        var candidate = low > 0 ? low - 1 : nil
+        var candidate = after > 0 ? after - 1 : nil
         while let place = candidate {
             if name.text.utf8.starts(with: prefixes[place].name.text.utf8) { return prefixes[place] }
             candidate = prefixes[place].parent

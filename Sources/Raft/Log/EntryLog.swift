@@ -1,3 +1,4 @@
+import Algorithms
 import Environment
 
 /// The part of a group's log that is in memory: the entries after `start`.
@@ -129,13 +130,10 @@ struct EntryLog: Sendable {
     /// binary search finds it.
     func lastPosition(notAfter index: LogIndex, termAtMost term: Term) -> LogPosition? {
         guard start.term <= term, index >= start.index else { return nil }
-        var low = start.index.rawValue
-        var high = min(index, last.index).rawValue
-        while low < high {
-            let middle = low + (high - low + 1) / 2
-            if let found = self.term(at: LogIndex(middle)), found <= term { low = middle } else { high = middle - 1 }
+        let found = (start.index.rawValue..<min(index, last.index).rawValue).partitioningIndex { candidate in
+            self.term(at: LogIndex(candidate + 1)).map { $0 > term } ?? true
         }
-        return self.term(at: LogIndex(low)).map { LogPosition(index: LogIndex(low), term: $0) }
+        return self.term(at: LogIndex(found)).map { LogPosition(index: LogIndex(found), term: $0) }
     }
 
     /// Gives back memory that an idle group does not need.

@@ -1,3 +1,4 @@
+import Algorithms
 import KafkaRecords
 
 /// Where records of aborted transactions lie: nobody is to see them, so compaction takes them away.
@@ -17,11 +18,7 @@ public struct AbortedRanges: Sendable {
 
     func contains(_ batch: RecordBatchHeader) -> Bool {
         guard batch.isTransactional, !batch.isControl, let ranges = ranges[batch.producerID] else { return false }
-        var (low, high) = (0, ranges.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if ranges[middle].upperBound < batch.baseOffset { low = middle + 1 } else { high = middle }
-        }
-        return ranges.indices.contains(low) && ranges[low].contains(batch.baseOffset)
+        let first = ranges.partitioningIndex { $0.upperBound >= batch.baseOffset }
+        return ranges.indices.contains(first) && ranges[first].contains(batch.baseOffset)
     }
 }

@@ -1,13 +1,10 @@
+import Algorithms
+
 extension PartitionLog {
     /// The number of the last segment that begins at or before an offset; nil if none does.
     func segmentNumber(for offset: Int64) -> Int? {
-        var low = 0
-        var high = segments.count
-        while low < high {
-            let middle = (low + high) / 2
-            if segments[middle].baseOffset <= offset { low = middle + 1 } else { high = middle }
-        }
-        return low > 0 ? low - 1 : nil
+        let after = segments.partitioningIndex { $0.baseOffset > offset }
+        return after > 0 ? after - 1 : nil
     }
 
     /// The segment that holds an offset, or else the next one: the last batches of a segment may be compacted away.

@@ -1,3 +1,5 @@
+import Algorithms
+
 /// Where the batches of a segment lie: a sparse table from offset to position, and from timestamp to position.
 ///
 /// A cache of the segment file, kept in memory for the segments in use and written beside them at checkpoints. It gives places to begin a scan
@@ -77,12 +79,7 @@ struct SegmentIndex: Hashable, Sendable {
 
     /// The last entry for which a condition holds that holds for all before it.
     private func last(where holds: (Entry) -> Bool) -> Entry? {
-        var low = 0
-        var high = entries.count
-        while low < high {
-            let middle = (low + high) / 2
-            if holds(entries[middle]) { low = middle + 1 } else { high = middle }
-        }
-        return low > 0 ? entries[low - 1] : nil
+        let after = entries.partitioningIndex { !holds($0) }
+        return after > 0 ? entries[after - 1] : nil
     }
 }

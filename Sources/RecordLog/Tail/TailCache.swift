@@ -1,3 +1,4 @@
+import Algorithms
 import KafkaRecords
 import NIOCore
 
@@ -82,13 +83,7 @@ struct TailCache {
 
     /// The number of the first piece that reaches beyond an offset.
     private func piece(at offset: Int64) -> Int {
-        var low = head
-        var high = pieces.count
-        while low < high {
-            let middle = (low + high) / 2
-            if pieces[middle].endOffset <= offset { low = middle + 1 } else { high = middle }
-        }
-        return low
+        pieces[head...].partitioningIndex { $0.endOffset > offset }
     }
 
     /// Unites the last pieces while they are small, each with one at most twice its size: every byte is copied a few times at most, and the

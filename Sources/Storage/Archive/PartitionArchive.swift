@@ -1,3 +1,4 @@
+import Algorithms
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
@@ -67,12 +68,8 @@ public struct PartitionArchive: Hashable, Sendable {
 
     /// - Returns: nil if all of it lies below.
     private func number(of offset: Int64) -> Int? {
-        var (low, high) = (0, segments.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if segments[middle].endOffset <= offset { low = middle + 1 } else { high = middle }
-        }
-        return low < segments.count ? low : nil
+        let number = segments.partitioningIndex { $0.endOffset > offset }
+        return number < segments.count ? number : nil
     }
 
     /// Whether an object of this partition, by what its name says, is of no use to anybody: it was deleted or replaced, or another leader sent the same.

@@ -1,3 +1,4 @@
+import Algorithms
 import Environment
 import KafkaProtocol
 
@@ -97,13 +98,7 @@ final class LiveGroup {
     private func position(of member: LiveMember) -> Int {
         // Who arrives comes last; only a static member that was replaced has another's place.
         if let last = inOrder.last, last.order < member.order { return inOrder.count }
-        var low = 0
-        var high = inOrder.count
-        while low < high {
-            let middle = (low + high) / 2
-            if inOrder[middle].order < member.order { low = middle + 1 } else { high = middle }
-        }
-        return low
+        return inOrder.partitioningIndex { $0.order >= member.order }
     }
 
     func setProtocols(_ protocols: [MemberProtocol], of member: LiveMember) {

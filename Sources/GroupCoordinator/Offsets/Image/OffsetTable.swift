@@ -1,3 +1,4 @@
+import Algorithms
 import KafkaProtocol
 
 /// The committed offsets of a group, in order of topic and partition.
@@ -66,13 +67,7 @@ public struct OffsetTable: Equatable, Sendable {
     private func position(of topic: String) -> Int {
         // Most groups have one topic, and the name then is most often the one looked for.
         if topics.count == 1, topics[0].name == topic { return 0 }
-        var low = 0
-        var high = topics.count
-        while low < high {
-            let middle = (low + high) / 2
-            if topics[middle].name < topic { low = middle + 1 } else { high = middle }
-        }
-        return low
+        return topics.partitioningIndex { $0.name >= topic }
     }
 }
 
@@ -94,12 +89,6 @@ extension OffsetTable.Topic {
     private func position(of partition: Int32) -> Int {
         // Commits bring partitions in order: new ones go to the end.
         if let last = partitions.last, last.partition < partition { return partitions.count }
-        var low = 0
-        var high = partitions.count
-        while low < high {
-            let middle = (low + high) / 2
-            if partitions[middle].partition < partition { low = middle + 1 } else { high = middle }
-        }
-        return low
+        return partitions.partitioningIndex { $0.partition >= partition }
     }
 }

@@ -1,3 +1,4 @@
+import Algorithms
 import NIOCore
 import RecordLog
 import Replication
@@ -106,12 +107,7 @@ public struct PartitionTransactions: Hashable, Sendable {
     mutating func forgetAborted(below offset: Int64) { aborted.removeFirst(firstAborted(endingAtOrAfter: offset)) }
 
     private func firstAborted(endingAtOrAfter offset: Int64) -> Int {
-        var (low, high) = (0, aborted.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if aborted[middle].lastOffset < offset { low = middle + 1 } else { high = middle }
-        }
-        return low
+        aborted.partitioningIndex { $0.lastOffset >= offset }
     }
 }
 
