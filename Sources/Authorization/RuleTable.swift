@@ -1,3 +1,4 @@
+import Algorithms
 import KafkaProtocol
 
 /// An index of some ACLs by resource. It is built when the ACLs change, so that a lookup does not scan them.
@@ -83,13 +84,9 @@ struct RuleTable: Sendable {
 
     /// The longest of the prefixes that `name` starts with.
     private static func longest(of prefixes: [Prefix], of name: Name) -> Prefix? {
-        var (low, high) = (0, prefixes.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if name < prefixes[middle].name { high = middle } else { low = middle + 1 }
-        }
+        let after = prefixes.partitioningIndex { name < $0.name }
         // Every entry between the wanted prefix and the name also starts with that prefix, so the chain of parents leads to it.
-        var candidate = low > 0 ? low - 1 : nil
+        var candidate = after > 0 ? after - 1 : nil
         while let place = candidate {
             if name.text.utf8.starts(with: prefixes[place].name.text.utf8) { return prefixes[place] }
             candidate = prefixes[place].parent
