@@ -2,7 +2,7 @@ package import Authorization
 package import ClusterMetadata
 package import KafkaProtocol
 
-/// What the client of a request may do, by the newest rules that this node has heard of. Handlers take all rights from here.
+/// The permissions of a request's client under the newest ACLs on this node. Handlers do all their authorization through this type.
 package struct Access {
     package let request: Request
     private let control: AccessControl
@@ -17,30 +17,30 @@ package struct Access {
     /// The newest published metadata.
     package var metadata: MetadataImage { control.cluster.metadata }
 
-    /// Whether it may be done. What is refused is noted for the cluster's owner.
+    /// Whether the operation is allowed. A denial is recorded for the operator.
     package func allows(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
         rights.areAll || rights.allow(operation, on: type, name) || !refuses(operation, on: type, name)
     }
 
     package func allowsOnCluster(_ operation: AccessOperation) -> Bool { allows(operation, on: .cluster, ResourceType.clusterName) }
 
-    /// Whether a right on the cluster spares the client others, which are asked for if not.
+    /// Checks for a cluster permission that makes other permissions unnecessary. Records no denial: the caller checks those next.
     package func hasOnCluster(_ operation: AccessOperation) -> Bool { rights.allow(operation, on: .cluster, ResourceType.clusterName) }
 
-    /// The same of a right on some resource of a type.
+    /// Like ``hasOnCluster(_:)``, for a permission on any resource of a type.
     func hasSomewhere(_ operation: AccessOperation, on type: ResourceType) -> Bool { rights.allowSomewhere(operation, on: type) }
 
-    /// Whether an answer has what was not asked for by name. What is left out is no refusal.
+    /// Whether a response may list a resource that the request did not name. Omitting it is not recorded as a denial.
     package func shows(_ type: ResourceType, _ name: String, for operation: AccessOperation = .describe) -> Bool {
         rights.areAll || rights.allow(operation, on: type, name) || control.shared.refusals.isTrial
     }
 
-    /// All that the client may do to a resource, as it is told (KIP-430).
+    /// The client's authorized operations on a resource, as the bit field of KIP-430.
     package func operations(on type: ResourceType, _ name: String) -> Int32 {
         type.operations.intersection(rights.operations(on: type, name)).rawValue
     }
 
-    /// The same of the cluster; nothing for who may not describe it.
+    /// The client's authorized operations on the cluster; 0 if it may not describe the cluster.
     package var operationsOnCluster: Int32 {
         rights.allow(.describe, on: .cluster, ResourceType.clusterName) ? operations(on: .cluster, ResourceType.clusterName) : 0
     }
@@ -60,10 +60,10 @@ extension Access {
     /// False if the client may do everything, or if the names exceed the request's work limit, so that none of them is served.
     package func needsCheck(ofNames count: Int) -> Bool { !rights.areAll && !request.context.refusesAll(names: count) }
 
-    /// Takes out of a list what the client may not do something to. A list that exceeds the request's work limit is left unchecked: the
+    /// Removes the elements for which the client is not authorized. A list that exceeds the request's work limit is left unchecked: the
     /// handler must call ``RequestContext/take(work:)`` before it acts, and that call fails.
-    /// - Parameter name: of the resource that an element is about; nil: none, and it stays.
-    /// - Returns: what was taken out.
+    /// - Parameter name: the name of an element's resource. An element is kept if this returns nil.
+    /// - Returns: the removed elements.
     package func withhold<Element>(
         from list: inout [Element], _ operation: AccessOperation, on type: ResourceType, name: (Element) -> String?
     ) -> [Element] {
@@ -77,18 +77,19 @@ extension Access {
         return withheld
     }
 
-    /// For requests that need a right on the cluster as a whole.
+    /// Authorizes a request that needs a permission on the cluster.
     package func toCluster<Answer>(_ operation: AccessOperation, else refusal: (ErrorCode) -> Answer) -> Admission<Answer> {
         allowsOnCluster(operation) ? .served : .refused(refusal(.clusterAuthorizationFailed))
     }
 
-    /// For requests about one group.
+    /// Authorizes a request for one consumer group.
     func toGroup<Answer>(_ name: String, _ operation: AccessOperation, else refusal: (ErrorCode) -> Answer) -> Admission<Answer> {
         allows(operation, on: .group, name) ? .served : .refused(refusal(.groupAuthorizationFailed))
     }
 
-    /// Whether offsets may be committed for a group. Who is no member moves them from outside, and the cluster's owner may ask more of him.
-    /// - Parameter generation: that the client names; below 0: none.
+    /// Whether the client may commit offsets for a group. A commit by a non-member resets the offsets, and the operator can require another
+    /// permission than Read for that.
+    /// - Parameter generation: the generation in the request; negative for a non-member.
     func allowsCommit(for group: String, in generation: Int32) -> Bool {
         let needed = generation < 0 ? control.cluster.settings[BrokerConfigs.groupResetOperation] : .read
         return allows(needed, on: .group, group)

@@ -1,23 +1,24 @@
 package import KafkaProtocol
 
-/// What is served of a request, given what its client may do.
+/// The result of authorizing a request: how much of it is served.
 package enum Admission<Answer: ResponseMessage> {
-    /// All that the message names, perhaps less than it did.
+    /// Everything in the message is served. Authorization may have removed parts of it.
     case served
-    /// Nothing; the client gets this answer.
+    /// Nothing is served. The client gets this response.
     case refused(Answer)
-    /// What the message still names. The rest is added to the answer.
+    /// What remains in the message is served. The closure adds the errors for the denied parts to the response.
     case partly((inout Answer) -> Void)
 
+    ///
     /// - Parameters:
-    ///   - withheld: what the client may not have.
-    ///   - add: answers it.
+    /// - withheld: the elements for which the client is not authorized.
+    /// - add: adds their errors to the response.
     package static func without<Element>(_ withheld: [Element], _ add: @escaping (inout Answer, [Element]) -> Void) -> Admission {
         withheld.isEmpty ? .served : .partly { add(&$0, withheld) }
     }
 }
 
-/// What is still to be added to an answer when it is given.
+/// A change that is applied to a response just before it is sent.
 protocol AnswerAddition {
     func completed<Message: ResponseMessage>(_ message: Message) -> Message
 }

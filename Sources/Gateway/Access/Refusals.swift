@@ -3,7 +3,7 @@ package import Environment
 package import KafkaProtocol
 import Synchronization
 
-/// Something that a client may not do, and wanted to.
+/// An operation that a client attempted and that the ACLs deny.
 package struct Refusal: Hashable, Sendable {
     package var principal: Name
     package var address: String
@@ -23,7 +23,7 @@ package final class Refusals: Sendable {
         fileprivate var serial = 0
     }
 
-    /// What the log has said already: it names one resource of each kind.
+    /// Denials of the same kind are logged once, with the name of the first resource.
     private struct Kind: Hashable {
         var principal: Name
         var operation: AccessOperation
@@ -42,13 +42,13 @@ package final class Refusals: Sendable {
     /// Longer principals and resource names are shortened, so the list holds about 1 MiB at most. A topic name has at most 249 bytes.
     static let nameBytesMax = 512
 
-    /// Whether nothing is refused yet (``Authorizer/Settings/isTrial``).
+    /// Whether denials are only recorded, and not enforced (``Authorizer/Settings/isTrial``).
     package let isTrial: Bool
     private let state = Mutex(State())
 
     init(isTrial: Bool) { self.isTrial = isTrial }
 
-    /// - Returns: whether it is refused.
+    /// Records a denial, and returns whether it is enforced.
     func note(_ refusal: Refusal, in environment: any NodeEnvironment) -> Bool {
         var refusal = refusal
         (refusal.principal, refusal.name) = (Self.shortened(refusal.principal), Self.shortened(refusal.name))

@@ -1,7 +1,7 @@
 public import Authorization
 public import ClusterMetadata
 
-/// Holds one core's clients to the cluster's security settings, where the node's own are weaker. Confined to its core.
+/// Keeps one core from serving clients while the node's security settings are weaker than the cluster's. Confined to its core.
 struct SecurityGate {
     private var version: UInt64?
     private var shortfall: SecurityShortfall?

@@ -1,12 +1,12 @@
 import Environment
 import KafkaProtocol
 
-/// The answers a connection owes, in the order of its requests: a ring of slots, of which any may be filled and only the first may leave.
+/// The pending responses of a connection, in request order. The slots of this ring are filled in any order, but only the first is sent.
 struct AnswerQueue {
     enum State {
         case waiting
         case ready(WireOutput)
-        /// The request has no answer (Produce with acks=0).
+        /// The request has no response (Produce with acks=0).
         case silent
     }
 
@@ -15,18 +15,18 @@ struct AnswerQueue {
         var requestBytes: Int
     }
 
-    /// Empty until the first request; then a power of two of places.
+    /// Empty until the first request. After that its size is a power of two.
     private var ring: [Entry?] = []
     private var first: UInt64 = 0
     private(set) var count = 0
-    /// Bytes of the requests that wait here.
+    /// Bytes of the requests that have a slot.
     private(set) var requestBytes = 0
-    /// Bytes of answers that wait for one before them.
+    /// Bytes of the responses that wait for an earlier one.
     private(set) var heldBytes = 0
-    /// Those of them that are in memory.
+    /// The part of `heldBytes` that is in memory.
     private(set) var heldBytesInMemory = 0
 
-    /// A place for a request of `bytes` bytes, behind all others.
+    /// Appends a slot for a request of `bytes` bytes.
     mutating func open(bytes: Int) -> AnswerSlot {
         if count == ring.count { grow() }
         let slot = first &+ UInt64(count)
@@ -36,7 +36,7 @@ struct AnswerQueue {
         return AnswerSlot(slot)
     }
 
-    /// Fills a place. Each is filled once: a second answer would be sent to the next request.
+    /// Fills a slot. Call once per slot: the client would read a second response as the response to its next request.
     mutating func fill(_ slot: AnswerSlot, _ state: State) {
         invariant(slot.rawValue &- first < UInt64(count), "a response must belong to a pending request")
         let index = place(slot.rawValue)
@@ -48,10 +48,10 @@ struct AnswerQueue {
         ring[index]?.state = state
     }
 
-    /// Whether `slot` is the next to leave.
+    /// Whether `slot` is the next to be sent.
     func isFirst(_ slot: AnswerSlot) -> Bool { count > 0 && slot.rawValue == first }
 
-    /// Takes the first place if it is filled: what it holds, and the bytes of its request.
+    /// Removes the first slot if it is filled, and returns its content and the size of its request.
     mutating func popReady() -> (state: State, requestBytes: Int)? {
         guard count > 0, let entry = ring[place(first)] else { return nil }
         switch entry.state {
@@ -65,8 +65,8 @@ struct AnswerQueue {
         return (entry.state, entry.requestBytes)
     }
 
-    /// Takes the first place, not yet filled, whose answer leaves at once: the common case, without a stay in the ring.
-    /// - Returns: the bytes of its request.
+    /// Removes the first slot unfilled, because its response is sent at once. This common case never stores the response in the ring.
+    /// - Returns: the size of the slot's request.
     mutating func popWaiting() -> Int {
         guard count > 0, let entry = ring[place(first)], case .waiting = entry.state else {
             violated("a request must get only one response")
@@ -75,12 +75,12 @@ struct AnswerQueue {
         return entry.requestBytes
     }
 
-    /// Gives memory back that a burst left.
+    /// Frees the ring if it is empty, since a burst may have grown it.
     mutating func trim() {
         if count == 0 { ring = [] }
     }
 
-    /// Forgets all that wait; slots given stay taken.
+    /// Drops all slots. Their numbers are not reused.
     mutating func clear() {
         first &+= UInt64(count)
         count = 0
@@ -110,7 +110,7 @@ struct AnswerQueue {
     }
 }
 
-/// A request's place in the order of its connection's answers: requests are numbered from 0 as they are read.
+/// The position of a response on its connection. Requests are numbered from 0 as they are read.
 public struct AnswerSlot: Hashable, Comparable, Sendable, CustomStringConvertible {
     let rawValue: UInt64
 

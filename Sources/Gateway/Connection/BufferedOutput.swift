@@ -57,16 +57,17 @@ final class BufferedOutput {
     }
 }
 
-/// Small responses that leave together, behind everything given to the connection's output.
+/// Joins small responses into one buffer, which follows everything already written to the socket.
 private struct ResponseTail {
     /// Responses of at most this many bytes are copied together...
     static var copiedBytesMax: Int { 2048 }
-    /// ...into buffers of at most this many: one write of the socket for many responses of a pipelining client.
+    /// ...into buffers of at most this many, so that one write carries many responses to a pipelining client.
     private static var bytesMax: Int { 16384 }
 
     private var buffer: ByteBuffer?
 
-    /// - Returns: the earlier responses, if the new one does not fit behind them. They must be written now.
+    ///
+    /// - Returns: the earlier responses, if the new one does not fit after them. They must be written now.
     mutating func add(_ bytes: ByteBuffer) -> ByteBuffer? {
         guard var joined = buffer.take() else {
             // The only response of a turn is not copied at all.

@@ -1,29 +1,29 @@
-/// What has gone through the client connections of one core.
+/// Traffic counters for the client connections of one core.
 public struct ClientTraffic: Sendable {
     /// Bytes of requests, length prefixes included.
     public internal(set) var bytesIn: UInt64 = 0
-    /// Bytes of answers, likewise.
+    /// Bytes of responses, length prefixes included.
     public internal(set) var bytesOut: UInt64 = 0
     public internal(set) var opened: UInt64 = 0
     /// By ``CloseReason/kind``.
     public internal(set) var closed: [CloseReason.Kind: UInt64] = [:]
-    /// Connections that were not let in, since the node has as many as it may.
+    /// Connections rejected at the node's limit of connections or open files.
     public internal(set) var refusedByNode: UInt64 = 0
-    /// Since their address has as many as it may.
+    /// Connections rejected at the limit for their address.
     public internal(set) var refusedByAddress: UInt64 = 0
-    /// How often reading from a connection has stopped, since too much was under way.
+    /// How often a connection stopped reading because it reached a limit.
     public internal(set) var throttled: UInt64 = 0
-    /// Connections that ended before TLS stood.
+    /// Connections that closed before the TLS handshake completed.
     public internal(set) var unsecured: UInt64 = 0
 
     init() {}
 }
 
 extension CoreConnections {
-    /// A connection has ended before TLS stood.
+    /// Counts a connection that closed before the TLS handshake completed.
     public func noteUnsecured() { traffic.unsecured += 1 }
 
-    /// A connection was not let in.
+    /// Counts a rejected connection.
     public func note(refused admission: ConnectionRegistry.Admission) {
         switch admission {
         case .admitted: break
@@ -34,7 +34,7 @@ extension CoreConnections {
 }
 
 extension CloseReason {
-    /// What metrics count: few kinds, whatever the texts.
+    /// The few categories by which metrics count closed connections.
     public enum Kind: String, CaseIterable, Sendable {
         case client, broken, idle, stalled, malformed, unserved, server, shutdown
     }
@@ -55,11 +55,11 @@ extension CloseReason {
 
 /// What a connection has done since it was opened.
 public struct ConnectionCounters: Hashable, Sendable {
-    /// Requests handed to the server.
+    /// Requests passed to the server.
     public var requests: UInt64 = 0
     /// Bytes received, length prefixes included.
     public var bytesIn: UInt64 = 0
-    /// Bytes given to the output, length prefixes included.
+    /// Bytes written to the output, length prefixes included.
     public var bytesOut: UInt64 = 0
 
     public init() {}

@@ -5,11 +5,11 @@ public import KafkaProtocol
 public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// The client closed it.
     case peer
-    /// The network broke it, with what the system says.
+    /// A network error, with the system's message.
     case transport(String)
     /// No request for `ConnectionLimits.idleMax`.
     case idle
-    /// A request begun stayed incomplete without a byte of progress for `ConnectionLimits.stalledFrameMax`.
+    /// An incomplete request received no byte for `ConnectionLimits.stalledFrameMax`.
     case stalledFrame
     /// A request was read beyond its client's share of memory, and stayed incomplete while other requests waited for it.
     case slowFrame
@@ -17,20 +17,20 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     case noFrameMemory
     /// A request has too many elements or too long a string, with the details.
     case oversizedRequest(String)
-    /// A length prefix that no request can have: zero, negative, or above `ConnectionLimits.frameBytesMax`.
+    /// An invalid length prefix: zero, negative, or above `ConnectionLimits.frameBytesMax`.
     case frameLength(Int32)
     /// A frame that does not begin with a request header.
     case malformedHeader(String)
-    /// No API of Kafka's has this key, or the server does not serve it.
+    /// The API key is unknown or not supported.
     case unservedApi(Int16)
     case unservedVersion(ApiKey, Int16)
-    /// The server decided so, with its reason (a malformed body, a failed produce with acks=0).
+    /// The server closed it for the given reason, such as a malformed body or a failed produce with acks=0.
     case server(String)
     /// The client failed to authenticate. `FailedLogins` decides whether that is logged above the debug level.
     case authentication(String)
     /// The cluster waits for `martlet cluster recover`. The node logs that periodically, not for each client.
     case awaitingRecovery
-    /// The node stops.
+    /// The node is shutting down.
     case shutdown
 
     /// No authentication within `ConnectionLimits.handshakeMax`.
@@ -55,7 +55,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// How loud the log says it: what clients do every day is `debug`, what an operator may want to look at is `info`.
+    /// Routine reasons are logged at `debug`, and those that may interest an operator at `info`.
     public var logLevel: LogLevel {
         switch self {
         case .peer, .transport, .idle, .awaitingRecovery, .shutdown, .authentication: .debug
@@ -64,7 +64,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Under which limit of the ``OffenderLog`` it is logged.
+    /// The category under which the ``OffenderLog`` rate-limits the log line.
     var offence: Offence {
         switch self {
         case .stalledFrame, .slowFrame, Self.authenticationTimeout: .requestMemory
@@ -74,7 +74,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Whether answers already made are sent before the end.
+    /// Whether responses already written are sent before the socket closes.
     var sendsPendingAnswers: Bool {
         switch self {
         case .shutdown, .server, .oversizedRequest, .awaitingRecovery, .authentication: true
@@ -83,7 +83,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// The first four bytes of other protocols, read as a length: the usual mistakes have a name.
+    /// Recognizes the first four bytes of TLS and HTTP, the protocols most often sent here by mistake.
     private static func guess(_ length: Int32) -> String {
         let bytes = UInt32(bitPattern: length)
         if bytes >> 24 == 0x16, bytes >> 16 & 0xFF == 0x03 { return " (it looks like TLS: is this a plaintext listener?)" }

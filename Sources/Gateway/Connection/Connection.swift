@@ -2,11 +2,11 @@ public import Environment
 public import KafkaProtocol
 public import NIOCore
 
-/// A client connection: pure logic, confined to its core.
+/// A client connection, without any I/O of its own. Confined to its core.
 ///
-/// Bytes come in by ``received(_:at:)``; whole requests go to the ``RequestServer`` at once, in order; their answers, given in any order, leave
-/// in the order of the requests. At a limit of `ConnectionLimits` it stops reading and starting requests, and goes on below half of it: a
-/// client that does not read its answers costs bounded memory, and no other connection waits for it.
+/// Bytes arrive through ``received(_:at:)``. Complete requests go to the ``RequestServer`` at once, in order. Responses may be produced in
+/// any order, but are sent in request order. At a limit of `ConnectionLimits` the connection stops reading and starting requests, and it
+/// resumes at half of that limit. So a client that does not read its responses uses bounded memory and delays no other connection.
 public final class Connection {
     private enum State {
         /// Each request starts as soon as it is complete.
@@ -94,7 +94,7 @@ public final class Connection {
     /// The client's address without its port.
     var address: String { GroupSession.address(remote) }
 
-    /// As its requests named it; nil: none has.
+    /// The client id of the latest request, if any.
     var latestClientID: String? { clientID.clientID }
 
     /// Requests started and not yet answered.
@@ -102,27 +102,27 @@ public final class Connection {
 
     // MARK: From the socket
 
-    /// Takes bytes, however the network cut them. Requests complete with them are served before this returns, as far as limits allow.
+    /// Accepts any fragment of the byte stream. The requests that it completes start before this returns, as far as the limits allow.
     public func received(_ bytes: ByteBuffer, at now: Instant) {
         guard acceptsRequests else { return }
         lastReceived = now
         counters.bytesIn &+= UInt64(bytes.readableBytes)
         coreConnections.traffic.bytesIn &+= UInt64(bytes.readableBytes)
         splitter.append(bytes)
-        // Paused: they wait, and are cut when there is room.
+        // While paused, only buffer the bytes. They are split into requests on resuming.
         guard !isPaused else { return holdLateRead(bytes.readableBytes) }
         guard authentication.isPending else { return serveFrames(at: now) }
         // Bytes that wait in the queue of unauthenticated connections are not charged yet, so they must stay few.
         if queues.contains(.unauthenticated) { output.setReading(false) } else { coreConnections.serveUnauthenticatedSoon(self) }
     }
 
-    /// The other side closed the connection, or (with a text) the network broke it.
+    /// The client closed the connection, or a network error broke it. `text` describes the error.
     public func closedByPeer(broken text: String? = nil) {
         guard isOpen else { return }
         ended(text.map { .transport($0) } ?? .peer)
     }
 
-    /// The socket takes no more for now (false), or takes more again (true). See ``ConnectionOutput/write(_:)``.
+    /// Called when the socket stops or resumes accepting bytes. See ``ConnectionOutput/write(_:)``.
     public func writabilityChanged(_ writable: Bool) {
         guard isOpen, output.isWritable != writable else { return }
         output.isWritable = writable
@@ -131,7 +131,7 @@ public final class Connection {
 
     // MARK: From the server
 
-    /// Gives a request's answer: a whole frame, length prefix included. It leaves when all before it have, at the end of the turn.
+    /// Queues a response frame, length prefix included. It is sent at the end of a turn, after all earlier responses.
     public func answer(_ slot: AnswerSlot, _ answer: WireOutput) {
         guard isOpen else { return }
         if answers.isFirst(slot) {
@@ -145,7 +145,7 @@ public final class Connection {
         resumeOrCloseAfterAnswer()
     }
 
-    /// Says that a request has no answer (Produce with acks=0); those behind it need not wait for one.
+    /// Marks a request as having no response (Produce with acks=0), so that later responses do not wait for it.
     public func noAnswer(_ slot: AnswerSlot) {
         guard isOpen else { return }
         if answers.isFirst(slot) {
@@ -157,7 +157,7 @@ public final class Connection {
         resumeOrCloseAfterAnswer()
     }
 
-    /// Closes the connection. The server hears of it by `connectionClosed` before this returns.
+    /// Closes the connection. The server's `connectionClosed` is called before this returns.
     public func close(_ reason: CloseReason) {
         guard isOpen else { return }
         state = .closed  // First, because the output may call back.
@@ -175,8 +175,8 @@ public final class Connection {
         if answers.count == 0 { close(reason) }
     }
 
-    /// Sends what has been answered, and tells the output whether to read on. The core does this at the end of each turn: a connection that
-    /// paused and went on within a turn costs no system call.
+    /// Sends the written responses, and turns reading from the socket on or off. The core calls this at the end of a turn, so pausing and
+    /// resuming within one turn costs no system call.
     public func flush() {
         guard isOpen else { return }
         output.flush()
@@ -190,7 +190,7 @@ public final class Connection {
 // MARK: - Requests in
 
 extension Connection {
-    /// Starts requests while there are whole ones and room for them.
+    /// Starts the complete requests, until a limit is reached.
     private func serveFrames(at now: Instant) {
         let limits = coreConnections.limits
         rates.beginBurst()
@@ -234,10 +234,10 @@ extension Connection {
     }
 }
 
-// MARK: - Answers out
+// MARK: - Responses out
 
 extension Connection {
-    /// Lets go what need no longer wait behind the answer that just left.
+    /// Writes the responses that were waiting for the one just written.
     private func leaveInOrder() {
         while let (state, bytes) = answers.popReady() {
             memory.give(bytes)
@@ -246,7 +246,7 @@ extension Connection {
         countAnswers()
     }
 
-    /// Reports to the core how much memory the responses hold that wait for earlier ones.
+    /// Reports to the core the memory held by responses that wait for earlier ones.
     private func countAnswers() {
         coreConnections.answerBytes += answers.heldBytesInMemory - answerBytesCounted
         answerBytesCounted = answers.heldBytesInMemory
@@ -283,7 +283,7 @@ extension Connection {
             && (produces.backlog?.acceptsMore ?? true) && memory.hasRoom
     }
 
-    /// Whether its own limits let a paused connection go on: below half of each, so that it does not stop and go with every request.
+    /// Whether the connection's own limits let it resume. The threshold is half of each limit, so that it does not pause at every request.
     private var isRelieved: Bool {
         let limits = coreConnections.limits
         return !isThrottled && !authentication.isVerifying && output.isWritable && answers.count <= limits.requestsInFlightMax / 2
@@ -301,7 +301,7 @@ extension Connection {
         state = .paused
         coreConnections.flushSoon(self)
         if !memory.hasRoom { coreConnections.reportMemory(of: self) }
-        // What was answered between the limit and here may be all there is.
+        // The responses that free the room may have been written already, and then no later one would resume the connection.
         resumeIfRelieved()
     }
 
@@ -320,23 +320,23 @@ extension Connection {
         if isRelieved { coreConnections.resumeSoon(self) }
     }
 
-    /// Goes on after a pause, if there still is room. Called by the core, never from within an answer.
+    /// Resumes a paused connection if there still is room. Only the core calls this, never the code that writes a response.
     func resume(at now: Instant) {
         guard isPaused else { return }
         guard isRelieved, memory.isRelieved() else { return resumeIfRelieved() }
         state = .serving
-        // The time in which the node did not read is not the client's stall.
+        // The time during which the node did not read does not count as a stall of the client.
         if splitter.isMidFrame { lastReceived = now }
         serveFrames(at: now)
         coreConnections.flushSoon(self)
     }
 
-    /// Looks after a connection at which nothing may have happened for a while.
+    /// Enforces the connection's timeouts. Called periodically.
     func inspect(at now: Instant) {
         let limits = coreConnections.limits
         if memory.isQueueMoving() { lastReceived = now }
         let quiet = now - lastReceived
-        // Not while it is we who do not read; a client that does not read its answers has only itself to wait for.
+        // A pause by the node is not a stall, unless the client caused it by not reading its responses.
         if splitter.isMidFrame, !isPaused || !output.isWritable, quiet > limits.stalledFrameMax { return close(.stalledFrame) }
         if memory.waitsForFrameMemory, quiet > limits.stalledFrameMax { return close(.noFrameMemory) }
         if memory.inspectFrame(isClientsTurn: !isPaused || !output.isWritable) { return close(.slowFrame) }

@@ -1,6 +1,6 @@
 import Environment
 
-/// How many connections there are, in all and from each address, and whether there may be one more.
+/// Counts connections, in total and per address, and enforces the limits on both.
 struct ConnectionCounts {
     var limits: ConnectionLimits
     private var byAddress: [String: Int] = [:]
@@ -30,7 +30,7 @@ struct ConnectionCounts {
         return .admitted
     }
 
-    /// The end of a connection that was admitted.
+    /// Stops counting an admitted connection that has closed.
     mutating func release(_ address: String) {
         guard let here = byAddress[address] else { violated("a released connection must have been admitted") }
         byAddress[address] = here == 1 ? nil : here - 1

@@ -62,7 +62,7 @@ struct ConnectionFetches {
 
     mutating func noteOtherRequest(in slot: AnswerSlot) { newestOtherRequest = slot }
 
-    /// Whether a request other than a Fetch waits for the response in `slot` to leave.
+    /// Whether a request other than a Fetch waits for the response in `slot` to be sent.
     func hasOtherRequest(after slot: AnswerSlot) -> Bool { newestOtherRequest.map { $0 > slot } ?? false }
 
     /// Does nothing on a connection that has never fetched.

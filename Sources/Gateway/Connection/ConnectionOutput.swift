@@ -1,23 +1,23 @@
 public import KafkaProtocol
 
-/// The way out of a connection: a socket, or the simulator's. Confined to the connection's core.
+/// The sending side of a connection: a real socket or a simulated one. Confined to the connection's core.
 ///
-/// Its other direction are calls on ``Connection``: `received`, `closedByPeer`, `writabilityChanged`.
+/// Events in the other direction are calls on ``Connection``: `received`, `closedByPeer`, `writabilityChanged`.
 public protocol ConnectionOutput: AnyObject {
-    /// Adds a piece behind those before it. It need not leave before ``flush()``.
+    /// Appends a piece to the output. It may stay buffered until ``flush()``.
     ///
-    /// When more than `ConnectionLimits.answerBytesMax` bytes are written and not taken by the socket, the output calls
-    /// ``Connection/writabilityChanged(_:)`` with false, and with true when half of it is left; it may do so from within this call.
+    /// When more than `ConnectionLimits.answerBytesMax` bytes are unsent, the output calls ``Connection/writabilityChanged(_:)`` with
+    /// false. It calls it with true when half of that is left. Either call may happen during this method.
     func write(_ piece: WirePiece)
 
-    /// Sends what was written, as far as the peer takes it; the rest follows by itself.
+    /// Sends as much of the written data as the peer accepts. The rest is sent later without another call.
     func flush()
 
-    /// Whether the connection wants to receive. Bytes already on the way may still come after false.
+    /// Turns reading on or off. Bytes that are already in transit may still be delivered after it is turned off.
     func setReading(_ reading: Bool)
 
-    /// Ends the connection, once.
-    /// - Parameter afterSending: whether what was written is sent first. If the peer does not take it, the connection stays until it breaks
-    ///   or the output's own patience ends; no further call is made on either side.
+    /// Closes the connection. Call once. Neither side calls the other afterwards.
+    /// - Parameter afterSending: whether the written data is sent first. If the peer does not read it, the socket stays open until it
+    ///   breaks or the output times out.
     func close(afterSending: Bool)
 }

@@ -1,15 +1,15 @@
 public import Environment
 import Synchronization
 
-/// Decides whether a node takes another client connection (`ConnectionLimits.connectionsMax`, `connectionsPerAddressMax`). Any thread.
+/// Enforces a node's connection limits (`ConnectionLimits.connectionsMax`, `connectionsPerAddressMax`). Any thread.
 public final class ConnectionRegistry: Sendable {
     public enum Admission: Hashable, Sendable, CustomStringConvertible {
         case admitted
-        /// The node has as many as it may.
+        /// The node has reached its connection limit.
         case nodeFull(Int)
-        /// The process has as many files and sockets open as it may, but for those that are kept for the node itself.
+        /// The process has used all its file descriptors, except those reserved for the node itself.
         case filesFull(Int)
-        /// This address has as many as it may.
+        /// The client's address has reached its connection limit.
         case addressFull(Int)
 
         public var description: String {
@@ -28,17 +28,17 @@ public final class ConnectionRegistry: Sendable {
 
     public init(_ limits: ConnectionLimits) { counts = Mutex(ConnectionCounts(limits)) }
 
-    /// Other limits from now on. Connections that are there stay.
+    /// Applies new limits. Existing connections stay open.
     public func adopt(_ limits: ConnectionLimits) { counts.withLock { $0.limits = limits } }
 
-    /// Connections now counted.
+    /// The number of open connections.
     public var count: Int { counts.withLock { $0.count } }
 
-    /// Connections refused so far.
+    /// The number of connections rejected so far.
     public var refusals: Int { counts.withLock { $0.refusals } }
 
-    /// Counts a connection from `address` if it may come in. Each one admitted is released once.
-    /// - Parameter filesFull: how many files and sockets the process may have open, if it has no more for clients.
+    /// Counts a connection from `address`, unless a limit is reached. Release each admitted connection once.
+    /// - Parameter filesFull: the process's limit of open files, if none are left for clients; otherwise nil.
     public func admit(_ address: String, filesFull: Int? = nil) -> Admission { counts.withLock { $0.admit(address, filesFull: filesFull) } }
 
     /// Remembers a rejected connection for the health verdict. A limit for one address is the operator's policy, and does not count.

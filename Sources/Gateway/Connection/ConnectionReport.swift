@@ -1,24 +1,24 @@
 public import Environment
 
-/// A client connection as it is at a moment, for people who look for a fault.
+/// The current state of a client connection, for troubleshooting.
 public struct ConnectionReport: Sendable, Encodable {
     public var id: String
     public var client: String
     public var listener: String
     public var principal: String
-    /// As the client named it; nil: it did not.
+    /// The client library's name and version; nil if the client did not send them.
     public var software: String?
     public var requests: UInt64
     public var bytesIn: UInt64
     public var bytesOut: UInt64
     /// Requests read and not yet answered.
     public var inFlight: Int
-    /// Since the last byte came.
+    /// The time since the last byte was received.
     public var silentMs: Int64
 }
 
 extension CoreConnections {
-    /// The connections of this core, at most so many.
+    /// Reports on at most `count` connections of this core.
     public func report(atMost count: Int, at now: Instant) -> [ConnectionReport] { all.prefix(max(0, count)).map { $0.report(at: now) } }
 }
 

@@ -2,10 +2,9 @@ import DequeModule
 public import Environment
 public import KafkaProtocol
 
-/// The client connections of one core, and what they share. Confined to that core.
+/// The client connections of one core, and their shared state. Confined to that core.
 ///
-/// The core calls ``endTurn(at:)`` at the end of each of its turns: then answers leave, connections that paused go on, and those that are
-/// idle are closed.
+/// The core calls ``endTurn(at:)`` after each turn to send responses, resume paused connections and close idle ones.
 public final class CoreConnections {
     /// The queues in which a connection waits for the end of a turn. It can be in several, but only once in each.
     struct Queues: OptionSet {
@@ -20,23 +19,23 @@ public final class CoreConnections {
     public let core: Int
     public let limits: ConnectionLimits
     public let budget: NodeBudget
-    /// Must live as long as this does.
+    /// Must outlive this object.
     unowned let server: any RequestServer
     private let environment: any NodeEnvironment
 
-    /// Bytes of answers in memory that clients have not taken yet: those that wait for others before them, and large ones given to sockets.
+    /// Memory held by unsent responses: those that wait for earlier ones, and large ones that were written to sockets.
     public var answerBytes = 0
     private let answerBytesMax: Int
 
     private var byID: [ConnectionID: Connection] = [:]
-    /// All connections, in an order that depends on nothing but what happened.
+    /// All connections, in a deterministic order.
     private(set) var all: [Connection] = []
     private var nextSerial: UInt64 = 0
 
     private var awaitingFlush: [Connection] = []
     private var awaitingResume: [Connection] = []
     private var awaitingBudget: [Connection] = []
-    /// ``NodeBudget/wakes`` when `awaitingBudget` was last looked at.
+    /// The value of ``NodeBudget/wakes`` when `awaitingBudget` was last checked.
     private var budgetWakes = 0
     private var unauthenticated: Deque<Connection> = []
     /// Unauthenticated connections served in the current interval.
@@ -46,25 +45,26 @@ public final class CoreConnections {
     private var nextInspection = Instant.distantFuture
     private var drainReason: CloseReason?
 
-    /// A writer for the answers of this core's handlers, so that none needs memory of its own.
+    /// Shared by this core's handlers, so that they need not allocate a buffer for each response.
     var writer = WireWriter(capacity: 4096)
 
     public internal(set) var traffic = ClientTraffic()
     public internal(set) var meter = RequestMeter()
 
-    /// Where in a turn the core is: what the turn will still come to needs no further one.
+    /// The core's position in its turn. Work queued for a step that is still to come needs no extra turn.
     private enum Phase { case idle, beforeResuming, beforeFlushing }
 
+    ///
     /// - Parameters:
-    ///   - core: the core's number.
-    ///   - environment: for its cores (to ask for turns) and its log.
-    ///   - server: answers the requests; must live as long as this does.
+    /// - core: the core's number.
+    /// - environment: used to wake the core, and for logging.
+    /// - server: serves the requests. It must outlive this object.
     public init(
         core: Int, environment: any NodeEnvironment, limits: ConnectionLimits, budget: NodeBudget, server: any RequestServer
     ) {
         self.core = core
         self.environment = environment
-        // With a limit of nothing a connection would be paused and relieved at once, for ever.
+        // With a limit of 0 a connection would pause and resume forever.
         var limits = limits
         limits.requestsInFlightMax = max(1, limits.requestsInFlightMax)
         limits.requestBytesInFlightMax = max(1, limits.requestBytesInFlightMax)
@@ -76,13 +76,12 @@ public final class CoreConnections {
         writer.shortensStrings = true
     }
 
-    /// Whether records for another answer must come from the disk.
+    /// Whether unsent responses fill their memory, so that further responses must send their records from disk.
     var answersAreFull: Bool { answerBytes > answerBytesMax }
 
-    /// Connections now open.
     public var connectionCount: Int { all.count }
 
-    /// A new connection, accepted on this core.
+    /// Registers a connection that was accepted on this core.
     public func open(
         remote: String, listener: ListenerName, principal: Principal = .anonymous, output: any ConnectionOutput, at now: Instant
     ) -> Connection {
@@ -106,20 +105,20 @@ public final class CoreConnections {
         return connection
     }
 
-    /// The connection of that name, if it is still open.
+    /// Nil if the connection has closed.
     public func connection(_ id: ConnectionID) -> Connection? { byID[id] }
 
-    /// Answers a request that travelled; nothing if its connection is gone.
+    /// Responds to the request that the ticket identifies. Does nothing if its connection has closed.
     public func answer(_ ticket: RequestTicket, _ answer: WireOutput) { byID[ticket.connection]?.answer(ticket.slot, answer) }
 
-    /// Says of a request that travelled that it has no answer.
+    /// Marks the request that the ticket identifies as having no response.
     public func noAnswer(_ ticket: RequestTicket) { byID[ticket.connection]?.noAnswer(ticket.slot) }
 
-    /// Says that ``endTurn(at:)`` will follow. Optional: it saves turns that would find nothing to do.
+    /// Announces that ``endTurn(at:)`` will follow. Calling it is optional, but avoids turns that have nothing to do.
     public func beginTurn() { phase = .beforeResuming }
 
-    /// Ends the core's turn: lets connections go on that paused, sends what was answered, closes what is idle.
-    /// - Returns: when it wants to be called again even if nothing happens; nil if never.
+    /// Resumes paused connections, sends the responses, and closes idle connections.
+    /// - Returns: when it must be called again even if nothing happens; nil if there is no such deadline.
     public func endTurn(at now: Instant) -> Instant? {
         phase = .beforeResuming
         if !awaitingBudget.isEmpty, budget.wakes != budgetWakes { resumeRelieved() }
@@ -175,7 +174,7 @@ extension CoreConnections {
         budget.awaitRelief()
     }
 
-    /// Names a client that burdens the node in the log, once.
+    /// Logs a client that burdens the node. The ``OffenderLog`` suppresses repeats.
     func report(_ offence: Offence, of connection: Connection, _ text: @autoclosure () -> String) {
         budget.offenders.report(offence, of: connection, in: environment, text())
     }
@@ -205,8 +204,8 @@ extension CoreConnections {
         server.connectionClosed(connection, reason)
     }
 
-    /// The answer to ApiVersions in a version not served: error 35 in the oldest form, which every client can read, with the versions
-    /// of ApiVersions alone, as Kafka does (KIP-511).
+    /// The response to an unsupported version of ApiVersions: UNSUPPORTED_VERSION in the v0 format, which every client can read. As in
+    /// Kafka, it lists only the versions of ApiVersions itself (KIP-511).
     func unsupportedApiVersions(correlationID: Int32) -> WireOutput {
         let served = server.versions(of: .apiVersions) ?? 0...0
         writer.beginFrame()
@@ -253,7 +252,8 @@ extension CoreConnections {
         }
     }
 
-    /// One round only: those that pause again and are relieved again wait for the next turn, so that one client cannot hold the core.
+    /// Makes one pass. A connection that pauses and can resume again waits for the next turn, so that one client cannot monopolize the
+    /// core.
     private func resumeAll(at now: Instant) {
         guard !awaitingResume.isEmpty else { return }
         var resuming: [Connection] = []
@@ -265,7 +265,7 @@ extension CoreConnections {
     }
 
     private func flushAll() {
-        // A flush may close a connection, and the server may then answer others: the list can grow meanwhile.
+        // The list can grow during the loop: a flush may close a connection, and the server may then respond on others.
         var next = 0
         while next < awaitingFlush.count {
             let connection = awaitingFlush[next]
@@ -276,14 +276,14 @@ extension CoreConnections {
         awaitingFlush.removeAll(keepingCapacity: true)
     }
 
-    /// How exactly the limits of time are kept.
+    /// The precision of the connection timeouts.
     private var inspectionInterval: Duration {
         min(max(min(limits.idleMax ?? limits.stalledFrameMax, limits.stalledFrameMax) / 4, .milliseconds(10)), .seconds(10))
     }
 
     private func inspectAll(at now: Instant) {
         for connection in all { connection.inspect(at: now) }
-        // Also lets go of the closed connections in the list.
+        // This also removes closed connections from `awaitingBudget`.
         resumeRelieved()
         nextInspection = all.isEmpty ? .distantFuture : now + inspectionInterval
     }

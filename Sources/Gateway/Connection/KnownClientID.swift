@@ -1,7 +1,7 @@
 import KafkaProtocol
 import NIOCore
 
-/// The client id that a connection's requests carry. A client sends the same with each of them: once decoded, its bytes are only compared.
+/// Caches a connection's client id. Clients send the same id in every request, so later requests only need a byte comparison.
 struct KnownClientID {
     /// A request header whose client id is the known one.
     struct Header {
@@ -16,7 +16,7 @@ struct KnownClientID {
     private static let fixedBytes = 8
 
     private(set) var clientID: String?
-    /// The client id as it stands on the wire, its length before it; empty until one is known.
+    /// The encoded client id, with its length prefix. Empty before the first request.
     private var bytes: [UInt8] = []
 
     mutating func remember(_ clientID: String?, from frame: ByteBuffer) {
@@ -26,7 +26,7 @@ struct KnownClientID {
         bytes = slice
     }
 
-    /// The header of `frame` if it carries the known client id and nothing unusual; nil does not mean that it is wrong.
+    /// Parses a header that has the known client id and no tagged fields. Nil means that the full parser must read it.
     func header(of frame: ByteBuffer) -> Header? {
         guard !bytes.isEmpty else { return nil }
         return frame.withUnsafeReadableBytes { memory in
@@ -47,7 +47,7 @@ struct KnownClientID {
     }
 }
 
-/// The client library behind a connection, as it named itself in ApiVersions v3 or later (KIP-511).
+/// The name and version of a client library, from ApiVersions v3 or later (KIP-511).
 public struct ClientSoftware: Hashable, Sendable, CustomStringConvertible {
     public var name: String
     public var version: String

@@ -4,7 +4,7 @@ import Synchronization
 /// The memory for requests on all connections of a node (`ConnectionLimits.nodeRequestBytesInFlightMax`), and each client's share of it.
 /// Any thread.
 ///
-/// At the limit the node starts only small requests of clients that hold little. The other connections go on below half of the limit.
+/// At the limit the node starts only small requests of clients that hold little memory. The other connections resume at half of the limit.
 /// Incomplete requests never stop complete ones from using that half: ``PartialFrames`` limits them.
 public final class NodeBudget: Sendable {
     private struct Shares {
@@ -26,7 +26,8 @@ public final class NodeBudget: Sendable {
     private let wakeCount = Atomic<Int>(0)
     private let cores: any CoreHost
 
-    /// - Parameter cores: woken when connections that waited may go on.
+    ///
+    /// - Parameter cores: woken when waiting connections may resume.
     public init(bytesMax: Int, cores: any CoreHost) {
         self.bytesMax = max(1, bytesMax)
         self.cores = cores
@@ -37,9 +38,9 @@ public final class NodeBudget: Sendable {
     public var bytesUsed: Int { used.load(ordering: .relaxed) + partial.load(ordering: .relaxed) }
     /// Whether any client may start another request.
     var hasRoom: Bool { bytesUsed < bytesMax || isRelieved }
-    /// Whether all that stopped may go on.
+    /// Whether the connections that paused for memory may resume.
     var isRelieved: Bool { used.load(ordering: .sequentiallyConsistent) <= bytesMax / 2 }
-    /// Changes whenever a waiting connection may be able to go on.
+    /// Changes whenever a waiting connection may be able to resume.
     var wakes: Int { wakeCount.load(ordering: .sequentiallyConsistent) }
 
     /// A client that holds less than this is served while the budget is full...
@@ -78,7 +79,7 @@ public final class NodeBudget: Sendable {
     /// Whether the client alone holds more than half of the budget.
     func isFilled(by share: ClientShare) -> Bool { share.bytes.load(ordering: .relaxed) > bytesMax / 2 }
 
-    /// Never refused: the last request admitted may be larger than what was left, else one larger than the limit could never be served.
+    /// Always succeeds, even beyond the limit. Otherwise a request that is larger than the limit could never be served.
     func take(_ bytes: Int, for share: ClientShare) {
         used.wrappingAdd(bytes, ordering: .relaxed)
         let (before, after) = share.bytes.wrappingAdd(bytes, ordering: .relaxed)
@@ -123,7 +124,8 @@ public final class NodeBudget: Sendable {
 
     // MARK: Waiting
 
-    /// Asks for a wake of all cores at the next relief. The caller must then check again: relief may have come just before.
+    /// Requests a wake-up of all cores when memory next becomes available. The caller must then check again, as that may just have
+    /// happened.
     func awaitRelief() { hasWaiters.store(true, ordering: .sequentiallyConsistent) }
 
     private func wakeWaiters() {

@@ -1,8 +1,8 @@
-/// How a name in a client's certificate becomes the name of its principal: Kafka's `ssl.principal.mapping.rules` (KIP-371).
+/// Maps the name in a client's certificate to a principal name, like Kafka's `ssl.principal.mapping.rules` (KIP-371).
 ///
-/// Rules are separated by commas; the first whose pattern matches all of the name counts. `DEFAULT` takes the name as it is;
-/// `RULE:PATTERN/REPLACEMENT/` makes one of the pattern's groups (`$1`, `${name}`), with `L` or `U` after it in lower or upper case. Patterns and
-/// replacements are Java's. A rule that cannot be evaluated exactly as Java does is rejected.
+/// Rules are separated by commas. The first rule whose pattern matches the entire name applies. `DEFAULT` keeps the name unchanged.
+/// `RULE:PATTERN/REPLACEMENT/` builds it from the pattern's groups (`$1`, `${name}`). A trailing `L` or `U` converts it to lower or upper
+/// case. Patterns and replacements are Java's. A rule that cannot be evaluated exactly as Java does is rejected.
 public struct PrincipalRules: Sendable {
     public struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
         /// What was expected, and what was given.
@@ -21,7 +21,7 @@ public struct PrincipalRules: Sendable {
 
     private var rules: [Rule] = []
 
-    /// Takes every name as it is.
+    /// Keeps every name unchanged.
     public init() { rules = [.unchanged] }
 
     public init(_ text: String) throws(Problem) {
@@ -46,7 +46,7 @@ public struct PrincipalRules: Sendable {
         }
     }
 
-    /// The principal's name for a name; nil if no rule matches it.
+    /// Returns the principal name, or nil if no rule matches.
     public func apply(to name: String) -> String? {
         do throws(JavaPattern.TooExpensive) {
             return try firstResult(for: name)
@@ -71,7 +71,7 @@ public struct PrincipalRules: Sendable {
         return nil
     }
 
-    /// Takes all before the next slash that has no backslash before it, and the slash.
+    /// Consumes the text through the next unescaped slash, and returns it without that slash.
     private static func part(_ rest: inout Text) -> String? {
         var index = rest.startIndex
         while index < rest.endIndex, rest[index] != "/" {

@@ -2,12 +2,12 @@ public import Environment
 public import KafkaProtocol
 public import NIOCore
 
-/// A request as it comes from a connection: the header read, the body not yet.
+/// A request whose header is decoded and whose body is not.
 ///
-/// Whoever takes it owes exactly one ``Connection/answer(_:_:)`` or ``Connection/noAnswer(_:)`` for its slot, at once or in any later turn,
+/// Its handler must call ``Connection/answer(_:_:)`` or ``Connection/noAnswer(_:)`` exactly once for its slot, in this turn or a later one,
 /// unless the connection closes first.
 public struct Request {
-    /// Lives on the core that serves this request: reach it from there only. From elsewhere, use ``ticket``.
+    /// Use it only on the core that serves this request. Other threads use ``ticket``.
     public let connection: Connection
     public let slot: AnswerSlot
     public let apiKey: ApiKey
@@ -15,20 +15,20 @@ public struct Request {
     public let version: Int16
     public let correlationID: Int32
     public let clientID: String?
-    /// The bytes behind the header. Shares its storage with the read (up to 256 KiB) that brought it: copy out what is small and kept long.
+    /// The bytes after the header. They share storage with a socket read of up to 256 KiB, so copy small values that are kept for long.
     public let body: ByteBuffer
     public let receivedAt: Instant
-    /// Who asks, and what it may cost.
+    /// The client's identity and the request's budgets.
     public let context: RequestContext
 
-    /// The same request named so that other cores can hold it.
+    /// Identifies the request to other cores.
     public var ticket: RequestTicket { RequestTicket(connection: connection.id, slot: slot) }
 }
 
 extension Request {
-    /// Answers with a message, in the request's version. It leaves when the answers before it have.
+    /// Encodes a response in the request's version. It is sent after all earlier responses.
     ///
-    /// A message that its form cannot carry closes the connection. Strings above Kafka's limit are shortened.
+    /// A message that cannot be encoded closes the connection. Strings above Kafka's limit are shortened.
     public func respond(_ message: some ResponseMessage) {
         let message = context.additions.isEmpty ? message : context.additions.reduce(message) { $1.completed($0) }
         guard context.throttle > .zero, var throttled = message as? any ThrottledResponse else {
@@ -54,18 +54,17 @@ extension Request {
         }
     }
 
-    /// Answers with a frame made elsewhere, length prefix and header included.
+    /// Responds with an encoded frame, length prefix and header included.
     public func respond(frame: WireOutput) { connection.answer(slot, frame) }
 
-    /// Ends the request without an answer (Produce with acks=0).
+    /// Ends the request without a response (Produce with acks=0).
     public func respondNothing() {
         connection.coreConnections.meter.answered(apiKey, receivedAt: receivedAt)
         connection.noAnswer(slot)
     }
 }
 
-/// Names a request that waits for its answer, for whoever finds the answer on another core: sent there and back, it is redeemed with
-/// ``CoreConnections/answer(_:_:)`` on ``ConnectionID/core``.
+/// Identifies a pending request across cores. To respond, pass it to ``CoreConnections/answer(_:_:)`` on ``ConnectionID/core``.
 public struct RequestTicket: Hashable, Sendable {
     public let connection: ConnectionID
     public let slot: AnswerSlot

@@ -15,7 +15,7 @@ final class RequestBacklog {
     private var requests: Deque<Request> = []
     /// Bytes of the request that the others wait for; nil: there is none.
     private var blockingBytes: Int?
-    /// What the backlog of a closed connection holds of the budget.
+    /// The part of the budget that the backlog holds after its connection has closed.
     private var charged: (share: ClientShare, bytes: Int)?
 
     private init(_ connection: Connection, starter: any RequestStarter) {
@@ -31,8 +31,8 @@ final class RequestBacklog {
         return backlog
     }
 
-    /// Whether the connection may read another request. Any but a Produce request may change how the next ones are read, or who sends them.
-    /// A client that holds a quarter of the budget is not read ahead, so that its backlogs leave memory for others.
+    /// Whether the connection may read another request. Any request but Produce may change the principal, or how later requests are read. A
+    /// client that holds a quarter of the budget is not read ahead, so that its backlogs leave memory for others.
     var acceptsMore: Bool {
         if let last = requests.last, last.apiKey != .produce { return false }
         return !connection.memory.holdsQuarterOfBudget
@@ -43,7 +43,7 @@ final class RequestBacklog {
     /// Drops the waiting requests of a closed connection.
     func discard() { requests.removeAll() }
 
-    /// The blocking request has passed all its batches on.
+    /// Starts the waiting requests. Call it when the blocking request has passed all its batches to their partitions.
     func unblock() {
         blockingBytes = nil
         while blockingBytes == nil, let request = requests.first {

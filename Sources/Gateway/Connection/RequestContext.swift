@@ -1,17 +1,17 @@
 import Environment
 
-/// What a request is admitted with: who asks, through which listener, and what it may cost. Fixed when it is admitted: who logs in anew on the
-/// connection changes nothing for the requests before. Confined to the connection's core.
+/// The principal, the listener and the budgets of one request. They are fixed when the request is read, so re-authentication does not
+/// affect earlier requests. Confined to the connection's core.
 public final class RequestContext {
     public let principal: Principal
     public let listener: ListenerName
-    /// What its client may not have, to be added to the answer.
+    /// Add the authorization errors of a partly denied request to its response.
     var additions: [any AnswerAddition] = []
-    /// nil: its client may use as much as it likes.
+    /// Nil if no quota applies to the client.
     var quotas: ClientQuotas?
-    /// For how long its client is to rest, as the answer tells it.
+    /// The throttle time that the response reports.
     var throttle = Duration.zero
-    /// Whether the request asked for more work than it may.
+    /// Whether the request exceeded its work limit.
     private(set) var hasRefusedWork = false
     var refusedNames = RefusedNames()
     private let workMax: Int
@@ -26,9 +26,9 @@ public final class RequestContext {
         answerBytesLeft = limits.requestAnswerBytesMax
     }
 
-    /// Takes work from the budget, before it is done.
-    /// - Parameter work: names to be looked up.
-    /// - Returns: false if there is not so much left: the work is not to be done. What needs less may still be.
+    /// Charges work to the request's budget. Call it before doing the work.
+    /// - Parameter work: the number of names to look up.
+    /// - Returns: false if too little is left, and the work must not be done. A smaller amount may still succeed.
     package func take(work: Int) -> Bool {
         guard work <= workLeft else {
             hasRefusedWork = true
@@ -47,15 +47,15 @@ public final class RequestContext {
         return true
     }
 
-    /// Takes a part of the answer from the budget, before it is added.
-    /// - Returns: false if there is not so much left: the part is to be left out, and the client told.
+    /// Charges a part of the response to the request's budget. Call it before adding that part.
+    /// - Returns: false if too little is left. The handler must then return an error in place of that part.
     package func take(answerBytes: Int) -> Bool {
         guard answerBytes <= answerBytesLeft else { return false }
         answerBytesLeft -= answerBytes
         return true
     }
 
-    /// For who collects a part elsewhere, and takes it when it comes.
+    /// The bytes left for the response, as a limit for a part that is collected elsewhere and charged when it arrives.
     package var answerBytesMax: Int { answerBytesLeft }
 }
 

@@ -1,18 +1,19 @@
 import KafkaProtocol
 import NIOCore
 
-/// What a connection must know of a frame before it hands it on: the request's header, checked against what is served.
+/// A decoded request header, checked against the supported APIs and versions.
 struct RequestHead {
     let apiKey: ApiKey
     let version: Int16
     let correlationID: Int32
     let clientID: String?
     let body: ByteBuffer
-    /// False only for ApiVersions in a version not served, which is answered all the same (KIP-511).
+    /// False only for an unsupported version of ApiVersions, which still gets a response (KIP-511).
     let isServed: Bool
 
-    /// - Parameter known: the client id of the requests before, so that it need not be decoded again.
-    /// - Throws: why the connection must be closed. Kafka does the same: without a known header there is nothing a client could read.
+    ///
+    /// - Parameter known: the client id of the earlier requests, so that it need not be decoded again.
+    /// - Throws: the reason to close the connection. Kafka closes it too: without a known header, no readable response can be built.
     init(_ frame: ByteBuffer, for server: any RequestServer, known: inout KnownClientID) throws(CloseReason) {
         let key: Int16
         var body = frame
@@ -41,7 +42,7 @@ struct RequestHead {
     /// Kafka defines no tagged field for the header.
     private static let taggedFieldsMax = 1000
 
-    /// The header, and its bytes.
+    /// Returns the header and its length.
     private static func parse(_ frame: ByteBuffer) throws(CloseReason) -> (RequestHeader, Int) {
         do throws(ProtocolError) {
             return try WireReader.open(frame) { reader throws(ProtocolError) in

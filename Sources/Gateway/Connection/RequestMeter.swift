@@ -1,27 +1,27 @@
 public import Environment
 public import KafkaProtocol
 
-/// What the requests of one core came to: plain counters, confined to the core. A copy is what metrics are made of.
+/// The request counters and latencies of one core. Confined to that core; metrics are computed from a copy.
 public struct RequestMeter: Sendable {
-    /// Answered with an error: the first in the answer.
+    /// An API, and the first error in one of its responses.
     public struct Failure: Hashable, Sendable {
         public var apiKey: ApiKey
         public var error: ErrorCode
     }
 
-    /// Requests of one kind that came in with one read, and were answered since the last turn ended.
+    /// Requests of one API that arrived in the same read and were answered in the current turn.
     private struct Answered {
         var apiKey: ApiKey
         var receivedAt: Instant
         var count: Int
     }
 
-    /// By the number of the API, from reading a request to the end of the turn that answered it.
+    /// The time from reading a request to the end of the turn that answered it. Indexed by API key.
     private var durations = Array(repeating: DurationHistogram(), count: Int(ApiKey.allCases.map(\.rawValue).max() ?? 0) + 1)
     public private(set) var failures: [Failure: UInt64] = [:]
     private var answered: [Answered] = []
 
-    /// APIs that were asked for, in order of their numbers.
+    /// The APIs that have served a request, in order of key.
     public var byAPI: [(apiKey: ApiKey, durations: DurationHistogram)] {
         durations.enumerated().compactMap { number, durations in
             guard durations.count > 0, let apiKey = ApiKey(rawValue: Int16(number)) else { return nil }
@@ -38,7 +38,7 @@ public struct RequestMeter: Sendable {
         if !error.isNone { failures[Failure(apiKey: apiKey, error: error), default: 0] += 1 }
     }
 
-    /// The answers leave now. One look at the clock a turn is enough for all of them.
+    /// Records the durations of this turn's responses, so that the clock is read only once per turn.
     mutating func turnEnds(at now: Instant) {
         for group in answered {
             let took = max(0, now.nanoseconds &- group.receivedAt.nanoseconds)

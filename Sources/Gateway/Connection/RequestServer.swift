@@ -1,22 +1,22 @@
 public import KafkaProtocol
 public import NIOCore
 
-/// What answers the requests of one core's connections. Confined to that core.
+/// Serves the requests of one core's connections. Confined to that core.
 public protocol RequestServer: AnyObject {
-    /// Takes a request. Called in the order of arrival on its connection, on the connection's core; must not block. May answer before it
-    /// returns. An answer that needs another core travels with ``Request/ticket``.
+    /// Starts a request. Called on the connection's core, in arrival order. It must not block, and it may respond before it returns. Work
+    /// on another core refers to the request by ``Request/ticket``.
     func serve(_ request: Request)
 
-    /// Takes a part of a login that comes without a request around it, as it did before Kafka 1.0; see ``serve(_:)``.
+    /// Like ``serve(_:)``, for a SASL token without a request header, as clients sent it before Kafka 1.0.
     func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection)
 
-    /// The versions served of an API; nil if it is not served. ApiVersions and the check of each request's version both come from here.
+    /// The supported versions of an API, or nil if it is unsupported. They match the ApiVersions response, and every request is checked.
     func versions(of apiKey: ApiKey) -> ClosedRange<Int16>?
 
-    /// A connection was accepted; no request of it has been served.
+    /// Called for a new connection, before its first request.
     func connectionOpened(_ connection: Connection)
 
-    /// A connection is gone: requests still waiting for an answer need none. Called once. ``CloseReason/peer`` means that the client itself
-    /// closed it.
+    /// Called once when a connection has closed. Its pending requests need no response. ``CloseReason/peer`` means that the client closed
+    /// it.
     func connectionClosed(_ connection: Connection, _ reason: CloseReason)
 }

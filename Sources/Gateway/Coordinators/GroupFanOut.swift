@@ -1,5 +1,5 @@
-/// Asks the coordinators of many groups for one request: few at a time, so that what they answer together stays within what the request may cost. Confined to
-/// its core.
+/// Queries the coordinators of many groups for one request. It limits the concurrent queries, so that their results stay within the
+/// request's budget. Confined to its core.
 final class GroupFanOut<Answer> {
     private let context: RequestContext
     private let bytes: (Answer) -> Int
@@ -10,18 +10,19 @@ final class GroupFanOut<Answer> {
     private var next = 0
     private var open = 0
     private var isAsking = false
-    /// An answer did not fit: nobody else is asked.
+    /// Set when a result has exceeded the budget. No further query starts.
     private var isFull = false
-    /// How many are asked at a time: more with every answer, and never more than would fit if all were as large as the largest so far.
+    /// The limit for concurrent queries. It grows with each result, as long as that many of the largest result so far fit the budget.
     private var openMax = 8
     private var largest = 1
 
     private static var openMaxAtMost: Int { 256 }
 
+    ///
     /// - Parameters:
-    ///   - bytes: about how long an answer is on the wire.
-    ///   - ask: asks for the group at a position.
-    ///   - refusal: what is answered for a group that there is no room for.
+    /// - bytes: estimates the encoded size of a result.
+    /// - ask: queries the group at a position.
+    /// - refusal: the result for a group that exceeds the budget.
     init(
         count: Int, for request: Request, bytes: @escaping (Answer) -> Int, refusal: @escaping (Int) -> Answer,
         ask: @escaping (Int, @escaping (Answer) -> Void) -> Void, done: @escaping ([Answer]) -> Void
@@ -32,7 +33,7 @@ final class GroupFanOut<Answer> {
     }
 
     func begin() {
-        // Answers may come at once, each from within the question: the loop goes on, not the recursion.
+        // `ask` may complete synchronously and call this again. Let the outer loop continue instead of recursing.
         guard !isAsking else { return }
         isAsking = true
         while next < answers.count, open < openMax {

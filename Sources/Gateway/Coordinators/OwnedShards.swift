@@ -5,21 +5,22 @@ public import TransactionCoordinator
 
 /// A coordinator shard of consumer groups.
 public typealias GroupShard = CoordinatorShard<ConsumerGroups>
-/// One of transactions.
+/// A coordinator shard of transactions.
 public typealias TransactionShard = CoordinatorShard<Transactions>
 
 /// The shards of one kind of coordinator that a core owns. Confined to the core.
 public final class OwnedShards<Logic: CoordinatorLogic> {
     public typealias Shard = CoordinatorShard<Logic>
 
-    /// In order of group.
+    /// Sorted by Raft group id.
     public private(set) var all: [Shard] = []
-    /// By number of the group: asked for with every request.
+    /// Indexed by Raft group id minus `first`, because every request looks up a shard.
     @usableFromInline var byNumber: [Shard?] = []
     @usableFromInline let first: RaftGroupID
     @usableFromInline let deadlines = DeadlineChanges()
 
-    /// - Parameter first: the lowest number that one can have.
+    ///
+    /// - Parameter first: the lowest Raft group id of this kind of shard.
     public init(first: RaftGroupID = RaftGroupID(1)) { self.first = first }
 
     @inlinable
@@ -44,8 +45,8 @@ public final class OwnedShards<Logic: CoordinatorLogic> {
         all.removeAll { $0.group == group }
     }
 
-    /// Lets every shard do what is due.
-    /// - Returns: when there is more to be done; nil: never.
+    /// Runs the shards' due timeouts.
+    /// - Returns: the next deadline, or nil if there is none.
     @inlinable
     public func timePassed(at now: Instant) -> Instant? {
         if !deadlines.areThere, deadlines.earliest.map({ now < $0 }) ?? true { return deadlines.earliest }

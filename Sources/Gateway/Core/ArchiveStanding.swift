@@ -2,7 +2,7 @@ package import KafkaMessages
 public import Storage
 import Synchronization
 
-/// How far the partitions that this node leads are archived: for `martlet archive status`, `cluster status` and `doctor`. Any thread.
+/// The archiving progress of the partitions that this node leads, for `martlet archive status`, `cluster status` and `doctor`. Any thread.
 public final class ArchiveStanding: Sendable {
     public typealias Reports = [(topic: String, report: ArchiveReport)]
 
@@ -10,10 +10,10 @@ public final class ArchiveStanding: Sendable {
 
     init() {}
 
-    /// Takes the place of all that the core has told before, so that nothing stays of a partition that is led elsewhere now.
+    /// Replaces the core's previous report, which drops the partitions whose leadership has moved.
     public func note(_ partitions: Reports, ofCore core: Int) { cores.withLock { $0[core] = partitions } }
 
-    /// In order of name.
+    /// Sorted by name.
     package var topics: [DescribeClusterResponse.TopicArchive] {
         let partitions = cores.withLock { $0 }.sorted { $0.key < $1.key }.flatMap(\.value)
         return Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }.map { name, partitions in

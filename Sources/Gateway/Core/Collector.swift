@@ -1,4 +1,4 @@
-/// Gathers a known number of answers, and hands them over together, in order, when the last is in. Confined to its core.
+/// Collects a known number of results, and passes them on in order when the last has arrived. Confined to its core.
 final class Collector<Value> {
     private var values: [Value?]
     private var open: Int
@@ -11,7 +11,7 @@ final class Collector<Value> {
         if count == 0 { done([]) }
     }
 
-    /// Each position once.
+    /// Call once for each position.
     func set(_ position: Int, _ value: Value) {
         values[position] = value
         open -= 1

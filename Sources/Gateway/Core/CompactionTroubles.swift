@@ -7,9 +7,10 @@ public final class CompactionTroubles: Sendable {
 
     init() {}
 
-    /// - Parameter trouble: nil: there is none any more.
+    ///
+    /// - Parameter trouble: nil clears the partition's entry.
     public func note(_ trouble: String?, of partition: RaftGroupID) { troubles.withLock { $0[partition] = trouble } }
 
-    /// In order of partition.
+    /// Sorted by Raft group id.
     var all: [(partition: RaftGroupID, trouble: String)] { troubles.withLock { $0.sorted { $0.key < $1.key }.map { ($0.key, $0.value) } } }
 }

@@ -10,7 +10,7 @@ package final class CoreRuntime {
     private let inboxes: [Inbox<GatewayCore>]
 
     private var timers = Timers()
-    /// When the next turn comes at the latest; nil during a turn, whose end looks at all timers.
+    /// The deadline for the next turn. Nil during a turn, because its end checks all timers.
     private var turnBy: Instant? = .distantFuture
     private var tickets = Tickets()
 

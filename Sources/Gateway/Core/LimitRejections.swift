@@ -1,7 +1,7 @@
 public import Environment
 import Synchronization
 
-/// Tells the operator why a limit has rejected requests whose responses have only an error code: in the log, and in the health verdict. Any thread.
+/// Reports rejections by a limit in the log and in the health verdict, for requests whose responses have only an error code. Any thread.
 public final class LimitRejections: Sendable {
     /// How long a rejection stays in the health verdict.
     private static let reported: Duration = .seconds(60)

@@ -1,6 +1,6 @@
 import KafkaProtocol
 
-/// A partition as requests name it.
+/// A topic name and a partition index.
 package struct NamedPartition: Hashable, Sendable {
     var topic: Name
     var index: Int32
@@ -11,12 +11,12 @@ package struct NamedPartition: Hashable, Sendable {
     }
 }
 
-/// What a list names, each once, in the order in which it first came.
+/// The distinct elements of a list, in order of first occurrence.
 ///
-/// A request may name the same again and again: it is looked up once.
+/// A request may repeat a name many times. With this it is looked up only once.
 package struct Distinct<Element: Hashable> {
     package private(set) var elements: [Element] = []
-    /// For each place in the list, which of ``elements`` stands there.
+    /// For each position in the list, the index into ``elements``.
     private(set) var places: [Int] = []
 
     package init(_ list: some Sequence<Element>) {

@@ -1,15 +1,16 @@
 public import Environment
 import Synchronization
 
-/// When the certificates that a node shows end. Who reads them knows, and says how to ask; nobody has where nothing speaks TLS.
+/// The expiry dates of the node's TLS certificates. The TLS layer registers a callback for them. Without TLS the result is empty.
 public final class NodeCertificates: Sendable {
     private let source = Mutex<@Sendable () -> [String: WallTime]>({ [:] })
 
     init() {}
 
-    /// - Parameter ends: by file; asked whenever somebody wants to know.
+    ///
+    /// - Parameter ends: returns the expiry date for each file. Called on every query.
     public func areTold(by ends: @escaping @Sendable () -> [String: WallTime]) { source.withLock { $0 = ends } }
 
-    /// Of those in use, by file.
+    /// The expiry dates of the certificates in use, by file.
     public var ends: [String: WallTime] { source.withLock { $0 }() }
 }

@@ -3,17 +3,17 @@ package import Environment
 import KafkaProtocol
 package import Storage
 
-/// What an operation on one partition came to, for a handler.
+/// The result of an operation on one partition, for a handler.
 enum PartitionOutcome<Value: Sendable>: Sendable {
     case success(Value)
     case failure(StorageError)
-    /// It never reached a partition: there is none of that name and index.
+    /// The operation was rejected before it reached a partition, for example because the partition does not exist.
     case unknown(ErrorCode)
 
     var code: ErrorCode {
         switch self {
         case .success: .none
-        // All that is asked this way is told alike.
+        // All APIs that use this type map errors as ListOffsets does.
         case .failure(let error): ErrorCode(error, to: .listOffsets)
         case .unknown(let code): code
         }
@@ -88,7 +88,7 @@ package final class PartitionClient: CorePart {
                 run {}
                 continue
             }
-            // Nobody waits for the searches of a closed connection.
+            // Skip the searches of a closed connection.
             searches.run(for: request.connection.memory.share.key) { ended in request.connection.isOpen ? run(ended) : ended() }
         }
     }

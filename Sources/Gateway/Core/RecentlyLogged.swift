@@ -1,6 +1,6 @@
 public import Environment
 
-/// Allows one log line per key in 10 minutes. While it remembers the most keys that it may, it allows no line for another.
+/// Allows one log line per key in 10 minutes. While it holds `keysMax` keys, it allows no line for a new key.
 public struct RecentlyLogged<Key: Hashable & Sendable>: Sendable {
     private let interval = Duration.seconds(600)
     private let keysMax: Int

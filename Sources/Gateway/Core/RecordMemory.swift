@@ -1,7 +1,7 @@
 import Environment
 import Synchronization
 
-/// What a node keeps of records in memory, as its cores have told within the last seconds: for people who watch it. Any thread.
+/// A node's memory use for records, as its cores reported it in the last few seconds. For monitoring. Any thread.
 public final class RecordMemory: Sendable {
     /// The shares of `MemoryLimits`.
     public enum Kind: String, CaseIterable, Sendable {
@@ -23,7 +23,8 @@ public final class RecordMemory: Sendable {
 
     init(_ limits: Limits) { self.limits = limits }
 
-    /// - Parameter bytes: what the core has of each kind; what no core has for itself is told by one of them.
+    ///
+    /// - Parameter bytes: the core's use of each kind. A kind that belongs to the whole node is reported by only one core.
     public func note(_ bytes: [Kind: Int], ofCore core: Int) { told.withLock { $0[core] = bytes } }
 
     public var bytesMax: Int { limits.memory.bytesMax }

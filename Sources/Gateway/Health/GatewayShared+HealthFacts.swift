@@ -4,10 +4,10 @@ import Environment
 package import KafkaMessages
 import Replication
 
-// The facts of the health verdict, as this node knows them without asking another. DescribeCluster returns the same to commands. Any thread.
+// The inputs of the health verdict that this node has without querying others. DescribeCluster returns the same to commands. Any thread.
 
 extension GatewayShared {
-    /// Partitions that cannot be compacted and are listed.
+    /// The most partitions that are listed as failing compaction.
     private static let compactionFailuresMax = 100
 
     /// The cluster as this node sees it, with its own report. Other nodes' reports are missing.
@@ -65,7 +65,7 @@ extension GatewayShared {
         leaders.leaders(of: image.coordinators.flatMap(\.groups)).count { $0 == nil }
     }
 
-    /// Coordinator shards, including the metadata group, whose leaders miss a replica.
+    /// The number of under-replicated coordinator shards, including the metadata group.
     package var underReplicatedShards: Int { sync.view.count({ !$0.isPartition }, ledBy: { leaders.leader(of: $0)?.node }) }
 
     package func compactionFailures(_ image: MetadataImage) -> [DescribeClusterResponse.CompactionTrouble] {
@@ -78,9 +78,9 @@ extension GatewayShared {
         }
     }
 
-    /// Bytes that the disk accepts before records are rejected; nil if the file system does not say.
+    /// Bytes that the disk accepts before records are rejected; nil if the free space cannot be read.
     ///
-    /// Like the journal, this queries the file system on the caller's thread. A lane may be blocked by the very disk that is to be reported.
+    /// Like the journal, this queries the file system on the caller's thread. A worker thread might be blocked by the disk in question.
     package var diskRoomBytes: Int64? {
         do throws(DiskError) {
             return max(0, try environment.disk.freeBytes() - limits.journal.freeBytesReserve)

@@ -6,7 +6,7 @@ import KafkaProtocol
 import Quotas
 import Replication
 
-// The problems that only this node can know, in words. Any thread.
+// Describes the problems that only this node can detect. Any thread.
 
 extension GatewayShared {
     /// A batch is rejected if it does not fit above the reserve, so the disk is full while a little room is still left.

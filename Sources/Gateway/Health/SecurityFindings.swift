@@ -13,7 +13,7 @@ public struct SecurityFindings {
         nodes = image.security.nodes.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
-    /// The problems of one node, in words that do not name it.
+    /// The problems of one node. Their texts do not name the node.
     public func problems(of node: NodeID) -> [NodeReport.Problem] {
         guard let settings = image.security.nodes[node] else { return [] }
         if let shortfall = image.shortfall(of: settings) {
@@ -27,7 +27,7 @@ public struct SecurityFindings {
                     .listenerMissing, "it gets no leaderships, because it lacks the cluster's listener \(missing.joined(separator: ", "))",
                     remedy: "add the listener and restart the node, or finish removing it from all nodes"))
         }
-        // Every node has the same metadata, so the first one stands for the cluster.
+        // Every node has the same metadata, so report this only for the first node.
         if image.allowsSecurityDowngrade, node == nodes.first?.id {
             let setting = ClusterSecurity.downgradeSetting
             problems.append(
@@ -71,7 +71,7 @@ public struct SecurityFindings {
     private func differences(of settings: NodeSecurity) -> [String] {
         var texts: [String] = []
         if let own = settings.exemptions {
-            // A loopback listener for the operator is the node's own affair.
+            // A node may give its operator anonymous access on a loopback listener. That is not reported as a difference.
             let users = settings.openListeners.isEmpty ? own.superUsers.subtracting([NodeSecurity.anonymous]) : own.superUsers
             if let others = others({ $0.exemptions.map { !users.isSubset(of: $0.superUsers) } ?? false }) {
                 texts.append("its `super.users` has principals that are missing on \(others)")

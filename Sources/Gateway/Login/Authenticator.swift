@@ -92,7 +92,7 @@ final class Authenticator {
         _ = runtime.setTimer(at: runtime.now + (connection.authentication.login?.rules.refusalDelay ?? .zero), done)
     }
 
-    /// Serves a SASL token that has no request around it, as before Kafka 1.0.
+    /// Serves a SASL token that has no request header, as clients sent it before Kafka 1.0.
     func serveBareToken(_ token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
         authenticate(connection, token) { result in
             guard case .success(let answer) = result else { return connection.close(.authentication("authentication failed")) }
@@ -109,7 +109,8 @@ final class Authenticator {
 }
 
 extension Login {
-    /// The same as ``take(_:at:_:credential:delegation:unknown:)``, with what the cluster knows of its users. Slow: for a lane.
+    /// Calls ``take(_:at:_:credential:delegation:unknown:)`` with the cluster's users and tokens. This is slow, so call it on a worker
+    /// thread.
     fileprivate mutating func check(
         _ token: [UInt8], at now: Instant, _ wallTime: WallTime, by metadata: MetadataImage, _ settings: [String: String]
     ) -> Result<Step?, LoginRefusal> {

@@ -3,14 +3,15 @@ import ClusterMetadata
 import Environment
 import KafkaProtocol
 
-/// How far the client of a connection is with saying who it is. It chooses a mechanism, shows who it is in one step or two, and may do so anew where logins hold
-/// for a while only (KIP-368).
+/// The SASL state of a connection. The client chooses a mechanism and authenticates in one or two steps. If its session has a limited
+/// lifetime, it may re-authenticate (KIP-368).
 struct Login: Sendable {
     enum Phase: Sendable {
         case begun
-        /// It knows what is served, and is to choose a mechanism.
+        /// The client has sent ApiVersions, and must now choose a mechanism.
         case asked
-        /// - Parameter isBare: it sends its tokens as they are, without requests around them.
+        ///
+        /// - Parameter isBare: whether the client sends its tokens without request headers.
         case proving(Proof, isBare: Bool)
         /// A worker thread verifies a token on a copy of this value. The copy then replaces it.
         case verifying
@@ -23,16 +24,16 @@ struct Login: Sendable {
         case bearer(BearerServer, ProviderTokens)
     }
 
-    /// What came of a handshake.
+    /// The result of a handshake.
     enum Choice {
         case taken
-        /// There is no such mechanism: the connection ends.
+        /// The mechanism is not enabled. The connection is closed.
         case unknown
-        /// It was not the time for it.
+        /// A handshake is not allowed in this phase. `ends` says whether the connection is closed.
         case outOfTurn(ends: Bool)
     }
 
-    /// What came of a token.
+    /// The result of processing a token.
     enum Step: Sendable {
         case answer([UInt8])
         case loggedIn(Principal, [UInt8])
@@ -40,21 +41,21 @@ struct Login: Sendable {
 
     let rules: LoginRules
     private(set) var phase = Phase.begun
-    /// Who has logged in on the connection before.
+    /// The principal of the last successful authentication.
     private var principal: Principal?
-    /// Who the client says it is, as long as that is not shown; nil: it has not said.
+    /// The name that the client has claimed, which may be unverified; nil if it has sent none.
     private(set) var claimed: String?
-    /// The one that the client has logged in with, or is about to; nil: it knows its user's own password.
+    /// The delegation token that the client authenticates with; nil if it uses other credentials.
     private(set) var token: DelegationToken?
-    /// How long the latest login holds; nil: as long as the connection.
+    /// The lifetime of the latest session; nil if it is unlimited.
     private(set) var sessionMax: Duration?
 
     init(_ rules: LoginRules) { self.rules = rules }
 
-    /// Whether the client has shown who it is, at least once.
+    /// Whether the client has authenticated at least once.
     var hasEnded: Bool { principal != nil }
 
-    /// Whether what comes next is a token, and no request.
+    /// Whether the next frame is a token without a request header.
     var takesBareTokens: Bool {
         if case .proving(_, isBare: true) = phase { true } else { false }
     }
@@ -63,13 +64,13 @@ struct Login: Sendable {
 
     mutating func beginVerifying() { phase = .verifying }
 
-    /// Nobody needs large requests to log in.
+    /// Authentication needs no large requests, so a lower limit applies until it has succeeded.
     func frameBytesMax(_ limits: ConnectionLimits) -> Int {
         hasEnded ? limits.frameBytesMax : min(rules.frameBytesMax, limits.frameBytesMax)
     }
 
-    /// ApiVersions: clients ask once before they log in.
-    /// - Returns: whether it was the time for it.
+    /// Records an ApiVersions request. A client may send one before it authenticates.
+    /// - Returns: whether the request is allowed in this phase.
     mutating func asksVersions() -> Bool {
         switch phase {
         case .begun: phase = .asked
@@ -79,7 +80,7 @@ struct Login: Sendable {
         return true
     }
 
-    /// Whether any other request may be served.
+    /// Whether the client has a valid session, so that any request may be served.
     func isLoggedIn(at now: Instant) -> Bool {
         guard case .loggedIn(let end) = phase else { return false }
         return end.map { now < $0 } ?? true
@@ -90,7 +91,7 @@ struct Login: Sendable {
         if case .loggedIn(let end?) = phase { now >= end } else { false }
     }
 
-    /// SaslHandshake.
+    /// Handles a SaslHandshake request.
     mutating func choose(_ name: String, isBare: Bool) -> Choice {
         switch phase {
         case .proving, .verifying: return .outOfTurn(ends: true)
@@ -108,12 +109,12 @@ struct Login: Sendable {
         return .taken
     }
 
-    /// Takes a token of the mechanism that was chosen.
+    /// Processes a token of the chosen mechanism.
     /// - Parameters:
-    ///   - credential: what is stored of a user's password.
-    ///   - delegation: finds a delegation token by its id.
-    ///   - unknown: what stands for a user or token that does not exist.
-    /// - Returns: nil if none was chosen.
+    /// - credential: finds a user's stored SCRAM credential.
+    /// - delegation: finds a delegation token by its id.
+    /// - unknown: returns a fake credential for a user or token that does not exist.
+    /// - Returns: nil if no mechanism was chosen.
     mutating func take(
         _ token: [UInt8], at now: Instant, _ wallTime: WallTime, credential: (String, ScramMechanism) -> ScramCredential?,
         delegation: (String) -> DelegationToken?, unknown: (String, ScramMechanism) -> ScramCredential
@@ -154,7 +155,8 @@ struct Login: Sendable {
         }
     }
 
-    /// - Parameter time: how long what was shown is good; nil: for ever.
+    ///
+    /// - Parameter time: how much longer the client's credential is valid; nil if it does not expire.
     private mutating func end(as proven: Principal, within time: Duration? = nil, at now: Instant) throws(LoginRefusal) -> Principal {
         if let principal, principal != proven {
             throw .changedPrincipal(from: "\(principal)", to: "\(proven)")

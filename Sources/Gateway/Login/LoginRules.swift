@@ -1,19 +1,19 @@
 public import Authentication
 import ClusterMetadata
 
-/// How clients of a listener say who they are (SASL).
+/// The SASL settings of a listener.
 public struct LoginRules: Sendable {
-    /// In the order in which clients are told of them.
+    /// In the order in which SaslHandshake lists them.
     public var mechanisms: [LoginMechanism]
-    /// The users of PLAIN. Those of SCRAM stand in the cluster's metadata.
+    /// The users of PLAIN. SCRAM users are stored in the cluster's metadata.
     public var passwords = PlainPasswords()
-    /// Which tokens of OAUTHBEARER are good; nil: it is not among the mechanisms.
+    /// Validates OAUTHBEARER tokens; nil if that mechanism is not enabled.
     public var tokens: ProviderTokens?
-    /// How long a login holds (Kafka: `connections.max.reauth.ms`); nil: as long as the connection.
+    /// The session lifetime (Kafka: `connections.max.reauth.ms`); nil if it is unlimited.
     public var sessionMax: Duration?
-    /// What a client waits for the answer to a failed login, so that guessing is slow (Kafka: `connection.failed.authentication.delay.ms`).
+    /// Delays the response to a failed authentication, to slow down guessing (Kafka: `connection.failed.authentication.delay.ms`).
     public var refusalDelay = BrokerConfigs.connectionFailedAuthenticationDelay.defaultValue
-    /// Bytes of a frame before the login (Kafka: `sasl.server.max.receive.size`).
+    /// The size limit for a frame before authentication (Kafka: `sasl.server.max.receive.size`).
     public var frameBytesMax = BrokerConfigs.saslServerMaxReceiveSize.defaultValue
 
     public init(_ mechanisms: [LoginMechanism]) { self.mechanisms = mechanisms }

@@ -3,15 +3,16 @@ import ClusterMetadata
 package import Environment
 import KafkaProtocol
 
-/// How this node makes delegation tokens.
+/// This node's settings for delegation tokens.
 package struct TokenRules: Sendable {
     package let secret: TokenSecret
-    /// Milliseconds that a token may last, however often it is prolonged.
+    /// The maximum lifetime of a token in milliseconds, including renewals.
     package let lifetimeMax: Int64
-    /// Milliseconds until it ends if nobody prolongs it.
+    /// Milliseconds until a token expires unless it is renewed.
     let expiry: Int64
 
-    /// - Returns: nil if there are none without a secret.
+    ///
+    /// - Returns: nil if no secret is configured, which disables delegation tokens.
     init?(_ settings: [String: String]) {
         let key = BrokerConfigs.delegationTokenSecretKey.value(in: settings)
         guard !key.isEmpty else { return nil }
@@ -20,12 +21,12 @@ package struct TokenRules: Sendable {
         expiry = BrokerConfigs.delegationTokenExpiryTimeMilliseconds.value(in: settings)
     }
 
-    /// When a token ends that is to last for so long; nothing and less mean as long as may be.
+    /// The expiry time for a requested period, which is capped at ``expiry``. A period of 0 or less requests the cap.
     package func end(at now: WallTime, after wanted: Int64) -> WallTime { now.later(by: wanted > 0 ? min(wanted, expiry) : expiry) }
 }
 
 extension WallTime {
-    /// What clients ask for may be more than there is time.
+    /// Saturates, because a client may request a period that overflows.
     package func later(by milliseconds: Int64) -> WallTime {
         let (sum, overflow) = self.milliseconds.addingReportingOverflow(milliseconds)
         return WallTime(milliseconds: overflow ? .max : sum)

@@ -2,11 +2,12 @@ import Authentication
 import ClusterMetadata
 import Environment
 
-/// Makes up SCRAM credentials for names that have none, so that the server's first message does not reveal which users exist.
+/// Creates fake SCRAM credentials for unknown names, so that the server's first message does not reveal which users exist.
 ///
-/// The salt must be the same on all nodes and after restarts, and a client must not be able to compute it. Its key is therefore made of the random ids of the
-/// cluster's first data directories. The metadata keeps them for good, and reading them takes Describe on the cluster, which also allows listing the users.
-/// Stored credentials are not used: a salt derived from one would let anybody test guesses of that password offline.
+/// The salt must be the same on all nodes and after restarts, and a client must not be able to compute it. Its key is therefore derived
+/// from the random ids of the cluster's first data directories. The metadata keeps them permanently, and reading them requires Describe on
+/// the cluster, which also allows listing the users. Stored credentials are not used: a salt derived from one would let anybody test
+/// guesses of that password offline.
 struct UnknownUsers: Sendable {
     private let secret: String
 

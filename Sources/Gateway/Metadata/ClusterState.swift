@@ -42,7 +42,7 @@ package final class ClusterState {
         return presence.lacksMajority(metadata.nodes.keys) && replicas.contains(where: presence.mayBeLedElsewhere)
     }
 
-    /// The nodes that no response may name to clients: those not heard from for long, and those that serve no client.
+    /// The nodes that responses must not list: those that have long been unresponsive, and those that serve no client.
     var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(shared.nodes.absent) }
 
     /// The controller's id for a response; -1 if there is no controller among the listed nodes.

@@ -1,11 +1,11 @@
 package import Environment
 import Replication
 
-/// A request that waits until some groups have leaders, or for a deadline. Confined to its core.
+/// A request that waits until some Raft groups have leaders, or until a deadline. Confined to its core.
 private final class LeaderWait {
     let number: UInt64
     let groups: [RaftGroupID]
-    /// Of the group that is looked for; those before it have been found.
+    /// The index in `groups` of the group that is awaited. The groups before it had leaders when they were checked.
     var place: Int
     var timer: Timers.ID?
     let done: () -> Void
@@ -15,8 +15,8 @@ private final class LeaderWait {
     }
 }
 
-/// The waits of one core, by the group that each looks for: the first of its groups that has no leader. An election so costs as much as there are waits
-/// that it moves on, however many there are.
+/// The waits of one core, indexed by the first of their groups that has no leader. So an election costs time only for the waits that it
+/// advances.
 private struct WaitsByGroup {
     private var sought: [RaftGroupID: [UInt64: LeaderWait]] = [:]
     private var nextNumber: UInt64 = 0
@@ -33,7 +33,8 @@ private struct WaitsByGroup {
 
     private mutating func seek(_ wait: LeaderWait) { sought[wait.groups[wait.place], default: [:]][wait.number] = wait }
 
-    /// - Returns: false if it waits no more.
+    ///
+    /// - Returns: false if the wait had already ended.
     mutating func remove(_ wait: LeaderWait) -> Bool {
         let group = wait.groups[wait.place]
         guard sought[group]?.removeValue(forKey: wait.number) != nil else { return false }
@@ -41,12 +42,12 @@ private struct WaitsByGroup {
         return true
     }
 
-    /// A group may have a leader: those that look for it look on.
-    /// - Returns: those that have no other to look for, the oldest first.
+    /// Advances the waits for a group that may have got a leader.
+    /// - Returns: the waits whose groups all have leaders now, the oldest first.
     mutating func found(_ group: RaftGroupID, in leaders: LeaderTable) -> [LeaderWait] {
         guard let waits = sought.removeValue(forKey: group) else { return [] }
         return waits.sorted { $0.key < $1.key }.map(\.value).filter { wait in
-            // When all were found, one of them may have been lost again.
+            // An earlier group may have lost its leader in the meantime, so check again from the start.
             guard let next = leaders.firstWithoutLeader(in: wait.groups, from: wait.place) ?? leaders.firstWithoutLeader(in: wait.groups)
             else { return true }
             wait.place = next

@@ -3,7 +3,7 @@ import Environment
 import KafkaProtocol
 import KafkaRecords
 
-/// What a topic's settings mean for the handlers, worked out once per metadata version. Confined to its core.
+/// Caches the effective settings of topics for the handlers, until the metadata version changes. Confined to its core.
 struct TopicPolicies {
     struct Policy {
         var settings: TopicSettings

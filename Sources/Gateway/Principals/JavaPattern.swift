@@ -6,7 +6,7 @@ struct JavaPattern: Sendable {
     /// The search was abandoned, so it is unknown whether the text matches.
     struct TooExpensive: Error {}
 
-    /// The byte ranges of a match and of its groups; nil for a group that took no part.
+    /// The byte ranges of a match and of its groups; nil for a group that did not participate.
     typealias Groups = [Range<Int>?]
 
     /// Backtracking steps of one search: about 10 ms. An ordinary rule takes a few hundred.
@@ -15,7 +15,7 @@ struct JavaPattern: Sendable {
 
     let groupCount: Int
     let groupNumbers: [String: Int]
-    /// Compiled for each search, which is cheap beside the TLS handshake, so that threads share no pointer.
+    /// Compiled for each search, so that threads share no pointer. That is cheap compared with the TLS handshake.
     private let translated: String
 
     init(_ text: String) throws(PrincipalRules.Problem) {
@@ -81,7 +81,7 @@ struct JavaPattern: Sendable {
         let outcome = Int(pcre2_match_8(code, text, text.count, start, options, found, limits))
         if outcome == PCRE2_ERROR_NOMATCH { return nil }
         guard outcome > 0, let offsets = pcre2_get_ovector_pointer_8(found) else { throw TooExpensive() }
-        // The offsets of a group that took no part have all bits set.
+        // The offsets of a group that did not participate have all bits set.
         return (0...groupCount).map { $0 < outcome && offsets[2 * $0] >= 0 ? offsets[2 * $0]..<offsets[2 * $0 + 1] : nil }
     }
 }

@@ -1,7 +1,7 @@
 /// Rewrites a regular expression of Java in PCRE2's syntax.
 ///
-/// The two look alike and differ in many details, such as nested character classes, line terminators and case folding. So nothing is passed through: every
-/// construct is parsed and written out explicitly, and one that cannot be translated is an error.
+/// The two look alike and differ in many details, such as nested character classes, line terminators and case folding. So nothing is passed
+/// through: every construct is parsed and written out explicitly, and one that cannot be translated is an error.
 struct JavaPatternTranslator {
     struct Problem: Error {
         let description: String
@@ -95,7 +95,7 @@ struct JavaPatternTranslator {
         return value
     }
 
-    /// The next character that counts: with `(?x)`, white space and comments do not.
+    /// The next significant character. With `(?x)`, white space and comments are skipped.
     private mutating func peek() -> Unicode.Scalar? {
         while flags.contains("x"), let next = rest.first, next == "#" || " \t\n\u{B}\u{C}\r".unicodeScalars.contains(next) {
             rest = next == "#" ? rest.drop { $0 != "\n" && $0 != "\r" } : rest.dropFirst()
@@ -174,7 +174,7 @@ struct JavaPatternTranslator {
             groupNumbers[name] = groupCount
         } else if take("?") {
             readFlags()
-            // They then hold until the enclosing group ends.
+            // The flags then apply until the enclosing group ends.
             if take(")") { return nil }
             guard take(":") else { throw Problem("a group begins with an unknown construct, or with a flag other than i, m, s, u and x") }
             opening = "(?:"

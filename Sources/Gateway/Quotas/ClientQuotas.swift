@@ -1,7 +1,7 @@
 import KafkaProtocol
 import Quotas
 
-/// What counts for one client, by one version of the cluster's quotas.
+/// The quotas that apply to one client, under one version of the cluster's quotas.
 struct ClientQuotas {
     let version: UInt64
     let clientID: String

@@ -2,10 +2,10 @@ package import ClusterMetadata
 import Environment
 import Quotas
 
-/// What one request pays of its client's `controller_mutation_rate` (KIP-599). Confined to the connection's core.
+/// Charges one request to its client's `controller_mutation_rate` (KIP-599). Confined to the connection's core.
 ///
-/// As in Kafka, only valid changes count. They are reserved before the controller decides, so that concurrent requests cannot exceed the quota
-/// together, and settled when the result is known.
+/// As in Kafka, only valid changes count. They are reserved before the controller decides, so that concurrent requests cannot exceed the
+/// quota together, and settled when the result is known.
 package final class MutationCharge {
     private let request: Request
     private let quotas: QuotaEnforcer

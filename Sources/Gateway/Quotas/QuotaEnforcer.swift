@@ -54,13 +54,14 @@ package final class QuotaEnforcer {
         let bytes = answers.reduce(0) { $0 + ($1.records?.count ?? 0) }
         guard bytes > 0 else { return true }
         let connection = request.connection
-        // Without turns, consumers with small batches would use up the quota before enough is saved for a large batch.
+        // Serve a consumer that has waited out its throttle time. Otherwise consumers with small batches would use up the quota before
+        // enough of it accumulates for a large batch.
         if connection.quotas.cached?.isNextToFetch == true, !connection.quotas.isThrottled {
             connection.quotas.cached?.isNextToFetch = false
             _ = meter.charge(Double(bytes), to: limit, at: runtime.now)
             return true
         }
-        // A batch larger than all that can be saved goes out, too, and is paid for afterwards.
+        // A batch that exceeds the burst allowance is sent too, and the client is throttled for it afterwards.
         let needed = min(limit.time(for: Double(bytes)), meter.saved)
         guard let wait = meter.take(Double(bytes), of: limit, ifSaved: needed, at: runtime.now) else { return true }
         connection.quotas.cached?.isNextToFetch = true
@@ -77,11 +78,11 @@ package final class QuotaEnforcer {
         return true
     }
 
-    /// For the time that requests take, one second at most, as in Kafka.
+    /// The longest throttle time for the request time quota, as in Kafka.
     private static let requestTimeThrottleMax = Duration.seconds(1)
 
-    /// The longest throttle time in a response. The Java client sends nothing for the reported time, even after it reconnects, so it would not
-    /// notice a raised quota. The connection itself stays throttled for the whole time.
+    /// The longest throttle time in a response. The Java client sends nothing for the reported time, even after it reconnects, so it would
+    /// not notice a raised quota. The connection itself stays throttled for the whole time.
     private static let reportedThrottleMax = Duration.seconds(30)
 
     /// How often a throttled connection is checked for changed quotas and refunds.
@@ -115,11 +116,11 @@ package final class QuotaEnforcer {
         pause(request.connection, for: time, version: request.context.quotas?.version)
     }
 
-    /// Reports no more than the client still owes after a refund. Its connections notice the refund at their next check.
+    /// Lowers the reported throttle time after a refund. The client's connections notice the refund at their next check.
     func shortenThrottle(of request: Request) { request.context.throttle = min(request.context.throttle, debt(of: request.connection)) }
 
     /// Stops reading from a connection for a while.
-    /// - Parameter version: of the quotas that the time was computed by; nil: the current ones.
+    /// - Parameter version: the version of the quotas from which `time` was computed; nil for the current version.
     func pause(_ connection: Connection, for time: Duration, version: UInt64? = nil) {
         guard time > .zero else { return }
         let wasThrottled = connection.quotas.isThrottled
@@ -140,7 +141,7 @@ package final class QuotaEnforcer {
         }
     }
 
-    /// The longest time that the connection's client owes by the current quotas.
+    /// The longest throttle time that the connection's client owes under the current quotas.
     private func debt(of connection: Connection) -> Duration {
         let (table, user, clientID) = (cluster.metadata.quotas, Name(connection.principal.name), Name(connection.latestClientID ?? ""))
         return Quota.allCases.reduce(.zero) { longest, quota in

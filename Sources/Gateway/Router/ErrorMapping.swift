@@ -4,8 +4,8 @@ package import KafkaProtocol
 import KafkaRecords
 import Storage
 
-// Where our errors become Kafka's codes: here, and nowhere else. Clients have a list of codes for each API, and give up at any other, however
-// harmless it is elsewhere: what they are told depends on what they asked.
+// All mappings from internal errors to Kafka's error codes. They depend on the API, because clients accept a fixed list of codes for each
+// API and treat any other as fatal.
 
 extension ErrorCode {
     init(_ error: StorageError, to api: ApiKey) {
@@ -17,11 +17,11 @@ extension ErrorCode {
             case .staleProducerEpoch: .invalidProducerEpoch
             case .transactionUnknown, .invalidTransactionState: .invalidTxnState
             case .outcomeAwaited: .concurrentTransactions
-            // Retriable for every producer; THROTTLING_QUOTA_EXCEEDED would say more, but old ones give up on it. A consumer gives up at both, and
-            // looks for the leader again instead.
+            // Every producer retries NOT_ENOUGH_REPLICAS. THROTTLING_QUOTA_EXCEEDED would be more precise, but old producers treat it as
+            // fatal. Consumers treat both as fatal, so they get a code that makes them look up the leader again.
             case .overloaded, .noMajority, .earlierBatchAwaited: api == .produce ? .notEnoughReplicas : .notLeaderOrFollower
             case .endUnknown, .notHereYet: .offsetNotAvailable
-            // Consumers ask again.
+            // Consumers retry after this code.
             case .diskFull, .corrupt, .archiveUnavailable: .kafkaStorageError
             // Consumers report this one to the application, instead of retrying silently for ever.
             case .recordsLost: .corruptMessage
@@ -30,11 +30,12 @@ extension ErrorCode {
             }
     }
 
-    /// - Parameter api: nil: one of administrators, who are told everything as it is.
+    ///
+    /// - Parameter api: nil for an admin API, which gets the precise code.
     package init(_ error: MetadataError, to api: ApiKey? = nil) {
         self =
             switch error {
-            // Java's producers before 3.3.2 come again after no other code, and are of no use from then on.
+            // Java producers before 3.3.2 retry only this code. After any other they fail permanently.
             case _ where api == .initProducerId: .coordinatorLoadInProgress
             case .notController: .notController
             case .refused(.diskFull): .kafkaStorageError
@@ -47,22 +48,23 @@ extension ErrorCode {
     init(_ error: CoordinatorError, to api: ApiKey) {
         self =
             switch error {
-            // Every node is asked, so that there is no other to look for.
+            // The client sends these requests to every node, so there is no other coordinator to find.
             case _ where api == .listGroups || api == .listTransactions: .coordinatorNotAvailable
-            // Whether it was done is unknown or it was not: clients look for the coordinator and ask it again.
+            // The operation failed or its result is unknown. Clients find the coordinator again and retry.
             case .notCoordinator, .outcomeUnknown, .stopping: .notCoordinator
-            // Java's consumers before 3.9 throw the other code at their application.
+            // Java consumers before 3.9 throw COORDINATOR_NOT_AVAILABLE to the application.
             case .overloaded where api == .offsetFetch: .coordinatorLoadInProgress
             case .overloaded: .coordinatorNotAvailable
             }
     }
 
-    /// What the coordinator of a transaction says to records of it. Clients take some of its answers for final here, and others only since v11 (KIP-890).
+    /// Maps a transaction coordinator's error for a Produce response. Clients treat some of its codes as fatal there, and know others only
+    /// from v11 (KIP-890).
     init(transaction error: ErrorCode, toProduce version: Int16) {
         self =
             switch error {
             case .invalidTxnState where version >= 11: .transactionAbortable
-            // Clients that know transactions of version 2 ask again sooner than they do for want of replicas.
+            // Clients with transaction version 2 retry this code sooner than NOT_ENOUGH_REPLICAS.
             case .concurrentTransactions where version >= 12: .concurrentTransactions
             case .producerFenced: .invalidProducerEpoch
             case .concurrentTransactions, .coordinatorNotAvailable, .coordinatorLoadInProgress: .notEnoughReplicas
@@ -70,7 +72,7 @@ extension ErrorCode {
             }
     }
 
-    /// The same to offsets of it.
+    /// Maps a transaction coordinator's error for a TxnOffsetCommit response.
     init(transaction error: ErrorCode, toCommitOffsets version: Int16) {
         self =
             switch error {
@@ -81,7 +83,7 @@ extension ErrorCode {
             }
     }
 
-    /// A producer's coordinator has another one: versions from before there was a code for it (KIP-588) say it otherwise.
+    /// Replaces PRODUCER_FENCED with INVALID_PRODUCER_EPOCH in versions before `first`, which predate that code (KIP-588).
     func told(in version: Int16, fencedSince first: Int16) -> ErrorCode {
         self == .producerFenced && version < first ? .invalidProducerEpoch : self
     }

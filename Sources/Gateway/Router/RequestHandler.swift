@@ -27,7 +27,7 @@ extension RequestHandler {
         do throws(ProtocolError) {
             message = try Message.decode(prefixOf: request.body, version: request.version, limits: limits)
         } catch {
-            // The peer is broken, or is no Kafka client.
+            // The client is faulty, or is not a Kafka client.
             return request.connection.close(CloseReason(error, decoding: request))
         }
         if accessControl.isEnabled {

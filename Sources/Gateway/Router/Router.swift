@@ -1,7 +1,7 @@
 import Environment
 package import KafkaProtocol
 
-/// One API: its versions, and how its handler is made from the parts of a core.
+/// One API: its versions, and how its handler is created from the parts of a core.
 package struct Route: Sendable {
     let apiKey: ApiKey
     let versions: ClosedRange<Int16>

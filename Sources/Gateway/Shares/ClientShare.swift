@@ -1,7 +1,7 @@
 import KafkaProtocol
 import Synchronization
 
-/// The client that is charged for a connection's memory and work. The client id plays no part, because a client chooses it freely.
+/// The client that is charged for a connection's memory and work. The client id is not used, because a client chooses it freely.
 enum ClientKey: Hashable, Sendable {
     /// All connections of SASL listeners that have not authenticated yet.
     case unauthenticated

@@ -43,10 +43,10 @@ struct ConnectionMemory {
     /// Whether its client's in-flight requests hold a quarter of the budget or more.
     var holdsQuarterOfBudget: Bool { share.bytes.load(ordering: .relaxed) >= budget.bytesMax / 4 }
 
-    /// Whether the connection may read on.
+    /// Whether the connection may continue reading.
     var hasRoom: Bool { !waitsForFrameMemory && (budget.hasRoom || budget.hasReserve(for: share, length: frameLength)) }
 
-    /// Whether a connection that paused may go on.
+    /// Whether a paused connection may resume.
     mutating func isRelieved() -> Bool {
         if waitsForFrameMemory { verdict = budget.holdFrame(frameBytes, of: frameLength, on: id, for: share) }
         return !waitsForFrameMemory && (budget.isRelieved || budget.hasReserve(for: share, length: frameLength))

@@ -29,7 +29,7 @@ final class FairWorkers: Sendable {
         state = Mutex(State(idleLanes: Array(lanes.indices)))
     }
 
-    /// Runs a client's jobs. They start in order, and may run side by side.
+    /// Runs a client's jobs. They start in order, and may run concurrently.
     func lane(for client: ClientKey) -> any Lane { ClientLane(workers: self, client: client) }
 
     private func add(_ job: @escaping Job, for client: ClientKey) {

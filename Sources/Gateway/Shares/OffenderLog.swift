@@ -31,7 +31,7 @@ final class OffenderLog: Sendable {
         var end = Instant.origin
     }
 
-    /// Begins with the first line. After it all clients are forgotten.
+    /// A period begins with its first line. When it ends, all counts are reset.
     static let period = Duration.seconds(600)
     /// Clients and offences that are remembered. At the limit further ones are logged at debug level until the period ends.
     static let entriesMax = 1000
@@ -51,7 +51,7 @@ final class OffenderLog: Sendable {
         }
     }
 
-    /// Logs a warning about a connection's client, or a debug line if the client was named for this offence lately.
+    /// Logs a warning about a connection's client, or a debug line if the client was recently logged for this offence.
     func report(_ offence: Offence, of connection: Connection, in environment: any NodeEnvironment, _ text: @autoclosure () -> String) {
         let isAnonymous = connection.principal == .anonymous
         let client = isAnonymous ? ClientKey.address(connection.address) : connection.memory.share.key

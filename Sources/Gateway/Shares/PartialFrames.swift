@@ -4,11 +4,11 @@ import Environment
 /// Decides which incomplete requests of a node may receive more bytes.
 ///
 /// A client's frames are *admitted* oldest first, as far as their announced lengths fit into its share, so that they can be read to their
-/// end. Other clients are affected only by the bytes received of admitted frames: a client may go on while it holds less of these than is
-/// still free. One client therefore gets half of the memory at most, and something is always left for the next.
+/// end. Other clients are affected only by the received bytes of admitted frames: a client may keep reading while it holds fewer of these
+/// than are still free. One client therefore gets half of the memory at most, and some is always left for the next.
 ///
-/// Frames that wait could block each other for ever, so one frame of the node, the *overflow*, is read to its end outside of the limit. The
-/// waiting clients take turns at it.
+/// Waiting frames could deadlock, so one frame of the node, the *overflow*, is read to its end outside of the limit. The waiting clients
+/// take turns at it.
 struct PartialFrames {
     enum Verdict {
         case read
@@ -19,10 +19,10 @@ struct PartialFrames {
 
     private struct Frame {
         let client: ClientKey
-        /// What admission takes of the client's share.
+        /// The part of the client's share that the frame reserves when it is admitted.
         let reserved: Int
         var bytes = 0
-        /// Those of them that count against other clients too.
+        /// The part of `bytes` that also counts against other clients.
         var sharedBytes = 0
         var isAdmitted = false
         var isWaiting = false
@@ -55,7 +55,7 @@ struct PartialFrames {
     private var queuedBytesMax: Int { 2 * bytesMax }
 
     /// Records the bytes that a connection has received of its frame.
-    /// - Returns: what the connection must do, and whether a waiting frame may now read on.
+    /// - Returns: what the connection must do, and whether a waiting frame may now resume.
     mutating func hold(_ held: Int, of length: Int, on id: ConnectionID, for client: ClientKey) -> (verdict: Verdict, freesOthers: Bool) {
         guard overflow?.id != id else { return (.read, false) }
         let frame = frames[id] ?? add(id, length: length, for: client)
@@ -77,8 +77,8 @@ struct PartialFrames {
         return (isExcess ? .close : .wait, false)
     }
 
-    /// A connection's frame is complete or dropped.
-    /// - Returns: whether a waiting frame may now read on.
+    /// Removes a connection's frame, which is complete or dropped.
+    /// - Returns: whether a waiting frame may now resume.
     mutating func release(_ id: ConnectionID, isComplete: Bool) -> Bool {
         guard let client = overflow?.id == id ? overflow?.client : frames[id]?.client else { return false }
         if isComplete { clients[client]?.completed += 1 }
@@ -139,7 +139,8 @@ struct PartialFrames {
         clients[key] = client
     }
 
-    /// - Returns: whether a waiting frame may now read on.
+    ///
+    /// - Returns: whether a waiting frame may now resume.
     private mutating func admitWaiting() -> Bool {
         for key in turns { admitQueued(of: key) }
         return turns.contains { key in hasRoom(key) && clients[key].map { $0.waiting.count > $0.queued.count } == true }

@@ -16,6 +16,6 @@ struct RefusedNames {
         return recorded <= Self.recordedMax
     }
 
-    /// How long the connection is not read after the request; nil: it goes on.
+    /// How long to pause the connection after the request; nil for no pause.
     var pause: Duration? { count > Self.freeCount ? min(Self.pausePerName * (count - Self.freeCount), Self.pauseMax) : nil }
 }

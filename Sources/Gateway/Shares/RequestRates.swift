@@ -1,7 +1,7 @@
 import Environment
 import KafkaProtocol
 
-/// Notices a connection that commits offsets or joins a group without pause. Such requests are served; the log names their client.
+/// Detects a connection that commits offsets or joins a group at a very high rate. Such requests are served, but their client is logged.
 /// Also ends a long burst of pipelined requests, so that other connections are served before the rest of it.
 struct RequestRates {
     private static let window = Duration.seconds(10)

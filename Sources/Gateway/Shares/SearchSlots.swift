@@ -1,9 +1,9 @@
 import DequeModule
 
-/// Limits the searches by timestamp that one client has under way on a core. Confined to its core.
+/// Limits one client's concurrent searches by timestamp on a core. Confined to its core.
 ///
 /// A search may decompress a large batch on the threads that also read for fetches. Without a limit, one client could queue thousands of
-/// searches there ahead of everybody's reads.
+/// searches there ahead of all other clients' reads.
 final class SearchSlots {
     /// Gets a function to call when the search has ended.
     typealias Search = (_ ended: @escaping () -> Void) -> Void
@@ -25,7 +25,7 @@ final class SearchSlots {
     }
 
     private func startWaiting(of client: ClientKey) {
-        // A search may end at once: the loop goes on then, not the recursion.
+        // A search may end synchronously and call this again. Let the outer loop continue instead of recursing.
         guard clients[client]?.isStarting == false else { return }
         clients[client]?.isStarting = true
         while (clients[client]?.running ?? 0) < Self.runningMax, let search = clients[client]?.waiting.popFirst() {

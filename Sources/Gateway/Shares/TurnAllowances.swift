@@ -1,6 +1,6 @@
 import KafkaRecords
 
-/// How much validation of produced batches each client may have a core do in one turn. Confined to its core.
+/// Limits the batch validation that a core does for each client in one turn. Confined to its core.
 final class TurnAllowances {
     /// About a millisecond of decompression.
     static let workPerTurn = 1 << 20
@@ -8,7 +8,7 @@ final class TurnAllowances {
     private static let workPerRequest = 4096
 
     private var turn: UInt64 = 0
-    /// Indexed by the share's number, to keep hashing out of the produce path. Clients that meet in one place share an allowance.
+    /// Indexed by the share's number, to keep hashing out of the produce path. Clients whose indexes collide share an allowance.
     private var used = [(turn: UInt64, work: Int)](repeating: (0, 0), count: 256)
 
     func beginTurn() { turn &+= 1 }

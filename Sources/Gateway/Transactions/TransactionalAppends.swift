@@ -6,14 +6,14 @@ import TransactionCoordinator
 /// Why a batch of a transaction was not appended.
 enum TransactionalAppendError: Error {
     case storage(StorageError)
-    /// Its coordinator says so.
+    /// The transaction coordinator rejected it.
     case transaction(ErrorCode)
 }
 
 /// Appends the batches of transactional producers to the partitions of one core. Confined to its core.
 ///
-/// Before the first batch of a transaction is appended, its coordinator is asked, once for all partitions of a turn. Later batches wait, so
-/// that they stay in order.
+/// Before a transaction's first batch in a partition is appended, the partition is added or verified at the coordinator. One request covers
+/// all partitions of a turn. Later batches wait, so that they stay in order.
 final class TransactionalAppends: CorePart {
     typealias Outcome = Result<AppendOutcome, TransactionalAppendError>
 
@@ -71,7 +71,7 @@ final class TransactionalAppends: CorePart {
             return
         }
         engine.append(batch, to: partition) { [unowned self] outcome in
-            // Refused at once, before anything else can come.
+            // The engine reports `transactionUnknown` synchronously, so no later batch can overtake this one.
             guard case .failure(.transactionUnknown) = outcome else { return done(outcome.mapError { .storage($0) }) }
             waiting[place] = [next]
             if joins.isEmpty { _ = runtime.setTimer(at: .origin) { [weak self] in self?.enterTransactions() } }
@@ -87,7 +87,7 @@ final class TransactionalAppends: CorePart {
 
     private func enterForBatches(_ join: TransactionJoin) {
         transactionJoiner.enter(join) { [unowned self] answer in
-            // Some of them may take part in it all the same.
+            // Some of the partitions may still be in the transaction, so verify each separately.
             if case .failure(.invalidTxnState) = answer, join.participants.count > 1 {
                 for partition in join.participants {
                     enterForBatches(TransactionJoin(join.name, join.producer, [partition], adds: join.adds))
@@ -104,13 +104,14 @@ final class TransactionalAppends: CorePart {
     /// How long batches wait for the marker of their producer's previous transaction. The coordinator sends it when it responds to EndTxn.
     private static let markerWaitMax: Duration = .seconds(1)
 
-    /// - Parameter answer: what the coordinator says of those with this epoch.
+    ///
+    /// - Parameter answer: the coordinator's result, which applies only to the batches with this producer epoch.
     private func append(
         _ all: [Waiting], at place: Place, _ answer: TransactionNumber, since epoch: Int16
     ) {
         for (position, next) in all.enumerated() {
             guard next.batch.producerEpoch == epoch else {
-                // Its producer has begun anew: it is of another transaction.
+                // The batch has another producer epoch, so it belongs to another transaction.
                 append(next.batch, of: next.name, to: place.partition, adds: next.adds, done: next.done)
                 continue
             }
@@ -121,7 +122,7 @@ final class TransactionalAppends: CorePart {
                 batch.transaction = number
                 var isEarly = false
                 engine.append(batch, to: place.partition) { outcome in
-                    // Refused at once, before anything else can come.
+                    // The engine reports `outcomeAwaited` synchronously, so `isEarly` is set before it is read.
                     if case .failure(.outcomeAwaited) = outcome { isEarly = true } else { next.done(outcome.mapError { .storage($0) }) }
                 }
                 if isEarly { return keep(Array(all[position...]), at: place, in: number) }

@@ -6,7 +6,7 @@ import Replication
 
 /// ApiVersions, v0-v4.
 ///
-/// - v3: flexible; the client names its software (KIP-511). A version above ours never arrives here: the connection answers it in v0 form.
+/// - v3: flexible; the client names its software (KIP-511). The connection itself responds to unsupported versions, in the v0 format.
 /// - v4: as v3.
 struct ApiVersionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
@@ -24,7 +24,7 @@ struct ApiVersionsHandler: RequestHandler {
         }
     }
 
-    /// Bytes of the software's name, and of its version, that a connection keeps.
+    /// A connection keeps at most this many bytes of the software's name, and of its version.
     private static let softwareBytesMax = 256
 
     static func admit(_ message: inout ApiVersionsRequest, for access: Access) -> Admission<ApiVersionsResponse> {
@@ -47,7 +47,8 @@ struct ApiVersionsHandler: RequestHandler {
         request.respond(response)
     }
 
-    /// The cluster's feature level in the form of Kafka's features (KIP-584), and what clients do otherwise by one of those.
+    /// Reports the cluster's feature level as a Kafka feature (KIP-584), and the transaction version, from which clients choose their
+    /// protocol.
     private static func addFeatures(to response: inout ApiVersionsResponse, _ image: MetadataImage) {
         let (known, level) = (FeatureLevel.known, image.featureLevel)
         response.supportedFeatures = [
@@ -64,7 +65,7 @@ struct ApiVersionsHandler: RequestHandler {
             .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.transactionName, version, version) })
     }
 
-    /// KIP-511: begins and ends with a letter or digit, and has `-` and `.` between.
+    /// KIP-511: letters, digits, `-` and `.`, with a letter or digit at both ends.
     private static func isValid(_ text: String) -> Bool {
         func isAlphanumeric(_ byte: UInt8) -> Bool {
             (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte | 0x20)

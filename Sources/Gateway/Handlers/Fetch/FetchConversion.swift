@@ -10,14 +10,15 @@ struct FetchConversionError: Error {
     var exceedsLimit = false
 }
 
-/// Records for clients that do not know the format in which they are stored.
+/// Down-converts records for clients that cannot read the stored format.
 enum FetchConversion {
     /// Bytes that the records of one batch may decompress to.
     static let decompressedMax = 128 << 20
 
     struct Outcome: Sendable {
         var records: RecordData
-        /// Where the batches end, if nothing of them is in ``records``: markers of transactions, which message sets cannot carry.
+        /// The end offset of the batches, if ``records`` is empty because they were all transaction markers, which message sets cannot
+        /// represent.
         var leftOutEnd: Int64?
     }
 
@@ -30,12 +31,12 @@ enum FetchConversion {
         }
     }
 
-    /// Records for a client of Fetch v0-v3; later ones read batches as they are stored. Blocks: for a lane.
+    /// Converts records for Fetch v0-v3. It blocks, so call it on a worker thread.
     ///
     /// - Parameters:
-    ///   - format: the message set that the client's version reads.
-    ///   - offset: where the client fetches from.
-    ///   - limit: bytes that one batch may decompress to.
+    /// - format: the message format of the client's version.
+    /// - offset: the fetch offset.
+    /// - limit: bytes that one batch may decompress to.
     static func convert(
         _ records: RecordData, to format: MessageSet.Format, from offset: Int64, limit: Int
     ) -> Result<Outcome, FetchConversionError> {

@@ -4,11 +4,11 @@ import KafkaProtocol
 
 /// Fetch, v0-v18.
 ///
-/// - v0, v1: answers message sets of magic 0; v2, v3: of magic 1. Kafka 4 closes the connection there, we serve them for old clients.
-/// - v3: a limit for the whole answer (KIP-74).
+/// - v0, v1: message sets of magic 0. v2, v3: magic 1. Kafka 4 has dropped these versions; Martlet serves them for old clients.
+/// - v3: a size limit for the whole response (KIP-74).
 /// - v4: isolation level. v5: log start. v7: sessions (KIP-227). v9: the client's leader epoch (KIP-320).
 /// - v10: zstd. v11: rack, preferred replica (KIP-392). v12: flexible, diverging epochs. v13: topic ids. v15: replica state.
-/// - v16: where the leader is, if not here (KIP-951). v17, v18: for replicas.
+/// - v16: the address of the current leader (KIP-951). v17, v18: fields for replicas only.
 final class FetchHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...18
 
@@ -40,7 +40,7 @@ final class FetchHandler: RequestHandler {
     private static let initialEpoch: Int32 = 0
 
     static func admit(_ message: inout FetchRequest, for access: Access) -> Admission<FetchResponse> {
-        // A fetch waits, and rules change: PendingFetch asks whenever it reads.
+        // ACLs may change while a fetch waits, so `PendingFetch` authorizes each read.
         .served
     }
 
@@ -52,7 +52,7 @@ final class FetchHandler: RequestHandler {
         let usesTopicIDs = request.version >= 13
         switch message.sessionEpoch {
         case Self.finalEpoch, Self.initialEpoch:
-            // Both name everything; a session named is over.
+            // Both epochs mean a full fetch, which closes the session that it names.
             if message.sessionId != 0 { sessions.close(message.sessionId) }
             let targets = message.targets
             var session: FetchSession?
@@ -71,7 +71,7 @@ final class FetchHandler: RequestHandler {
         }
     }
 
-    /// Too much is asked for at once. Before v7 only partitions have a place for an error.
+    /// Rejects a request that exceeds the work limit. Before v7 the response has no top-level error, so each partition gets one.
     private static func refuse(_ message: FetchRequest, _ request: Request) {
         request.respond(
             FetchResponse.with {

@@ -6,10 +6,11 @@ import KafkaProtocol
 struct FetchSession: Sendable {
     struct Partition: Sendable {
         var target: FetchTarget
-        /// What the client was last told; -1 makes the next answer name the partition.
+        /// The offsets in the previous response. -1 forces the partition into the next response.
         var highWatermark: Int64 = -1
         var logStart: Int64 = -1
-        /// Whether its topic id was ever known here: one that is deleted later is an unknown partition, not an unknown id.
+        /// Whether the topic id ever resolved in this session. A topic that is deleted later is then an unknown partition, not an unknown
+        /// id.
         var wasKnown = false
     }
 
@@ -18,7 +19,7 @@ struct FetchSession: Sendable {
     private(set) var nextEpoch: Int32 = 1
     let usesTopicIDs: Bool
     var lastUsed: Instant
-    /// In the order in which they are read: those that brought records last come last, so that none starves.
+    /// In read order. Partitions that have returned records move to the end, so that none starves.
     private(set) var partitions: [Partition] = []
 
     private let mutant: Mutant?
@@ -31,10 +32,10 @@ struct FetchSession: Sendable {
         partitions = targets.map { Partition(target: $0) }
     }
 
-    /// After `Int32.max` comes 1: 0 and -1 mean something else.
+    /// Wraps from `Int32.max` to 1, because 0 and -1 are reserved.
     mutating func advanceEpoch() { nextEpoch = nextEpoch == .max ? 1 : nextEpoch + 1 }
 
-    /// Takes over what an incremental request says.
+    /// Applies the changes of an incremental request.
     mutating func update(_ targets: [FetchTarget], forgotten: [FetchTarget.Key]) {
         if !forgotten.isEmpty {
             let gone = Set(forgotten)
@@ -54,7 +55,7 @@ struct FetchSession: Sendable {
     }
 
     /// Records a response, and returns the partitions that have changed since the previous one.
-    /// - Parameter answers: for each partition in ``partitions``' order; nil where the partition was not read.
+    /// - Parameter answers: the response's data by partition. A partition that was not read has no entry.
     mutating func noteResponse(_ answers: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>) -> Set<
         FetchTarget.Key
     > {
@@ -76,7 +77,7 @@ struct FetchSession: Sendable {
             {
                 changed.insert(key)
             }
-            // An error is told again and again, until it is mended.
+            // After an error, list the partition in the next response too, so that the client sees it recover.
             partition.highWatermark = answer.errorCode.isNone ? answer.highWatermark : -1
             partition.logStart = answer.logStartOffset
             if hasRecords { withRecords.append(partition) } else { others.append(partition) }

@@ -7,14 +7,14 @@ import Synchronization
 final class FetchSessions: Sendable {
     /// See `Limits.fetchSessionsMax`.
     private let sessionsMax: Int
-    /// What is idle for so long gives way to others.
+    /// A session that is idle for this long may be evicted for a new one.
     private static let idleMax: Duration = .seconds(120)
 
-    /// Partitions in all sessions together. At the limit a fetch is served without a session, and a session that would grow beyond it ends: its
-    /// client begins anew.
+    /// The limit for the partitions of all sessions together. At the limit a full fetch is served without a session. A session that would
+    /// grow beyond it is closed, and its client starts over.
     private static let partitionsMax = 500_000
 
-    /// No topic has a longer name. A fetch that names one gets no session, which would keep the name.
+    /// The longest valid topic name. A fetch with a longer name gets no session, because the session would retain the name.
     private static let topicBytesMax = 249
 
     private struct State {
@@ -39,7 +39,7 @@ final class FetchSessions: Sendable {
         self.mutant = mutant
     }
 
-    /// Makes a session; nil if there is no room.
+    /// Creates a session, or returns nil if a limit prevents it.
     func open(_ targets: [FetchTarget], usesTopicIDs: Bool, at now: Instant) -> FetchSession? {
         guard targets.allSatisfy({ $0.key.topic.utf8.count <= Self.topicBytesMax }) else { return nil }
         return state.withLock { state in
@@ -59,7 +59,7 @@ final class FetchSessions: Sendable {
 
     func close(_ id: Int32) { state.withLock { $0.set(id, nil) } }
 
-    /// Begins an incremental fetch: checks the epoch and takes over the changes.
+    /// Begins an incremental fetch: checks the epoch and applies the changes.
     func resume(_ message: FetchRequest, usesTopicIDs: Bool, at now: Instant) -> Result<FetchSession, ErrorCode> {
         state.withLock { state in
             guard var session = state.sessions[message.sessionId] else { return .failure(.fetchSessionIdNotFound) }
@@ -68,7 +68,7 @@ final class FetchSessions: Sendable {
             session.update(message.targets, forgotten: message.forgotten)
             session.advanceEpoch()
             session.lastUsed = now
-            // A session of nothing ends.
+            // A session without partitions is closed.
             state.set(session.id, session.partitions.isEmpty ? nil : session)
             guard state.partitionCount <= Self.partitionsMax, message.topics.allSatisfy({ $0.topic.utf8.count <= Self.topicBytesMax })
             else {
@@ -85,7 +85,7 @@ final class FetchSessions: Sendable {
         in id: Int32, _ answers: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>
     ) -> Set<FetchTarget.Key>? {
         state.withLock { state in
-            // Taken out while it changes: it is not copied then, and its number of partitions stays.
+            // Remove the session while it is mutated, to avoid a copy. Its partition count does not change.
             guard var session = state.sessions.removeValue(forKey: id) else { return nil }
             defer { state.sessions[id] = session }
             return session.noteResponse(answers, known: known)

@@ -2,7 +2,7 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// One partition of a fetch: which, and from where.
+/// One partition of a fetch, with its fetch offset.
 struct FetchTarget: Sendable {
     /// How a client names a partition: by topic name up to v12, by topic id from v13 on.
     struct Key: Hashable, Sendable {
@@ -31,7 +31,7 @@ struct FetchTarget: Sendable {
 }
 
 extension FetchRequest {
-    /// All partitions in the order asked; one asked twice counts once, where it stood first, with what was said last.
+    /// All partitions in request order. A duplicate keeps the position of its first occurrence and the values of its last.
     var targets: [FetchTarget] {
         var targets: [FetchTarget] = []
         var places: [FetchTarget.Key: Int] = [:]

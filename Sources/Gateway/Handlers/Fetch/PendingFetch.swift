@@ -58,7 +58,7 @@ final class PendingFetch {
         readPartitions()
     }
 
-    /// Responds with the records that there are: now if the fetch is waiting, or else when its current read ends.
+    /// Responds with the records read so far: now if the fetch is waiting, or else when its current read ends.
     func endLongPoll() {
         deadline = min(deadline, handler.runtime.now)
         respondIfWaiting()

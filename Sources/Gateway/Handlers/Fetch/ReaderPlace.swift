@@ -2,12 +2,12 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 
-/// Where a client that fetches says that it stands, and which replicas are near it (KIP-392).
+/// The rack of a fetching client, and the replicas in that rack (KIP-392).
 struct ReaderPlace {
-    /// What `replica.selector.class` is where clients are sent to the replicas in their rack.
+    /// The value of `replica.selector.class` that redirects clients to a replica in their rack.
     static let rackSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
-    /// nil: it does not say.
+    /// Nil if the request has no rack id.
     private let rack: String?
     private let listener: String
 
@@ -16,10 +16,11 @@ struct ReaderPlace {
         listener = request.connection.listener.rawValue
     }
 
-    /// Whether it reads from replicas that follow. Others are told who leads: they mean to ask the leader.
+    /// Whether the client may fetch from a follower. A client without a rack id is redirected to the leader.
     var mayFollow: Bool { rack != nil }
 
-    /// The nodes in the client's rack with a replica of a partition, as far as it can reach them; none if this one stands there itself, or sends nobody away.
+    /// The nodes in the client's rack that have a replica of the partition and the client's listener. Empty if this node is in that rack,
+    /// or if the rack-aware selector is off.
     func nodes(near partition: PartitionRecord, _ image: MetadataImage, _ node: GatewayShared) -> [NodeID] {
         guard let rack, BrokerConfigs.replicaSelectorClass.value(in: node.staticConfigs) == Self.rackSelector,
             image.nodes[node.node]?.rack != rack

@@ -12,11 +12,11 @@ extension RecordData {
         }
     }
 
-    /// Whether who sends it would wait for the disk.
+    /// Whether sending the records would block on the disk.
     var isOnDisk: Bool { regions.contains { !$0.file.isInMemory(from: $0.offset, count: $0.count) } }
 
-    /// Has the system read what lies in files, so that it sends it from memory. Blocks.
-    /// - Returns: false if it cannot be read; the log says why.
+    /// Loads the file regions into the page cache. Blocks.
+    /// - Returns: false if a read fails. The error is logged.
     func isLoaded(_ environment: any NodeEnvironment) -> Bool {
         do throws(DiskError) {
             for region in regions { try region.load() }

@@ -1,15 +1,15 @@
 extension Array {
-    /// Adds answers to partitions that were refused elsewhere: a topic that stands here already is answered as one, what was refused first.
+    /// Merges rejected partitions into a response's topics. If the topic is listed already, they are inserted before its other partitions.
     ///
     /// - Parameters:
-    ///   - key: names the topic.
-    ///   - partitions: the topic's answers.
+    /// - key: identifies the topic.
+    /// - partitions: the topic's partition results.
     mutating func merge<Key: Hashable, Partition>(
         _ refused: [Element], by key: (Element) -> Key, _ partitions: WritableKeyPath<Element, [Partition]>
     ) {
         guard !refused.isEmpty else { return }
         let topics = Distinct(refused.map(key))
-        // A topic may be named again and again: its parts are put together once.
+        // A topic may be repeated many times, so join its parts first and insert them once.
         var parts: [[Partition]] = Array<[Partition]>(repeating: [], count: topics.elements.count)
         var first: [Element?] = Array<Element?>(repeating: nil, count: topics.elements.count)
         for (topic, place) in zip(refused, topics.places) {

@@ -16,7 +16,7 @@ struct DeleteGroupsHandler: RequestHandler {
     }
 
     func handle(_ message: DeleteGroupsRequest, _ request: Request) {
-        // A group that is named twice is deleted, and answered, once.
+        // A duplicate group is deleted once and listed once in the response.
         var seen: Set<Name> = []
         let names = message.groupsNames.filter { seen.insert(Name($0)).inserted }
         let collector = Collector<ErrorCode>(count: names.count) { codes in

@@ -1,10 +1,11 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// DescribeGroups, v0-v6: classic groups, each asked of its coordinator.
+/// DescribeGroups, v0-v6: classic groups, each described by its coordinator.
 ///
-/// - v1: throttle time. v3: authorized operations (KIP-430). v4: static members. v5: flexible. v6: error text; an unknown group is an error.
-/// - v5, for those who ask for it: why the groups rebalanced (`ExplainRebalances`, ours).
+/// - v1: throttle time. v3: authorized operations (KIP-430). v4: static members. v5: flexible. v6: error text; an unknown group is an
+///   error.
+/// - From v5, on request: why the groups rebalanced (`ExplainRebalances`, a Martlet extension).
 struct DescribeGroupsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
 
@@ -23,7 +24,7 @@ struct DescribeGroupsHandler: RequestHandler {
         let version = request.version
         let explains = message.explainRebalances
         let tellsOperations = message.includeAuthorizedOperations
-        // A group that is named again is answered again, as in Kafka, and asked for once.
+        // As in Kafka, a duplicate group is repeated in the response. Its coordinator is queried only once.
         let asked = Distinct(message.groups.map(Name.init))
         let fanOut = GroupFanOut<Group>(count: asked.elements.count, for: request, bytes: \.wireBytes) { position in
             Self.refusal(asked.elements[position].text)
@@ -56,7 +57,7 @@ struct DescribeGroupsHandler: RequestHandler {
         fanOut.begin()
     }
 
-    /// The answers in the order in which the groups were named. The first of each was paid for when it came.
+    /// The results in request order, with duplicates. The first occurrence of each group is already charged to the response's budget.
     private static func repeated(_ groups: [Group], as asked: Distinct<Name>, _ context: RequestContext) -> [Group] {
         guard asked.places.count > groups.count else { return groups }
         let bytes = groups.map(\.wireBytes)
@@ -80,7 +81,7 @@ struct DescribeGroupsHandler: RequestHandler {
 }
 
 extension DescribeGroupsResponse.DescribedGroup {
-    /// About how long it is on the wire.
+    /// The approximate encoded size.
     fileprivate var wireBytes: Int {
         let story = rebalances.reduce(0) { $0 + 64 + $1.causes.count * 128 }
         return members.reduce(groupId.utf8.count + story + 64) { bytes, member in

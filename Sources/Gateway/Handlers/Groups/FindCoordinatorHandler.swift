@@ -9,9 +9,9 @@ import KafkaProtocol
 /// - v1: transactions too; throttle time, error message.
 /// - v3: flexible.
 /// - v4: many keys at once (KIP-699).
-/// - v6: share groups, which are not served: refused as a key type that does not exist.
+/// - v6: share groups, which are not supported and are rejected as an unknown key type.
 ///
-/// Waits briefly for shards without a leader: a client's back-off is longer than an election.
+/// Waits briefly for shards without a leader, because a client's back-off is longer than an election.
 struct FindCoordinatorHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
 
@@ -28,7 +28,7 @@ struct FindCoordinatorHandler: RequestHandler {
     static func admit(_ message: inout FindCoordinatorRequest, for access: Access) -> Admission<FindCoordinatorResponse> {
         let isOfGroups = message.keyType == group
         let code: ErrorCode = isOfGroups ? .groupAuthorizationFailed : .transactionalIdAuthorizationFailed
-        // Any other kind is refused as such.
+        // `handle` rejects other key types.
         guard isOfGroups || message.keyType == transaction else { return .served }
         let type: ResourceType = isOfGroups ? .group : .transactionalID
         guard access.request.version >= 4 else {
@@ -112,7 +112,7 @@ struct FindCoordinatorHandler: RequestHandler {
             }
             guard let only = coordinators.first else { return }
             $0.errorCode = only.errorCode
-            // Kafka's word for success, in these versions only.
+            // Kafka returns this message on success, but only before v4.
             $0.errorMessage = only.errorCode == .none ? "NONE" : only.errorMessage
             $0.nodeId = only.nodeId
             $0.host = only.host

@@ -2,8 +2,8 @@ import Environment
 import GroupCoordinator
 import KafkaProtocol
 
-/// What a connection has to do with consumer groups: who asks over it, which members it has spoken for, and the heartbeat held open on it.
-/// Made with its first group request. Confined to its core.
+/// A connection's consumer group state: its client, the members that have used it, and its held heartbeat. Created with the first group
+/// request. Confined to its core.
 final class GroupSession {
     struct Member: Equatable, Sendable {
         var group: String
@@ -14,19 +14,19 @@ final class GroupSession {
         }
     }
 
-    /// The heartbeat that its coordinator holds open; any other request on the connection has it answered first.
+    /// A heartbeat whose response the coordinator is delaying. Any other request on the connection releases it first.
     struct Held {
         var slot: AnswerSlot
         var member: Member
     }
 
-    /// Bytes of the group id and the member id of a member that is remembered. One with longer names keeps its whole session timeout when
+    /// The limit for the group id plus the member id of a tracked member. A member with longer names keeps its whole session timeout when
     /// the connection closes.
     static let memberBytesMax = 2048
 
     private(set) var client: GroupClient
     private var software: ClientSoftware?
-    /// Those spoken for, the latest last; bounded.
+    /// The members that have used this connection, the latest last. The length is bounded.
     private(set) var members: [Member] = []
     var held: Held?
 
@@ -47,7 +47,7 @@ final class GroupSession {
         client.isProven = ProvenClients.contain(software, clientID: clientID)
     }
 
-    /// Remembers that the connection spoke for a member. An empty id: for one that has none yet.
+    /// Records that a member has used the connection. The id is empty for a member that has not been assigned one yet.
     func spoke(for member: String, of group: String, max: Int) {
         let member = Member(group: group, id: member)
         if members.last == member { return }
@@ -56,7 +56,7 @@ final class GroupSession {
         members.append(member)
     }
 
-    /// Forgets members that left: whoever closes the connection now is none of them.
+    /// Stops tracking members that have left, so that closing the connection does not affect them.
     func left(_ ids: [String], of group: String) {
         members.removeAll { member in member.group.hasSameBytes(as: group) && ids.contains { $0.hasSameBytes(as: member.id) } }
     }
@@ -70,10 +70,10 @@ final class GroupSession {
 }
 
 extension Request {
-    /// Who is charged for what a coordinator keeps for this request. Unauthenticated clients are told apart by their address.
+    /// The user that is charged for the coordinator state that this request creates. Anonymous clients are distinguished by address.
     var memoryOwner: String { context.principal == .anonymous ? "\(context.principal) at \(connection.address)" : "\(context.principal)" }
 
-    /// The connection's, made when it is first asked for.
+    /// The connection's session, created on first use.
     var groupSession: GroupSession {
         if let session = connection.groupSession {
             session.note(clientID: clientID, connection.clientSoftware)

@@ -4,7 +4,7 @@ import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 
-/// ListGroups, v0-v5: the groups that this node coordinates, of all its shards, in order of id.
+/// ListGroups, v0-v5: the groups of all shards that this node leads, sorted by id.
 ///
 /// - v1: throttle time. v3: flexible. v4: states, and a filter by them (KIP-518). v5: types, and a filter by them (KIP-848).
 struct ListGroupsHandler: RequestHandler {
@@ -17,12 +17,12 @@ struct ListGroupsHandler: RequestHandler {
     private typealias Listed = ListGroupsResponse.ListedGroup
 
     static func admit(_ message: inout ListGroupsRequest, for access: Access) -> Admission<ListGroupsResponse> {
-        // What the client may not describe is left out below.
+        // `handle` omits the groups that the client may not describe.
         .served
     }
 
     func handle(_ message: ListGroupsRequest, _ request: Request) {
-        // Every shard is asked: with what can be found, and not with all that a client may name.
+        // The filters go to every shard, and a client may send long ones, so reduce them to the values that can match.
         let states = Self.few(message.statesFilter, of: ["preparingrebalance", "completingrebalance", "stable", "empty", "dead"])
         let types = Self.few(message.typesFilter, of: ["classic"])
         let shards = coordinatorClient.shardsLedHere(of: cluster.metadata.shards)
@@ -31,7 +31,7 @@ struct ListGroupsHandler: RequestHandler {
             for part in parts {
                 switch part {
                 case .success(let groups): response.groups += groups
-                // Led elsewhere since we looked: its groups are told there.
+                // The shard's leadership has just moved. Its new leader lists these groups.
                 case .failure(.notCoordinator): break
                 case .failure(let error): response.errorCode = ErrorCode(error, to: request.apiKey)
                 }
@@ -43,13 +43,13 @@ struct ListGroupsHandler: RequestHandler {
             request.respond(response)
         }
         for (position, shard) in shards.enumerated() {
-            // Without waiting for elections: a shard that is led nowhere has no groups to tell.
+            // Do not wait for elections: a shard without a leader has no groups to list.
             let list = CoordinatorCall<ConsumerGroups, [Listed]>(shard: shard) { $0.list(states: states, types: types, reply: $1, &$2) }
             coordinatorClient.ask(list, for: request, until: .origin) { collector.set(position, $0) }
         }
     }
 
-    /// What of a filter can match. One that finds nothing stays one.
+    /// The known values in a filter. If there are none, one unknown value is kept, because an empty filter would match everything.
     private static func few(_ filter: [String], of known: Set<String>) -> [String] {
         let found = known.intersection(filter.lazy.map { $0.lowercased() })
         return found.isEmpty ? Array(filter.prefix(1)) : found.sorted()

@@ -1,11 +1,11 @@
-/// Client software that is proven, by tests with the real thing (`Tests/Clients/test_heartbeats.py`), to take a heartbeat that is held open: no
-/// commit, join or leave of it ever waits behind one, and it does not time out. They speak for a member over one connection, as long as it stands.
+/// The client libraries that tolerate held heartbeats, as tested with the real libraries (`Tests/Clients/test_heartbeats.py`). Their
+/// commits, joins and leaves never wait for a held heartbeat, and they do not time out. They use one connection for a member for as long as
+/// it stays open.
 ///
-/// Software is known by the name that ApiVersions brings since v3, or, where it says none, by the client id that it has unless its user chose
-/// another. Not here, because they await their heartbeat's answer before they leave or close: Sarama, kafka-go; nor those that await it in the loop
-/// that processes records.
+/// A library is recognized by its name in ApiVersions v3 or later, or else by its default client id. Sarama and kafka-go are excluded,
+/// because they await the heartbeat response before they leave or close. So are clients that await it in their record processing loop.
 enum ProvenClients {
-    /// Names as ApiVersions brings them, and the versions from which on they are proven. The Python client of librdkafka has its numbers.
+    /// The names from ApiVersions, each with its oldest tested version. confluent-kafka-python uses librdkafka's version numbers.
     private static let names: [String: [Int]] = [
         "librdkafka": [2, 0, 2],
         "confluent-kafka-python": [2, 0, 2],
@@ -13,10 +13,10 @@ enum ProvenClients {
         java: [2, 6, 1],
     ]
 
-    /// Apache Kafka's own client. It goes at once when it leaves its group; closed without leaving, it awaits its heartbeat's answer.
+    /// Apache Kafka's own client. It closes at once if it leaves its group. If it closes without leaving, it awaits the heartbeat response.
     private static let java = "apache-kafka-java"
 
-    /// Beginnings of client ids, before a version, of software that does not tell its name.
+    /// For libraries that send no name: the prefix of the default client id, which is followed by the version.
     private static let clientIDs: [(prefix: String, least: [Int])] = [
         ("aiokafka-", [0, 14, 0])
     ]
@@ -24,7 +24,7 @@ enum ProvenClients {
     static func contain(_ software: ClientSoftware?, clientID: String?) -> Bool {
         if let software {
             guard let least = names[software.name] else { return false }
-            // Threads of Kafka Streams close without leaving.
+            // Kafka Streams threads close without leaving the group.
             if software.name == java, let clientID, clientID.contains("-StreamThread-") { return false }
             return !version(software.version[...]).lexicographicallyPrecedes(least)
         }
@@ -32,14 +32,14 @@ enum ProvenClients {
         return !version(clientID.dropFirst(prefix.count)).lexicographicallyPrecedes(least)
     }
 
-    /// Whether static members of this software, which close without leaving, then await their heartbeat's answer.
+    /// Whether this library's static members, which close without leaving, await the heartbeat response when they close.
     static func staticMembersAwaitHeartbeats(_ software: ClientSoftware?) -> Bool { software?.name == java }
 
-    /// Whether a client of this id is known to connect anew all the time, whatever happens. Several of one machine have the same id, so that a new connection
-    /// does not say that one of them lives on; and none goes on with the member id that it had before it lost its connections.
+    /// Whether the client id belongs to a library that opens new connections all the time. Its clients on one machine share an id, so a new
+    /// connection does not prove that a given one is alive. It also never reuses a member id after losing its connections.
     static func connectsAllTheTime(clientID: String) -> Bool { clientID.hasSuffix("(github.com/segmentio/kafka-go)") }
 
-    /// `2.5.0-RC1` is 2, 5, 0.
+    /// Parses `2.5.0-RC1` as [2, 5, 0].
     private static func version(_ text: Substring) -> [Int] {
         text.prefix { $0.isNumber || $0 == "." }.split(separator: ".").map { Int($0) ?? 0 }
     }

@@ -5,7 +5,7 @@ import NIOCore
 
 /// SaslAuthenticate, v0-v2 (KIP-152): a token of the mechanism that SaslHandshake chose.
 ///
-/// - v1: says how long the login holds (KIP-368). v2: flexible.
+/// - v1: session lifetime (KIP-368). v2: flexible.
 struct SaslAuthenticateHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
 

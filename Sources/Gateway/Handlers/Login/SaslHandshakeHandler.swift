@@ -2,9 +2,9 @@ import Authentication
 import KafkaMessages
 import KafkaProtocol
 
-/// SaslHandshake, v0-v1 (KIP-43): the client chooses how it logs in.
+/// SaslHandshake, v0-v1 (KIP-43): the client chooses a SASL mechanism.
 ///
-/// - v0: what follows are the mechanism's tokens, without requests around them. v1: SaslAuthenticate (KIP-152).
+/// - v0: the tokens follow without request headers. v1: they follow in SaslAuthenticate requests (KIP-152).
 struct SaslHandshakeHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
 

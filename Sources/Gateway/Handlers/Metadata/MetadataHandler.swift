@@ -3,18 +3,19 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// Metadata, v0-v13: nodes, topics, partitions and their leaders, in the words of the listener that the client came through.
+/// Metadata, v0-v13: nodes, topics, partitions and their leaders, with the addresses of the client's listener.
 ///
-/// - v0: an empty list asks for all topics. v1: no list does, an empty one asks for none; racks, controller.
+/// - v0: an empty list requests all topics. v1: a null list requests all and an empty list none; racks, controller.
 /// - v2: cluster id. v3: throttle time.
-/// - v4: the client says whether topics may be made by asking for them.
+/// - v4: the client can allow or forbid automatic topic creation.
 /// - v5: offline replicas. v7: leader epochs.
 /// - v8-v10: authorized operations of the cluster; of topics from v8 on.
 /// - v9: flexible.
-/// - v10: topic ids in answers. v12: topics may be asked for by id.
-/// - v13: an error code for the whole answer.
+/// - v10: topic ids in responses. v12: topics may be requested by id.
+/// - v13: a top-level error code.
 ///
-/// Asking for an unknown topic makes it, if client and node allow, and the answer has it already (Kafka answers first and makes it then).
+/// An unknown topic is created if the client and the node allow it, and the response already describes it. Kafka responds first, and
+/// creates the topic afterwards.
 struct MetadataHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...13
 
@@ -25,7 +26,7 @@ struct MetadataHandler: RequestHandler {
     let topicCreator: TopicCreator
 
     static func admit(_ message: inout MetadataRequest, for access: Access) -> Admission<MetadataResponse> {
-        // An empty list is not the same as none: the topics are looked at below.
+        // `handle` authorizes the topics. Removing them here could empty the list, which in v0 requests all topics.
         .served
     }
 
@@ -49,7 +50,7 @@ struct MetadataHandler: RequestHandler {
         if !withheld.isEmpty { request.context.additions.append(AdditionToAnswer { Self.add(withheld, to: &$0) }) }
         let shown = asked
         guard makesTopics, !missing.isEmpty else {
-            // Others may be making them just now, or electing.
+            // Another request may have just created these topics, or an election may be in progress.
             return leaderWaits.whenLed(groups(shown), within: shared.limits.metadata.electionWaitMax) {
                 respond(shown, failures: [:], message, request)
             }
@@ -65,7 +66,7 @@ struct MetadataHandler: RequestHandler {
         }
     }
 
-    /// Names asked for that could be made, each once, in the order asked.
+    /// The requested topics that do not exist and may be created, without duplicates, in request order.
     private func missingTopics(_ asked: [MetadataRequest.MetadataRequestTopic]) -> [String] {
         let image = cluster.metadata
         var seen: Set<String> = []
@@ -78,7 +79,7 @@ struct MetadataHandler: RequestHandler {
         return Array(missing.prefix(shared.limits.metadata.autoCreatedPerRequestMax))
     }
 
-    /// The partitions asked for that have a leader, or may get one.
+    /// The Raft groups of the requested partitions that have a leader or can elect one.
     private func groups(_ asked: [MetadataRequest.MetadataRequestTopic]) -> [RaftGroupID] {
         let presence = cluster.presence
         return asked.flatMap { Self.record(of: $0, cluster.metadata)?.partitions ?? [] }
@@ -89,7 +90,7 @@ struct MetadataHandler: RequestHandler {
         topic.topicId.isZero ? topic.name.flatMap { image.topics[$0] } : image.topic(id: topic.topicId)
     }
 
-    // MARK: - Answers
+    // MARK: - Responses
 
     private func respondAll(_ message: MetadataRequest, _ request: Request) {
         let describer = makeDescriber(message, request)
@@ -153,8 +154,8 @@ struct MetadataHandler: RequestHandler {
         }
     }
 
-    /// Topics named in no way that the version has, or too many: nothing is told but that. Before v12 topics have no ids in requests, whatever the form
-    /// has room for (KIP-516).
+    /// Rejects a request that has too many topics, or that identifies one in a way that its version does not support. Topic ids are invalid
+    /// before v12, although the schema has the field earlier (KIP-516).
     private static func refuse(_ asked: [MetadataRequest.MetadataRequestTopic], _ code: ErrorCode, _ request: Request) {
         request.respond(
             MetadataResponse.with {

@@ -4,7 +4,7 @@ import KafkaMessages
 package import KafkaProtocol
 import Replication
 
-/// Describes topics to one client: what Metadata and DescribeTopicPartitions tell of a partition.
+/// Describes topics and partitions to one client, for Metadata and DescribeTopicPartitions.
 package struct TopicDescriber {
     package struct Partition {
         package var error: ErrorCode
@@ -19,10 +19,10 @@ package struct TopicDescriber {
     private let image: MetadataImage
     private let listener: String
     private let version: Int16
-    /// nil: the client has not asked what it may do.
+    /// Nil if the client has not requested its authorized operations.
     private let access: Access?
     private let lost: Set<NodeID>
-    /// Clients are not told of them. One that is named all the same is looked for without end by kafka-python.
+    /// The nodes that responses omit. They must not appear as leaders either, or kafka-python looks for them forever.
     private let absent: Set<NodeID>
     private let presence: Presence
     private let sync: SyncTable.View
@@ -83,7 +83,7 @@ package struct TopicDescriber {
         } else if isAbsent {
             described.error = .leaderNotAvailable
         } else {
-            // The leader is there, but not on the listener that this client can reach (v6: told so).
+            // The leader is up, but lacks the client's listener. Clients know LISTENER_NOT_FOUND from v6.
             described.error = version >= 6 ? .listenerNotFound : .leaderNotAvailable
         }
         return described

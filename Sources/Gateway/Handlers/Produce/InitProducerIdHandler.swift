@@ -5,10 +5,11 @@ import KafkaMessages
 import KafkaProtocol
 import TransactionCoordinator
 
-/// InitProducerId, v0-v5: gives a producer its id (KIP-98). One with a transactional id gets it of that one's coordinator, and fences whoever had it before.
+/// InitProducerId, v0-v5: assigns a producer id (KIP-98). A transactional producer gets it from its transaction coordinator, which fences
+/// the previous producer with that transactional id.
 ///
 /// - v2: flexible.
-/// - v3: a producer may name its id and epoch to have the epoch raised (KIP-360).
+/// - v3: a producer may send its id and epoch to have the epoch bumped (KIP-360).
 /// - v4: PRODUCER_FENCED. v5: as v4.
 struct InitProducerIdHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
@@ -29,7 +30,7 @@ struct InitProducerIdHandler: RequestHandler {
     }
 
     func handle(_ message: InitProducerIdRequest, _ request: Request) {
-        // KIP-360: id and epoch come together or not at all.
+        // KIP-360: the request must have both an id and an epoch, or neither.
         guard (message.producerId == -1) == (message.producerEpoch == -1) else { return Self.fail(request, .invalidRequest) }
         if let name = message.transactionalId { return initialize(name, message, request) }
         producerIDs.next { result in

@@ -6,20 +6,20 @@ import KafkaRecords
 import NIOCore
 import Storage
 
-/// A produce request whose partitions are being appended: collects their outcomes, and answers when the last is known or its time is up.
-/// Confined to the connection's core.
+/// A Produce request whose batches are being appended. It collects the partitions' results, and responds after the last one or at the
+/// timeout. Confined to the connection's core.
 final class PendingProduce {
     private typealias PartitionResponse = ProduceResponse.PartitionProduceResponse
 
-    /// Where a batch goes, and where its outcome is in the response.
+    /// A batch's partition, and the position of its result in the response.
     private struct Target {
         var group: RaftGroupID
         var place: (Int, Int)
-        /// -1 unless the log gives the timestamps.
+        /// -1 unless the topic uses LogAppendTime.
         var appendTime: Int64
     }
 
-    /// Clients that ask for less (some ask for 0) think of a log that is not synced: they get an answer all the same.
+    /// Shorter timeouts are raised to this. Some clients send 0, because they assume that an append does not wait for a disk sync.
     private static let timeoutMin: Duration = .seconds(1)
 
     private let request: Request
@@ -44,7 +44,7 @@ final class PendingProduce {
         self.acks = message.acks
         self.transactionalID = message.transactionalId
         self.timeout = max(Self.timeoutMin, .milliseconds(Int64(message.timeoutMs)))
-        // A topic without partitions is not answered.
+        // A topic without partitions is omitted from the response.
         self.topics = message.topicData.filter { !$0.partitionData.isEmpty }
         response.responses = topics.map { topic in
             .with {
@@ -60,7 +60,7 @@ final class PendingProduce {
         }
     }
 
-    /// Answers every partition with the same error.
+    /// Responds with the same error for every partition.
     func fail(_ code: ErrorCode) {
         for topic in response.responses.indices {
             for partition in response.responses[topic].partitionResponses.indices {
@@ -104,7 +104,7 @@ final class PendingProduce {
     }
 
     private func awaitOutcomes() {
-        // Held open until every partition has been started, so that one that fails at once does not answer for all.
+        // `start` counted one extra result, so that a partition that fails at once cannot trigger the response before all have started.
         open -= 1
         if open == 0 { return finish() }
         if acks != 0 { timer = handler.runtime.setTimer(at: handler.runtime.now + timeout) { [self] in timeOut() } }
@@ -186,7 +186,7 @@ final class PendingProduce {
         }
     }
 
-    /// The outcome of one partition is known.
+    /// Counts one result, and responds after the last.
     private func closeOne() {
         open -= 1
         if open == 0 { finish() }
@@ -212,7 +212,7 @@ final class PendingProduce {
         closeOne()
     }
 
-    /// What a log refuses is answered with the log's start beside the error, as in Kafka.
+    /// As in Kafka, the response for a batch that the log rejects includes the log start offset.
     private func addLogStart(of group: RaftGroupID, at place: (Int, Int)) {
         open += 1
         handler.partitions.onStorage(of: group) { (engine, done: @escaping (Int64) -> Void) in
@@ -238,7 +238,7 @@ final class PendingProduce {
         }
     }
 
-    /// KIP-951: a client asked the wrong node; here is the right one.
+    /// Adds the current leader and its address to the response (KIP-951).
     private func nameLeader(of group: RaftGroupID, at place: (Int, Int)) {
         guard request.version >= 10, let leader = handler.shared.leaders.leader(of: group),
             let endpoint = handler.cluster.metadata.nodes[leader.node]?.endpoint(listener: request.context.listener.rawValue)
@@ -257,7 +257,7 @@ final class PendingProduce {
             })
     }
 
-    /// The client's time is up: what is not known yet is told as such. The writes may still commit.
+    /// Responds with REQUEST_TIMED_OUT for the partitions that have no result yet. Their writes may still commit.
     private func timeOut() {
         guard !isDone else { return }
         for topic in response.responses.indices {

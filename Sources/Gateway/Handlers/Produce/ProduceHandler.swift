@@ -8,16 +8,17 @@ import Storage
 
 /// Produce, v0-v13.
 ///
-/// - v0-v2: message sets of magic 0 and 1 as well as batches; Kafka 4 closes the connection there, we serve them for old clients.
+/// - v0-v2: message sets of magic 0 and 1 as well as batches. Kafka 4 has dropped these versions; Martlet serves them for old clients.
 /// - v3: transactional id; only magic 2.
 /// - v7: zstd.
-/// - v8: error message and the records at fault (KIP-467).
+/// - v8: error message and per-record errors (KIP-467).
 /// - v9: flexible.
-/// - v10: the current leader and its address when the node asked is not it (KIP-951).
-/// - v12: partitions join the transaction by themselves (KIP-890).
+/// - v10: the current leader and its address, if this node is not the leader (KIP-951).
+/// - v12: partitions are added to the transaction implicitly (KIP-890).
 /// - v13: topic ids.
 ///
-/// A partition that stands twice in a request is appended twice, in order, and answered twice; Kafka keeps the later batch alone. acks=1 is served as acks=all: an acknowledged record is committed. acks=0 has no answer; an error closes the connection, as in Kafka.
+/// A partition that occurs twice in a request gets two appends, in order, and two results. Kafka keeps only the later batch. acks=1 is
+/// served as acks=all, so an acknowledged record is committed. acks=0 has no response: an error closes the connection, as in Kafka.
 final class ProduceHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...13
 
@@ -48,7 +49,7 @@ final class ProduceHandler: RequestHandler {
     }
 
     static func admit(_ message: inout ProduceRequest, for access: Access) -> Admission<ProduceResponse> {
-        // An answer is not always wanted: PendingProduce asks for each topic.
+        // With acks=0 a denial must not cause a response, so `PendingProduce` authorizes each topic.
         .served
     }
 
@@ -59,7 +60,7 @@ final class ProduceHandler: RequestHandler {
         guard request.context.take(work: message.topicData.reduce(0) { $0 + max(1, $1.partitionData.count) }) else {
             return PendingProduce(message, request, self).fail(.policyViolation)
         }
-        // Without a transactional id nobody would ever end the transaction of such records.
+        // Without a transactional id, no coordinator would ever end the transaction of these records.
         guard message.transactionalId != nil || !Self.hasTransactionalRecords(message) else {
             return PendingProduce(message, request, self).fail(.transactionalIdAuthorizationFailed)
         }

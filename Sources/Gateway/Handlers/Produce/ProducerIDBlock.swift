@@ -2,8 +2,8 @@ import ClusterMetadata
 import Environment
 import KafkaProtocol
 
-/// The producer ids that this core may give out: taken from the controller in blocks (KIP-98), so that most requests need no log entry. What is left
-/// of a block at a restart is never used.
+/// The producer ids that this core may assign. The controller allocates them in blocks (KIP-98), so most requests need no log entry. The
+/// rest of a block is never used after a restart.
 package final class ProducerIDBlock {
     private static let size: Int64 = 1000
 
@@ -35,7 +35,7 @@ package final class ProducerIDBlock {
         isAsking = true
         let (node, mutant) = (node, mutant)
         controllerClient.perform { image in
-            // No producer gets 0: some clients and tools take it for a field that was never set.
+            // Skip 0, because some clients and tools treat it as an unset field.
             let first = max(1, image.nextProducerID)
             let allocation = MetadataCommand.allocateProducerIDs(node: node, next: first + Self.size)
             return MetadataDecision(mutant == .producerIDsUnlogged ? [] : [allocation], first)

@@ -50,10 +50,12 @@ final class WorkerValidation {
     private var decompressedBytes = 0
     private var time = Duration.zero
 
+    ///
     /// - Parameters:
-    ///   - outlivesConnection: whether to go on after the connection has closed. A client that waits for a response sends the request again.
-    ///   - validated: gets each batch's position and result, in order.
-    ///   - done: gets the number of results. The other batches exceed `ConnectionLimits.requestDecompressedBytesMax`, or nobody waits for them.
+    /// - outlivesConnection: whether to continue after the connection has closed. A client that awaits a response resends the request.
+    /// - validated: gets each batch's position and result, in order.
+    /// - done: gets the number of results. The remaining batches exceed `ConnectionLimits.requestDecompressedBytesMax`, or their connection
+    ///   has closed.
     init(
         _ batches: [Batch], of request: Request, workers: RequestWorkers, starter: any RequestStarter, outlivesConnection: Bool,
         validated: @escaping (Int, Result<RecordBatch, RecordsError>) -> Void, done: @escaping (_ validatedCount: Int) -> Void

@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import Storage
 
-/// DeleteRecords, v0-v2: moves log starts (KIP-107). Answers when the move is committed.
+/// DeleteRecords, v0-v2: advances log start offsets (KIP-107). Responds when the change is committed.
 ///
 /// - v2: flexible.
 struct DeleteRecordsHandler: RequestHandler {
@@ -33,11 +33,11 @@ struct DeleteRecordsHandler: RequestHandler {
     }
 
     func handle(_ message: DeleteRecordsRequest, _ request: Request) {
-        // What is said last of a partition counts, and is answered once, as in Kafka.
+        // As in Kafka, a duplicate partition gets one result, for the last of its offsets.
         let asked = Distinct(message.topics.flatMap { topic in topic.partitions.map { NamedPartition(topic.name, $0.partitionIndex) } })
         var items = asked.elements.map { Item(partition: $0, offset: -1) }
         for (place, partition) in zip(asked.places, message.topics.lazy.flatMap(\.partitions)) { items[place].offset = partition.offset }
-        // What is compacted only is kept for its keys: moving its start would lose the newest value of some.
+        // Reject topics that are only compacted: advancing the start would lose the latest value of some keys.
         let refuse = { (topic: TopicRecord) in cluster.policy(of: topic).settings.cleanup == .compact ? ErrorCode.policyViolation : nil }
         partitions.fanOut(items, for: request, partition: { ($0.partition.topic.text, $0.partition.index) }, refuse: refuse) {
             engine, group, item, done in

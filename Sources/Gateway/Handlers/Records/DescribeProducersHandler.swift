@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import Storage
 
-/// DescribeProducers, v0: the idempotent producers that partitions know (KIP-664).
+/// DescribeProducers, v0: the idempotent producers in each partition's state (KIP-664).
 struct DescribeProducersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
 
@@ -26,7 +26,7 @@ struct DescribeProducersHandler: RequestHandler {
     }
 
     func handle(_ message: DescribeProducersRequest, _ request: Request) {
-        // A partition that is named again is answered again, as in Kafka, and asked for once.
+        // As in Kafka, a duplicate partition is repeated in the response. It is queried only once.
         let asked = Distinct(message.topics.flatMap { topic in topic.partitionIndexes.map { NamedPartition(topic.name, $0) } })
         partitions.fanOut(asked.elements, for: request, partition: { ($0.topic.text, $0.index) }) { engine, group, _, done in
             engine.producers(in: group, done: done)
@@ -49,7 +49,7 @@ struct DescribeProducersHandler: RequestHandler {
         }
     }
 
-    /// Of one producer.
+    /// The encoded size of one producer.
     private static let wireBytes = 39
 
     private static func refusal(_ index: Int32) -> Partition {

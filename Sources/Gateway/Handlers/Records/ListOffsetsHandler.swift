@@ -5,12 +5,12 @@ import Storage
 
 /// ListOffsets, v0-v11.
 ///
-/// - v0: a list of at most N offsets, newest first, before a timestamp; Kafka 4 closes the connection there, we serve it for old clients.
+/// - v0: at most N offsets before a timestamp, newest first. Kafka 4 has dropped this version; Martlet serves it for old clients.
 /// - v1: one offset, with its timestamp. v2: isolation level. v4: leader epochs. v6: flexible.
-/// - v7: -3, the record with the largest timestamp (KIP-734). v8: -4, the local log start (KIP-405). v9: -5, the last tiered offset (KIP-1005).
-/// - v10: timeout. v11: -6, the earliest not yet tiered (KIP-1023).
+/// - v7: -3, the record with the largest timestamp (KIP-734). v8: -4, the local log start (KIP-405).
+/// - v9: -5, the last tiered offset (KIP-1005). v10: timeout. v11: -6, the earliest offset not yet tiered (KIP-1023).
 ///
-/// A partition asked for twice is answered once, as INVALID_REQUEST. An isolation level that does not exist is UNKNOWN_SERVER_ERROR, as in Kafka.
+/// A duplicate partition gets one result, INVALID_REQUEST. An unknown isolation level gets UNKNOWN_SERVER_ERROR, as in Kafka.
 struct ListOffsetsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...11
 
@@ -69,7 +69,7 @@ struct ListOffsetsHandler: RequestHandler {
         }
     }
 
-    /// The partitions in the order asked, each once, and which of them were asked for more than once.
+    /// The distinct partitions in request order, and those that occur more than once.
     private static func distinctPartitions(of message: ListOffsetsRequest) -> ([Item], repeated: Set<Place>) {
         var seen: Set<Place> = []
         var repeated: Set<Place> = []
@@ -99,7 +99,7 @@ struct ListOffsetsHandler: RequestHandler {
             case -6: .earliestUnarchived
             case let timestamp: .atOrAfter(timestamp: timestamp)
             }
-        // Unlike Fetch, only -1 means that the client knows no epoch; any other is compared.
+        // Unlike in Fetch, only -1 means "no epoch". Other negative values are compared.
         var query = OffsetQuery(kind, currentLeaderEpoch: item.epoch == -1 ? nil : item.epoch)
         query.committedOnly = committedOnly
         engine.offset(query, in: group, done: done)
@@ -115,19 +115,19 @@ struct ListOffsetsHandler: RequestHandler {
                 return
             }
             guard case .success(let found) = outcome else {
-                // Clients know the code since v5 (KIP-207).
+                // Clients know OFFSET_NOT_AVAILABLE from v5 (KIP-207).
                 $0.errorCode = outcome.code == .offsetNotAvailable && version < 5 ? .leaderNotAvailable : outcome.code
                 return
             }
             $0.timestamp = found.timestamp
             $0.offset = found.offset
             $0.leaderEpoch = found.leaderEpoch
-            // v0 asks for a list; we give the one offset that answers.
+            // v0 expects a list. Return only the one offset that was found.
             if version == 0, found.offset >= 0, item.countMax > 0 { $0.oldStyleOffsets = [found.offset] }
         }
     }
 
-    /// Special timestamps came one by one; a client that sends one too early is told so.
+    /// Whether the request's version supports a special timestamp.
     private static func isServed(_ timestamp: Int64, _ version: Int16) -> Bool {
         switch timestamp {
         case -3: version >= 7

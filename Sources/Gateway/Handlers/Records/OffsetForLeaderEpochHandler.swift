@@ -2,9 +2,9 @@ import KafkaMessages
 import KafkaProtocol
 import Storage
 
-/// OffsetForLeaderEpoch, v0-v4: where the records of a leader epoch end (KIP-101, KIP-320).
+/// OffsetForLeaderEpoch, v0-v4: the end offset of a leader epoch (KIP-101, KIP-320).
 ///
-/// - v1: the epoch answered. v2: the client's idea of the current epoch. v3: consumers may ask. v4: flexible.
+/// - v1: the epoch in the response. v2: the client's current leader epoch. v3: also for consumers. v4: flexible.
 struct OffsetForLeaderEpochHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
 

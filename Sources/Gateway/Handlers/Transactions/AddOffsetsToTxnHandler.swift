@@ -2,7 +2,7 @@ import KafkaMessages
 import KafkaProtocol
 import TransactionCoordinator
 
-/// AddOffsetsToTxn, v0-v4: the coordinator of a consumer group takes part in a producer's transaction, since it gets offsets of it.
+/// AddOffsetsToTxn, v0-v4: adds a consumer group's coordinator to a transaction, so that the producer can commit offsets in it.
 ///
 /// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v4: as v3.
 struct AddOffsetsToTxnHandler: RequestHandler {

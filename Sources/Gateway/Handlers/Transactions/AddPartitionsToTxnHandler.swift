@@ -4,9 +4,9 @@ import KafkaMessages
 import KafkaProtocol
 import TransactionCoordinator
 
-/// AddPartitionsToTxn, v0-v5: partitions take part in a producer's transaction.
+/// AddPartitionsToTxn, v0-v5: adds partitions to a producer's transaction.
 ///
-/// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v4: many transactions, asked by brokers (KIP-890). v5: as v4.
+/// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v4: many transactions, sent by brokers (KIP-890). v5: as v4.
 struct AddPartitionsToTxnHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
 
@@ -59,14 +59,14 @@ struct AddPartitionsToTxnHandler: RequestHandler {
         }
     }
 
-    /// All partitions take part, or none does.
+    /// Adds all of the partitions, or none.
     private func add(_ transaction: Asked, _ request: Request, _ done: @escaping ([TopicResult]) -> Void) {
         let metadata = cluster.metadata
         let access = accessControl.access(of: request)
         var refused: [NamedPartition: ErrorCode] = [:]
         var participants: [RaftGroupID] = []
         for topic in transaction.topics {
-            // What nodes ask is for clients that were asked before.
+            // From v4 the sender is a broker, which has already authorized its clients.
             let isWithheld = request.version < 4 && !access.allows(.write, on: .topic, topic.name)
             for index in topic.partitions {
                 if isWithheld || TopicName.isInternal(topic.name) {

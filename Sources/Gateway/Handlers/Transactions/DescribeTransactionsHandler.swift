@@ -5,7 +5,7 @@ import KafkaMessages
 import KafkaProtocol
 import TransactionCoordinator
 
-/// DescribeTransactions, v0 (KIP-664): asked of the coordinators of the transactional ids.
+/// DescribeTransactions, v0 (KIP-664): each transactional id is described by its coordinator.
 struct DescribeTransactionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
 
@@ -73,7 +73,7 @@ struct DescribeTransactionsHandler: RequestHandler {
 }
 
 extension TransactionImage.Phase {
-    /// As Kafka's tools know it.
+    /// The state's name in Kafka.
     var kafkaName: String {
         switch self {
         case .empty: "Empty"
@@ -87,7 +87,7 @@ extension TransactionImage.Phase {
 }
 
 extension MetadataImage {
-    /// The partitions that these Raft groups are, in order. Coordinators of consumer groups stand where Kafka keeps their offsets.
+    /// Maps Raft groups to topic partitions, sorted. Group coordinator shards appear as partitions of `__consumer_offsets`.
     fileprivate func places(of participants: Set<RaftGroupID>) -> [(topic: String, partitions: [Int32])] {
         var left = participants.filter(\.isPartition).count
         var places: [(topic: String, partitions: [Int32])] = []

@@ -2,9 +2,9 @@ import KafkaMessages
 import KafkaProtocol
 import TransactionCoordinator
 
-/// EndTxn, v0-v5: commits or aborts a producer's transaction. Answered when that is decided for good; partitions and groups hear it then.
+/// EndTxn, v0-v5: commits or aborts a producer's transaction. Responds once the decision is durable. The markers are written afterwards.
 ///
-/// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v5: the producer gets another epoch for its next transaction (KIP-890).
+/// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v5: the producer gets a new epoch for its next transaction (KIP-890).
 struct EndTxnHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
 

@@ -3,9 +3,9 @@ import KafkaMessages
 import KafkaProtocol
 import TransactionCoordinator
 
-/// ListTransactions, v0-v2 (KIP-664): the transactional ids that this node coordinates, in order.
+/// ListTransactions, v0-v2 (KIP-664): the transactional ids that this node coordinates, sorted.
 ///
-/// - v1: a filter by how long they have been open (KIP-994).
+/// - v1: a filter by transaction duration (KIP-994).
 /// - v2: a filter by a pattern of ids (KIP-1152).
 struct ListTransactionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
@@ -18,7 +18,7 @@ struct ListTransactionsHandler: RequestHandler {
     private typealias State = ListTransactionsResponse.TransactionState
 
     static func admit(_ message: inout ListTransactionsRequest, for access: Access) -> Admission<ListTransactionsResponse> {
-        // What the client may not describe is left out below.
+        // `handle` omits the transactional ids that the client may not describe.
         .served
     }
 
@@ -43,7 +43,7 @@ struct ListTransactionsHandler: RequestHandler {
                             $0.transactionState = transaction.phase.kafkaName
                         }
                     }
-                // Led elsewhere since we looked: they are told there.
+                // The shard's leadership has just moved. Its new leader lists these transactions.
                 case .failure(.notCoordinator): break
                 case .failure(let error): response.errorCode = ErrorCode(error, to: request.apiKey)
                 }

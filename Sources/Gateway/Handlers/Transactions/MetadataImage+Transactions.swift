@@ -4,10 +4,11 @@ import KafkaProtocol
 import Replication
 
 extension MetadataImage {
-    /// What a client with a transactional id is told while the cluster has no coordinators for it; nil: it has.
+    /// The error for a transactional client while the cluster has no transaction coordinators; nil if it has them.
     func transactionRefusal(_ mutant: Mutant?) -> ErrorCode? {
         guard transactionShards == nil else { return nil }
-        // They come at any moment, unless a node does not know of them. One without addresses has not said yet what it knows: the cluster is being founded.
+        // The coordinators are about to be created, unless a node does not support transactions. A node without endpoints has not
+        // registered its features yet, because the cluster is still bootstrapping.
         let waits = mutant != .transactionsRejectedAtBootstrap
         let isComing = nodes.values.allSatisfy { waits && $0.endpoints.isEmpty || $0.features.contains(FeatureLevel.transactions) }
         return isComing ? .coordinatorNotAvailable : .transactionalIdAuthorizationFailed

@@ -1,20 +1,20 @@
 import CPCRE2
 import Environment
 
-/// A client's regular expression, which whole names must match. Kafka takes RE2's syntax, which PCRE2 reads, too; but it tries one way after another, so
-/// that its work has to be bounded.
+/// A client's regular expression, which must match an entire name. Kafka uses RE2's syntax, which PCRE2 also accepts. But PCRE2 backtracks,
+/// so its work must be bounded.
 struct NamePattern: Sendable {
     let text: String
 
     private static let bytesMax = 4096
-    /// Ways that are tried for a name, times its length: one way can run over all of it.
+    /// The limit for backtracking steps times the name's length, because one step can scan the whole name.
     private static let workMax = 10_000_000
     private static let memoryKilobytesMax: UInt32 = 4096
-    /// For all names together. An ordinary pattern takes a tenth of it for 100,000 of them.
+    /// For all names together. An ordinary pattern needs a tenth of this for 100,000 names.
     private static let timeMax: Duration = .milliseconds(500)
 
-    /// For each name, whether it matches. Slow: for a lane.
-    /// - Returns: nil if it is no regular expression, or beyond a limit.
+    /// Whether each name matches. This is slow, so call it on a worker thread.
+    /// - Returns: nil if the pattern is invalid or exceeds a limit.
     func matches(_ names: [String], _ clock: any Environment.Clock) -> [Bool]? {
         var (problem, place): (Int32, Int) = (0, 0)
         let options = PCRE2_UTF | PCRE2_ANCHORED | PCRE2_ENDANCHORED | PCRE2_NEVER_BACKSLASH_C

@@ -2,8 +2,8 @@ import KafkaMessages
 import KafkaProtocol
 import Storage
 
-/// WriteTxnMarkers, v1-v2: partitions write the outcome of a transaction. Martlet's coordinators have a way of their own; administrators end by this what no
-/// coordinator knows any more (`kafka-transactions.sh abort`).
+/// WriteTxnMarkers, v1-v2: writes transaction markers to partitions. Martlet's coordinators do not use this API. Administrators use it to
+/// abort hanging transactions (`kafka-transactions.sh abort`).
 ///
 /// - v2: transaction version.
 struct WriteTxnMarkersHandler: RequestHandler {
@@ -38,7 +38,8 @@ struct WriteTxnMarkersHandler: RequestHandler {
         }
     }
 
-    /// - Parameter code: of the next partition, in the order in which they stand.
+    ///
+    /// - Parameter code: returns the error code of the next partition, in request order.
     private static func answer(
         to markers: [WriteTxnMarkersRequest.WritableTxnMarker], _ code: () -> ErrorCode
     ) -> WriteTxnMarkersResponse {
