@@ -3,9 +3,9 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// CreateAcls, v1-v3: new rules of who may do what. Each is made or refused by itself.
+/// CreateAcls, v1-v3. Each ACL is created or rejected independently.
 ///
-/// - v1: kinds of patterns (KIP-290). v2: flexible. v3: users as resources (KIP-373).
+/// - v1: pattern types (KIP-290). v2: flexible. v3: users as resources (KIP-373).
 struct CreateAclsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...3
 

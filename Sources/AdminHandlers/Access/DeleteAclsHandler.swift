@@ -4,9 +4,9 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// DeleteAcls, v1-v3: takes back all rules that some filters mean, and tells which they were.
+/// DeleteAcls, v1-v3: deletes the ACLs that match any of the filters, and returns them.
 ///
-/// - v1: kinds of patterns (KIP-290). v2: flexible. v3: users as resources (KIP-373).
+/// - v1: pattern types (KIP-290). v2: flexible. v3: users as resources (KIP-373).
 struct DeleteAclsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...3
 
@@ -28,7 +28,7 @@ struct DeleteAclsHandler: RequestHandler {
         guard isWhole else { return request.connection.close(.server("DeleteAcls has a filter with a field of type 0 (UNKNOWN)")) }
         func respond(_ results: [FilterResult]) { request.respond(DeleteAclsResponse.with { $0.filterResults = results }) }
         func refuse(_ code: ErrorCode, _ text: String) { respond(Array(repeating: Self.failure(code, text), count: message.filters.count)) }
-        // Each filter is held against all rules.
+        // Each filter is compared with every ACL.
         guard request.context.take(work: message.filters.count * (1 + cluster.metadata.rules.count / 100)) else {
             return refuse(.policyViolation, ErrorCode.policyViolation.message)
         }

@@ -4,9 +4,9 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// DescribeAcls, v1-v3: the rules of who may do what.
+/// DescribeAcls, v1-v3: the ACLs that match a filter.
 ///
-/// - v1: kinds of patterns (KIP-290). v2: flexible. v3: users as resources (KIP-373).
+/// - v1: pattern types (KIP-290). v2: flexible. v3: users as resources (KIP-373).
 struct DescribeAclsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...3
 

@@ -3,8 +3,8 @@ import Gateway
 import KafkaProtocol
 
 extension RuleFilter {
-    /// What a request means by its numbers. 1 stands for any, and 0 for nothing: no client sends that.
-    /// - Returns: nil if a number stands for what there is not: no rule is meant.
+    /// Builds a filter from a request's codes. 1 means ANY, and 0 means UNKNOWN, which no client sends.
+    /// - Returns: nil if a code is unknown, so that no ACL can match.
     init?(
         type: Int8, name: String?, pattern: Int8, principal: String?, host: String?, operation: Int8, permission: Int8
     ) {

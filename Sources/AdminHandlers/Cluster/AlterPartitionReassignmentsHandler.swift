@@ -4,9 +4,10 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// AlterPartitionReassignments, v0-v1 (KIP-455): other replicas for partitions. Answers when the move is begun; ListPartitionReassignments tells when it is done.
+/// AlterPartitionReassignments, v0-v1 (KIP-455). Responds when the reassignments have started. ListPartitionReassignments shows whether
+/// they have finished.
 ///
-/// - v1: whether the number of replicas may change (KIP-860).
+/// - v1: whether the replication factor may change (KIP-860).
 struct AlterPartitionReassignmentsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
 

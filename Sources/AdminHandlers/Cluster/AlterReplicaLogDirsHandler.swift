@@ -3,7 +3,8 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// AlterReplicaLogDirs, v0-v2 (KIP-113): moves replicas between the log directories of a node. A node has one, so what is to go there is there, and there is no other.
+/// AlterReplicaLogDirs, v0-v2 (KIP-113): moves replicas between the log directories of a node. A Martlet node has only one, so a move to it
+/// succeeds without doing anything, and any other directory is not found.
 ///
 /// - v2: flexible.
 struct AlterReplicaLogDirsHandler: RequestHandler {
@@ -30,7 +31,7 @@ struct AlterReplicaLogDirsHandler: RequestHandler {
         _ directories: [AlterReplicaLogDirsRequest.AlterReplicaLogDir], _ outcome: (String, String, Int32) -> ErrorCode
     ) -> AlterReplicaLogDirsResponse {
         var response = AlterReplicaLogDirsResponse()
-        // A topic named under two directories has one place in the answer.
+        // A topic that is named under two directories has one entry in the response.
         var places = NameTable<Int>()
         for directory in directories {
             for topic in directory.topics {

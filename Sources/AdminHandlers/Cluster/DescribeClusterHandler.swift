@@ -8,9 +8,9 @@ import Quotas
 
 /// DescribeCluster, v0-v2 (KIP-700).
 ///
-/// - v1: brokers or controllers (KIP-919); every node of ours is both, and is reached as a broker.
-/// - v2: also fenced brokers, if asked for (KIP-1073): nodes that have not been heard from for long.
-/// - For those who ask for it: what this node knows of itself (`IncludeNode`, ours).
+/// - v1: brokers or controllers (KIP-919). Every Martlet node is both, and has only broker endpoints.
+/// - v2: on request, also fenced brokers (KIP-1073): nodes that have long been unresponsive, or that serve no client.
+/// - On request: this node's own status (`IncludeNode`, a Martlet extension).
 struct DescribeClusterHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
 
@@ -19,7 +19,7 @@ struct DescribeClusterHandler: RequestHandler {
     let accessControl: AccessControl
 
     static func admit(_ message: inout DescribeClusterRequest, for access: Access) -> Admission<DescribeClusterResponse> {
-        // Everybody may know where the nodes are, and few how they are.
+        // Any client may see the nodes' addresses, but a node's status requires Describe on the cluster.
         if message.includeNode, !access.allowsOnCluster(.describe) { message.includeNode = false }
         return .served
     }
@@ -50,12 +50,13 @@ struct DescribeClusterHandler: RequestHandler {
         request.respond(response)
     }
 
-    /// Reassignments that are listed. The partitions of further ones may be reported as lacking a majority until their new replicas catch up.
+    /// Reassignments that are listed. The partitions of further ones may be reported as lacking a majority until their new replicas catch
+    /// up.
     private static let movesMax = 10_000
-    /// Clients beyond a quota that are told of.
+    /// The most throttled clients that a response lists.
     private static let restsMax = 1000
 
-    /// What `martlet doctor` and `martlet cluster status` want of each node, and Kafka's protocol has no place for.
+    /// Adds the node's status for `martlet doctor` and `martlet cluster status`, in fields that Kafka's protocol does not have.
     private static func describe(_ node: GatewayShared, _ image: MetadataImage, in response: inout DescribeClusterResponse) {
         response.nodeId = node.node.rawValue
         response.timeMs = node.environment.clock.wallTime.milliseconds

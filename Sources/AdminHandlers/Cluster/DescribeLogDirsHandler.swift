@@ -5,11 +5,11 @@ import KafkaMessages
 import KafkaProtocol
 import Storage
 
-/// DescribeLogDirs, v0-v4 (KIP-113): what the partitions on this node take of its disk.
+/// DescribeLogDirs, v0-v4 (KIP-113): the disk usage of the partitions on this node.
 ///
-/// - v1: throttle time. v2: flexible. v3: an error code for the whole answer.
+/// - v1: throttle time. v2: flexible. v3: a top-level error code.
 /// - v4: size and free bytes of the volume (KIP-827).
-/// - For those who ask for it: how compaction stands (`IncludeCompaction`, ours).
+/// - On request: compaction progress (`IncludeCompaction`, a Martlet extension).
 struct DescribeLogDirsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
 
@@ -27,7 +27,7 @@ struct DescribeLogDirsHandler: RequestHandler {
             return request.respond(
                 DescribeLogDirsResponse.with {
                     $0.errorCode = .policyViolation
-                    // Before v3 there is no other place for it.
+                    // Before v3 there is no top-level error code.
                     $0.results = [.with { $0.errorCode = .policyViolation }]
                 })
         }
@@ -49,12 +49,12 @@ struct DescribeLogDirsHandler: RequestHandler {
         var group: RaftGroupID
     }
 
-    /// The partitions asked for that have a replica here: all if none are named.
+    /// The requested partitions that have a replica on this node. A null topic list requests all.
     private func places(_ message: DescribeLogDirsRequest) -> [Place] {
         let image = cluster.metadata
         let asked: [(String, Set<Int32>?)] =
             message.topics.map { topics in
-                // In place: a topic may be named again and again.
+                // Merge in place, because a topic may be repeated many times.
                 var indices = NameTable<Set<Int32>>()
                 for topic in topics { indices[topic.topic, default: []].formUnion(topic.partitions) }
                 return indices.inOrder.map { ($0.name, $0.value) }

@@ -7,11 +7,12 @@ import Raft
 import Replication
 import Storage
 
-/// DescribeQuorum, v0-v2: how far the members of the metadata's group have come. Kafka's tools ask for it as partition 0 of `__cluster_metadata`.
+/// DescribeQuorum, v0-v2: the replication progress of the metadata group's members. Kafka's tools request it as partition 0 of
+/// `__cluster_metadata`.
 ///
-/// - v1: when each was heard from (KIP-836). v2: data directories, addresses and error texts (KIP-853).
+/// - v1: last fetch and caught-up times (KIP-836). v2: data directories, addresses and error texts (KIP-853).
 ///
-/// Any node answers, whether it leads or not: it asks every node that lives.
+/// Any node can respond, even a follower, because it queries all live nodes.
 struct DescribeQuorumHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
 
@@ -61,7 +62,7 @@ struct DescribeQuorumHandler: RequestHandler {
         }.survey([.metadata])
     }
 
-    /// Whatever else is asked for has no quorum.
+    /// Rejects a request for anything but the metadata partition.
     private static func refuse(_ message: DescribeQuorumRequest, _ request: Request) {
         let code = ErrorCode.unknownTopicOrPartition
         let topics = message.topics.map { topic in
@@ -93,7 +94,7 @@ struct DescribeQuorumHandler: RequestHandler {
                 $0.replicaDirectoryId = KafkaUUID(high: 0, low: member.directory)
                 $0.logEndOffset = -1
                 guard let report = reports.first(where: { $0.member == member }) else { return }
-                // Entries count from 1, offsets from 0: the last one is where the log ends.
+                // Raft indexes start at 1 and offsets at 0, so the last index equals the log end offset.
                 $0.logEndOffset = Int64(clamping: report.last.index.rawValue)
                 $0.lastFetchTimestamp = now
                 if let own, report.last.index >= own.last.index { $0.lastCaughtUpTimestamp = now }
@@ -101,7 +102,7 @@ struct DescribeQuorumHandler: RequestHandler {
         }
         partition.currentVoters = voters.map(state)
         partition.observers = reports.map(\.member).filter { !voters.contains($0) }.sorted().map(state)
-        // What a majority has.
+        // The high watermark is the highest offset that a majority has reached.
         let ends = partition.currentVoters.map(\.logEndOffset).sorted(by: >)
         if !ends.isEmpty { partition.highWatermark = ends[ends.count / 2] }
         return partition

@@ -6,9 +6,10 @@ import KafkaProtocol
 
 /// ElectLeaders, v0-v2: waits until partitions are led by their preferred replica (KIP-460).
 ///
-/// - v1: the kind of election. v2: flexible.
+/// - v1: the election type. v2: flexible.
 ///
-/// Leaders go there by themselves within a second or two, so there is nothing to begin. An unclean election is another matter: ``UncleanElection``.
+/// Leadership returns to the preferred replica automatically within a second or two, so the request starts nothing. For unclean elections
+/// see ``UncleanElection``.
 struct ElectLeadersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
 
@@ -42,7 +43,7 @@ struct ElectLeadersHandler: RequestHandler {
         }
     }
 
-    /// The partitions named, each once; nil if they are more than the request may cost.
+    /// The requested partitions without duplicates; nil if they exceed the request's work limit.
     private static func places(_ message: ElectLeadersRequest, _ image: MetadataImage, _ context: RequestContext) -> [Place]? {
         guard let asked = message.topicPartitions else { return image.topicNamesInOrder.flatMap { UncleanElection.places($0, nil, image) } }
         var seen: Set<NamedPartition> = []
@@ -75,7 +76,7 @@ struct ElectLeadersHandler: RequestHandler {
         }
     }
 
-    /// Nobody leads but who shall: not needed. Else whether it still may come to that.
+    /// ELECTION_NOT_NEEDED if the preferred replica leads, `.none` if it may still become the leader, and otherwise an error.
     private func state(of place: Place) -> ErrorCode {
         guard let partition = cluster.metadata.partition(place.topic, place.index) else { return .unknownTopicOrPartition }
         guard let wanted = cluster.metadata.leader(among: partition.replicas), !shared.nodes.isLost(wanted) else {
@@ -84,7 +85,8 @@ struct ElectLeadersHandler: RequestHandler {
         return shared.leaders.leader(of: partition.group)?.node == wanted ? .electionNotNeeded : .none
     }
 
-    /// - Parameter listsAll: whether those are named too that needed no election.
+    ///
+    /// - Parameter listsAll: whether the response also lists the partitions that needed no election.
     private func finish(
         _ places: [Place], _ before: [ErrorCode], listsAll: Bool, until deadline: Instant, _ request: Request
     ) {
@@ -98,7 +100,7 @@ struct ElectLeadersHandler: RequestHandler {
         }
         let outcomes = zip(places, zip(before, now)).map { place, states -> UncleanElection.Outcome in
             let (old, new) = states
-            // Elected while we waited: success.
+            // The election has succeeded if the preferred replica became the leader during the wait.
             let code: ErrorCode = old == .none ? (new == .electionNotNeeded ? .none : .preferredLeaderNotAvailable) : old
             let message = code == .unknownTopicOrPartition ? place.unknown(in: cluster.metadata) : code.message
             return UncleanElection.Outcome(topic: place.topic, index: place.index, code: code, message: code == .none ? nil : message)

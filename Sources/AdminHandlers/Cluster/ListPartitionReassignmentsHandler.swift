@@ -4,7 +4,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// ListPartitionReassignments, v0 (KIP-455): the partitions that are on their way to other replicas.
+/// ListPartitionReassignments, v0 (KIP-455): the reassignments in progress.
 struct ListPartitionReassignmentsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
 
@@ -47,7 +47,7 @@ struct ListPartitionReassignmentsHandler: RequestHandler {
         guard let before = image.moves[partition.group] else { return nil }
         return .with {
             $0.partitionIndex = index
-            // All that have, or will have, a part of it, as Kafka tells it.
+            // As in Kafka, the union of the new and the old replicas.
             $0.replicas = (partition.replicas + before.filter { !partition.replicas.contains($0) }).map(\.rawValue)
             $0.addingReplicas = partition.replicas.filter { !before.contains($0) }.map(\.rawValue)
             $0.removingReplicas = before.filter { !partition.replicas.contains($0) }.map(\.rawValue)

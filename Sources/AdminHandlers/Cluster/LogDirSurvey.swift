@@ -3,14 +3,15 @@ import Environment
 import Gateway
 import Storage
 
-/// Gathers what several cores and the disk tell. Confined to the core that asks.
+/// Collects the partition sizes from several cores, and the size of the volume. Confined to the request's core.
 final class LogDirSurvey {
     private var open: Int
     private var usages: [RaftGroupID: PartitionUsage] = [:]
     private var space = VolumeSpace()
     private let done: ([RaftGroupID: PartitionUsage], VolumeSpace) -> Void
 
-    /// - Parameter open: how many answers are expected.
+    ///
+    /// - Parameter open: the number of results to wait for.
     init(open: Int, done: @escaping ([RaftGroupID: PartitionUsage], VolumeSpace) -> Void) {
         self.open = open
         self.done = done
@@ -32,10 +33,10 @@ final class LogDirSurvey {
     }
 }
 
-/// How large the volume is on which the node keeps its data, in bytes; -1: it does not tell.
+/// The size in bytes of the volume that holds the node's data; -1 if it is unknown.
 struct VolumeSpace: Sendable {
     var total: Int64 = -1
-    /// What this node may still write.
+    /// The bytes that this node can still write.
     var usable: Int64 = -1
 
     /// May block, so call it on a worker thread.

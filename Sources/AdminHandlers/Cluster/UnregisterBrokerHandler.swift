@@ -5,7 +5,7 @@ import KafkaMessages
 import KafkaProtocol
 import Replication
 
-/// UnregisterBroker, v0: takes a node that is gone for good out of the cluster's books. It must hold nothing any more.
+/// UnregisterBroker, v0: removes a decommissioned node from the cluster's metadata. The node must hold no replicas.
 struct UnregisterBrokerHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
 
@@ -20,8 +20,9 @@ struct UnregisterBrokerHandler: RequestHandler {
 
     func handle(_ message: UnregisterBrokerRequest, _ request: Request) {
         let node = NodeID(message.brokerId)
-        // The metadata says only where the coordinators should be. Their Raft groups follow later, and until then they count on the node.
-        // The same holds for a partition whose reassignment was cancelled: its Raft group may already have moved to the former target.
+        // The metadata has only the target placement of the coordinators. Their Raft groups change membership later, and need the node
+        // until then. The same holds for a partition whose reassignment was cancelled: its Raft group may already have moved to the former
+        // target.
         let moving: [RaftGroupID] = cluster.metadata.moves.keys.sorted()
         let groups: [RaftGroupID] = [RaftGroupID.metadata] + cluster.metadata.coordinators.flatMap(\.groups) + moving
         QuorumSurvey(runtime: runtime, shared: shared, cluster: cluster) { reports in

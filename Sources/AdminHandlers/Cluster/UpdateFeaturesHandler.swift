@@ -5,9 +5,9 @@ import KafkaProtocol
 
 /// UpdateFeatures, v0-v2 (KIP-584): the cluster's feature level, as `martlet.version`.
 ///
-/// - v1: kinds of updates, and asking only (KIP-778). v2: no results for each.
+/// - v1: upgrade types and validate only (KIP-778). v2: no per-feature results.
 ///
-/// The level rises by itself once every node knows the next, and never goes back.
+/// The level rises automatically once every node supports the next one. It cannot be downgraded.
 struct UpdateFeaturesHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
 
@@ -37,7 +37,7 @@ struct UpdateFeaturesHandler: RequestHandler {
         }
     }
 
-    /// One failed update fails them all, and then none has a result of its own.
+    /// If one update fails, the whole request fails without per-feature results.
     private static func answer(_ features: [String], _ outcomes: [OperationError?], _ request: Request) {
         if let error = outcomes.lazy.compactMap({ $0 }).first { return fail(ErrorCode(error.kind), error.message, request) }
         request.respond(

@@ -3,7 +3,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// AlterConfigs, v0-v2: the settings named become all that a resource has.
+/// AlterConfigs, v0-v2: replaces all settings of a resource.
 ///
 /// - v1: throttle time as in v0. v2: flexible.
 struct AlterConfigsHandler: RequestHandler {

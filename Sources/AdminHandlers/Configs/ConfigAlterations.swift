@@ -3,11 +3,11 @@ import Environment
 import Gateway
 import KafkaProtocol
 
-/// One resource of a request that alters settings, and what became of it: what AlterConfigs and IncrementalAlterConfigs have in common.
+/// One resource of an AlterConfigs or IncrementalAlterConfigs request, with its parsed change.
 struct AlteredResource {
     var type: Int8
     var name: String
-    /// The change, or why it cannot even be asked for.
+    /// The change, or the reason why it is invalid.
     var alteration: Result<ConfigAlteration, OperationError>
 
     init(type: Int8, name: String, replacesAll: Bool, operations: () throws(OperationError) -> [ConfigOperation]) {

@@ -4,7 +4,7 @@ import Environment
 import Gateway
 import KafkaProtocol
 
-/// The kinds of things that have settings, as the protocol numbers them.
+/// The types of config resources, with their protocol codes.
 enum ConfigResourceType: Int8, CaseIterable {
     case topic = 2
     case broker = 4
@@ -14,8 +14,8 @@ enum ConfigResourceType: Int8, CaseIterable {
 }
 
 extension ConfigTarget {
-    /// What a request names, as far as it can be changed.
-    /// - Throws: in Kafka's words of refusal, always ``OperationError/Kind/invalidRequest``.
+    /// The resource that a request names, if its settings can be altered.
+    /// - Throws: always ``OperationError/Kind/invalidRequest``, with Kafka's message where Kafka has one.
     init(type: Int8, name: String) throws(OperationError) {
         switch ConfigResourceType(rawValue: type) {
         case .topic: self = .topic(name)

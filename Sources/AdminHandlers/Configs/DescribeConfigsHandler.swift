@@ -6,7 +6,7 @@ import KafkaProtocol
 
 /// DescribeConfigs, v0-v4.
 ///
-/// - v1: where a value comes from, and what would stand in for it (KIP-226).
+/// - v1: config sources and synonyms (KIP-226).
 /// - v3: types and documentation (KIP-569). v4: flexible.
 struct DescribeConfigsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
@@ -30,7 +30,7 @@ struct DescribeConfigsHandler: RequestHandler {
     func handle(_ message: DescribeConfigsRequest, _ request: Request) {
         var response = DescribeConfigsResponse()
         let isTooMuch = !request.context.take(work: message.resources.count)
-        // Most topics have the same settings: each set is worked out once.
+        // Most topics have the same settings, so each distinct set is described only once.
         var known: [[String: String]: [Entry]] = [:]
         response.results = message.resources.map { resource in
             .with {
@@ -67,7 +67,7 @@ struct DescribeConfigsHandler: RequestHandler {
             if let configs { known[configs] = entries }
         }
         guard context.take(answerBytes: entries.reduce(0) { $0 + $1.wireBytes }) else {
-            // What is left would let others in, each of which had to be described first.
+            // Use up the budget. Otherwise each later resource would be described in full, only to find out whether it fits.
             _ = context.take(answerBytes: context.answerBytesMax)
             throw Self.tooMuch
         }
@@ -88,7 +88,7 @@ struct DescribeConfigsHandler: RequestHandler {
             return image.describeClusterDefaults()
         case .broker:
             guard let id = Int32(name) else { throw OperationError(.invalidRequest, "Broker id must be an integer, but it is: \(name)") }
-            // Static settings are known to their node alone.
+            // Only the node itself knows its static settings.
             guard NodeID(id) == node else {
                 throw OperationError(
                     .invalidRequest, "Unexpected broker id, expected \(node), but received \(id): send the request to that node")
@@ -108,7 +108,7 @@ struct DescribeConfigsHandler: RequestHandler {
 
     private static func entry(_ value: ConfigValue, _ message: DescribeConfigsRequest) -> Entry {
         let definition = value.definition
-        // As Kafka tells it: what no synonym names is a default.
+        // As in Kafka, a setting without synonyms is reported as a default.
         let source = value.synonyms.first?.source ?? .default
         return .with {
             $0.name = definition.name
@@ -133,7 +133,7 @@ struct DescribeConfigsHandler: RequestHandler {
 }
 
 extension DescribeConfigsResponse.DescribeConfigsResourceResult {
-    /// About how long it is on the wire.
+    /// The approximate encoded size.
     fileprivate var wireBytes: Int {
         let texts = name.utf8.count + (value?.utf8.count ?? 0) + (documentation?.utf8.count ?? 0)
         return synonyms.reduce(texts + 12) { $0 + $1.name.utf8.count + ($1.value?.utf8.count ?? 0) + 6 }

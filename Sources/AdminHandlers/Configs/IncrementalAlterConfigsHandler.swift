@@ -3,7 +3,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// IncrementalAlterConfigs, v0-v1 (KIP-339): sets, resets, appends to and subtracts from single settings.
+/// IncrementalAlterConfigs, v0-v1 (KIP-339): sets, resets, appends to and subtracts from individual settings.
 ///
 /// - v1: flexible.
 struct IncrementalAlterConfigsHandler: RequestHandler {

@@ -3,10 +3,10 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// ListConfigResources, v0-v1 (KIP-1142): what has settings.
+/// ListConfigResources, v0-v1 (KIP-1142): the resources that have settings.
 ///
-/// - v0: client metrics subscriptions only, of which we have none (KIP-714).
-/// - v1: the kinds asked for; all if none are.
+/// - v0: only client metrics subscriptions (KIP-714), which Martlet does not have.
+/// - v1: the requested resource types, or all for an empty list.
 struct ListConfigResourcesHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
 

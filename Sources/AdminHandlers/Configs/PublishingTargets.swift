@@ -3,22 +3,24 @@ import ClusterMetadata
 import Gateway
 import KafkaProtocol
 
-/// Decides who may name a SeaweedMQ topic in `seaweedmq.topic`. The nodes publish there on the client's behalf, so rights on the Kafka topic are not enough.
+/// Authorizes the SeaweedMQ topic in `seaweedmq.topic`. The nodes publish there on the client's behalf, so permissions on the Kafka topic
+/// are not enough.
 ///
-/// The client needs AlterConfigs on the cluster, or Write on the topic resource `/seaweedmq/NAMESPACE/NAME`. No Kafka topic can begin with a slash, so a
-/// prefixed ACL for ordinary topics never covers a target by accident.
+/// The client needs AlterConfigs on the cluster, or Write on the topic resource `/seaweedmq/NAMESPACE/NAME`. No Kafka topic can begin with
+/// a slash, so a prefixed ACL for ordinary topics never covers a target by accident.
 struct PublishingTargets {
     private static let setting = TopicConfigs.seaweedmqTopic.name
 
     let access: Access
 
+    ///
     /// - Parameters:
-    ///   - configs: the settings that the request gives a topic.
-    ///   - topic: the existing topic that is altered; it may keep its target. nil for a new topic.
-    /// - Returns: the error message for the client; nil if the settings name no target that it may not use.
+    /// - configs: the settings that the request gives a topic.
+    /// - topic: the existing topic that is altered, which may keep its target; nil for a new topic.
+    /// - Returns: the error message for the client; nil if the settings are allowed.
     func denial(of configs: some Sequence<(name: String, value: String?)>, altering topic: String? = nil) -> String? {
         for config in configs where config.name == Self.setting {
-            // A value that is no target is rejected with the other invalid settings.
+            // A malformed target is rejected later, like any other invalid setting.
             guard let value = config.value, let target = NamespacedName(setting: value) else { continue }
             let current = topic.flatMap { access.metadata.topics[$0]?.configs[Self.setting] }.flatMap { NamespacedName($0) }
             let resource = "/seaweedmq/\(target.namespace)/\(target.name)"

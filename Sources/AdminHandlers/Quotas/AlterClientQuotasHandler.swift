@@ -5,7 +5,7 @@ import KafkaMessages
 import KafkaProtocol
 import Quotas
 
-/// AlterClientQuotas, v0 and v1: how much clients may use up (KIP-546). Each entity is changed or refused by itself.
+/// AlterClientQuotas, v0 and v1 (KIP-546). Each entity is changed or rejected independently.
 ///
 /// - v1: flexible.
 struct AlterClientQuotasHandler: RequestHandler {
@@ -19,7 +19,7 @@ struct AlterClientQuotasHandler: RequestHandler {
         var parts: Parts
         var code = ErrorCode.none
         var message: String?
-        /// Where the change stands among those that the controller decides on.
+        /// The index in the list of changes that goes to the controller.
         var change: Int?
     }
 
@@ -56,7 +56,8 @@ struct AlterClientQuotasHandler: RequestHandler {
         }
     }
 
-    /// What the controller is to decide on, and the answers but for that. As in Kafka, what names an entity again is ignored, and the answer says so.
+    /// Validates the entries, and returns their preliminary results and the changes for the controller. As in Kafka, a duplicate entity is
+    /// ignored, and the response reports that.
     private static func decide(_ entries: [AlterClientQuotasRequest.EntryData]) -> ([Outcome], [QuotaChange]) {
         var outcomes: [Outcome] = []
         var changes: [QuotaChange] = []
@@ -83,7 +84,7 @@ struct AlterClientQuotasHandler: RequestHandler {
         return (outcomes, changes)
     }
 
-    /// Each type of part once, the last one named, in the order in which entities are told.
+    /// One part of each type, in the order in which responses list them. If a type is repeated, the last one wins.
     private static func parts(_ entity: [AlterClientQuotasRequest.EntityData]) -> Parts {
         let order = QuotaEntity.PartType.allCases.map(\.rawValue)
         let names = Dictionary(entity.map { ($0.entityType, $0.entityName) }) { _, last in last }
@@ -101,7 +102,8 @@ struct AlterClientQuotasHandler: RequestHandler {
 }
 
 extension QuotaEntity {
-    /// - Parameter parts: each type of part once; without a name: the default.
+    ///
+    /// - Parameter parts: at most one of each type. A nil name means the default entity.
     fileprivate init(_ parts: [(type: String, name: String?)]) throws(OperationError) {
         self.init()
         guard !parts.isEmpty else { throw OperationError(.invalidRequest, "Invalid empty client quota entity") }

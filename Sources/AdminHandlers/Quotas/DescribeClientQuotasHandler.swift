@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import Quotas
 
-/// DescribeClientQuotas, v0 and v1: how much clients may use up (KIP-546).
+/// DescribeClientQuotas, v0 and v1: the quotas that match a filter (KIP-546).
 ///
 /// - v1: flexible.
 struct DescribeClientQuotasHandler: RequestHandler {
@@ -87,7 +87,7 @@ struct DescribeClientQuotasHandler: RequestHandler {
 }
 
 extension QuotaFilter.Match {
-    /// The same with its address as sockets tell it.
+    /// The match with its IP address in the form that sockets report.
     fileprivate var asAddress: QuotaFilter.Match {
         if case .exactly(let part) = self { .exactly(part.asAddress ?? part) } else { self }
     }

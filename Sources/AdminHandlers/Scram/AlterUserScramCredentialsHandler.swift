@@ -3,7 +3,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// AlterUserScramCredentials, v0 (KIP-554): what users log in with. Passwords arrive salted.
+/// AlterUserScramCredentials, v0 (KIP-554): sets and deletes SCRAM credentials. Passwords arrive salted.
 struct AlterUserScramCredentialsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
 

@@ -3,7 +3,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// DescribeUserScramCredentials, v0 (KIP-554): who can log in, and by which mechanisms. Nothing of their passwords.
+/// DescribeUserScramCredentials, v0 (KIP-554): the SCRAM users and their mechanisms. It returns no salts or keys.
 struct DescribeUserScramCredentialsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
 
@@ -14,7 +14,7 @@ struct DescribeUserScramCredentialsHandler: RequestHandler {
     static func admit(_ message: inout DescribeUserScramCredentialsRequest, for access: Access) -> Admission<
         DescribeUserScramCredentialsResponse
     > {
-        // As many as were asked for, and not who: so Kafka has it.
+        // As in Kafka, a denial has one result for each requested user, without the names.
         let count = message.users?.count ?? 0
         return access.toCluster(.describe) { code in
             .with {

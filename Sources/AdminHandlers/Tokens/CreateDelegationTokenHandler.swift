@@ -5,9 +5,9 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// CreateDelegationToken, v0-v3 (KIP-48): a name and password that programs log in with for a while.
+/// CreateDelegationToken, v0-v3 (KIP-48): creates a temporary credential for applications.
 ///
-/// - v2: flexible. v3: for somebody else (KIP-373).
+/// - v2: flexible. v3: tokens for another owner (KIP-373).
 struct CreateDelegationTokenHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
 
@@ -19,7 +19,7 @@ struct CreateDelegationTokenHandler: RequestHandler {
     let delegationTokens: DelegationTokens
 
     static func admit(_ message: inout CreateDelegationTokenRequest, for access: Access) -> Admission<CreateDelegationTokenResponse> {
-        // Whoever has logged in may make one for himself: the rest is asked below.
+        // Any authenticated user may create a token for itself. `handle` authorizes tokens for other owners.
         .served
     }
 
@@ -96,7 +96,7 @@ struct CreateDelegationTokenHandler: RequestHandler {
 }
 
 extension CreateDelegationTokenRequest {
-    /// nil: the client itself.
+    /// Nil if the client itself is the owner.
     fileprivate var owner: (type: String, name: String)? {
         guard let type = ownerPrincipalType, let name = ownerPrincipalName, !type.isEmpty, !name.isEmpty else { return nil }
         return (type, name)

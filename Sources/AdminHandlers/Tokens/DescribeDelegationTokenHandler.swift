@@ -4,9 +4,9 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// DescribeDelegationToken, v0-v3 (KIP-48): the tokens that a client owns, has made or may prolong, and those that a rule lets it see.
+/// DescribeDelegationToken, v0-v3 (KIP-48): the tokens that a client owns, has requested or may renew, and those that ACLs let it see.
 ///
-/// - v2: flexible. v3: who made them (KIP-373).
+/// - v2: flexible. v3: the token's requester (KIP-373).
 struct DescribeDelegationTokenHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
 
@@ -18,7 +18,7 @@ struct DescribeDelegationTokenHandler: RequestHandler {
     private typealias Token = DescribeDelegationTokenResponse.DescribedDelegationToken
 
     static func admit(_ message: inout DescribeDelegationTokenRequest, for access: Access) -> Admission<DescribeDelegationTokenResponse> {
-        // A list, in which the client finds what it may see.
+        // `handle` omits the tokens that the client may not see.
         .served
     }
 

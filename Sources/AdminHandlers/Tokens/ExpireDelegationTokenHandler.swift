@@ -2,7 +2,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// ExpireDelegationToken, v0-v2 (KIP-48): ends a token, at once or later.
+/// ExpireDelegationToken, v0-v2 (KIP-48): expires a token, now or after a given period.
 ///
 /// - v2: flexible.
 struct ExpireDelegationTokenHandler: RequestHandler {

@@ -2,7 +2,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// RenewDelegationToken, v0-v2 (KIP-48): lets a token last longer.
+/// RenewDelegationToken, v0-v2 (KIP-48): extends a token's expiry time.
 ///
 /// - v2: flexible.
 struct RenewDelegationTokenHandler: RequestHandler {
@@ -11,7 +11,7 @@ struct RenewDelegationTokenHandler: RequestHandler {
     let delegationTokens: DelegationTokens
 
     static func admit(_ message: inout RenewDelegationTokenRequest, for access: Access) -> Admission<RenewDelegationTokenResponse> {
-        // Who owns a token may do it, and whom he has named.
+        // No ACL applies. The controller checks that the client may renew this token.
         .served
     }
 

@@ -8,7 +8,7 @@ import KafkaProtocol
 ///
 /// - v2: flexible. v3: as v2.
 ///
-/// Answers when the new partitions have leaders, at the latest after the request's timeout.
+/// Responds when the new partitions have leaders, or at the request's timeout.
 struct CreatePartitionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
 

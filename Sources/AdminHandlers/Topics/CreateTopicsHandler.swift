@@ -9,10 +9,10 @@ import KafkaProtocol
 /// - v1: validate only; error messages.
 /// - v2: throttle time.
 /// - v4: -1 for the default number of partitions and replication factor (KIP-464).
-/// - v5: flexible; the answer tells the partitions, the replication factor and the settings (KIP-525).
+/// - v5: flexible; the response has the partition count, the replication factor and the settings (KIP-525).
 /// - v7: topic ids.
 ///
-/// Answers when the partitions have leaders, so that a client may produce at once; at the latest after the request's timeout.
+/// Responds when the partitions have leaders, so that a client can produce at once, or at the request's timeout.
 struct CreateTopicsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...7
 
@@ -37,7 +37,7 @@ struct CreateTopicsHandler: RequestHandler {
 
     func handle(_ message: CreateTopicsRequest, _ request: Request) {
         let names = message.topics.map(\.name)
-        // Each is as much work as ten that are only looked up.
+        // Creating a topic counts as ten lookups.
         guard request.context.take(work: 10 * names.count) else {
             return request.respond(CreateTopicsResponse.with { $0.topics = names.map { Self.failure($0, .policyViolation, nil) } })
         }

@@ -9,7 +9,7 @@ import KafkaProtocol
 /// - v1: throttle time. v4: flexible. v5: error messages.
 /// - v6: topics by name or by id (KIP-516).
 ///
-/// Answers when the deletion is committed: from then on nobody finds the topic. Its files go in the background.
+/// Responds when the deletion is committed, which makes the topic invisible. Its files are deleted in the background.
 struct DeleteTopicsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
 
@@ -29,7 +29,7 @@ struct DeleteTopicsHandler: RequestHandler {
         }
         let names = access.metadata.topicNames
         let withheld = access.withhold(from: &message.topics, .delete, on: .topic) { topic in
-            // Both or neither is refused as such.
+            // `handle` rejects a topic that has both a name and an id, or neither.
             topic.topicId.isZero ? topic.name : topic.name == nil ? names[topic.topicId] : nil
         }
         return .without(withheld) { answer, withheld in
@@ -82,7 +82,7 @@ struct DeleteTopicsHandler: RequestHandler {
         }
     }
 
-    /// What can be asked of the controller, and the answers to what cannot: topics named in no way, in two ways, or more than once.
+    /// Returns the valid topics for the controller, and errors for duplicates and for topics with both a name and an id, or neither.
     private static func select(
         _ asked: [DeleteTopicsRequest.DeleteTopicState], in image: MetadataImage
     ) -> (selectors: [TopicSelector], refused: [TopicResult]) {
@@ -111,12 +111,12 @@ struct DeleteTopicsHandler: RequestHandler {
                 selectors.append(selector)
                 continue
             }
-            // One answer for all the times that a topic was named.
+            // A duplicate topic gets one result.
             let canonical = topic.map { TopicSelector.id($0) } ?? selector
             guard told.insert(canonical).inserted else { continue }
             let error = OperationError(.invalidRequest, "Duplicate topic name: it, or its id, was already supplied")
             var result = failure(selector, error, .invalidRequest)
-            // By name and by id: both are told.
+            // The topic was given once by name and once by id, so the result has both.
             if let topic, times[selector] == 1 {
                 result.topicId = topic
                 result.name = image.topicNames[topic]

@@ -4,8 +4,8 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 
-/// DescribeTopicPartitions, v0 (KIP-966): topics in order of name, so many partitions at a time; the cursor of an answer says where the next
-/// one begins.
+/// DescribeTopicPartitions, v0 (KIP-966): topics sorted by name, with a limit on the partitions per response. The response's cursor says
+/// where the next page begins.
 struct DescribeTopicPartitionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
 
@@ -16,7 +16,7 @@ struct DescribeTopicPartitionsHandler: RequestHandler {
     private typealias Topic = DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic
 
     static func admit(_ message: inout DescribeTopicPartitionsRequest, for access: Access) -> Admission<DescribeTopicPartitionsResponse> {
-        // An empty list asks for all: the topics are looked at below.
+        // `handle` authorizes the topics. Removing them here could empty the list, which requests all topics.
         .served
     }
 
@@ -78,7 +78,7 @@ struct DescribeTopicPartitionsHandler: RequestHandler {
                     $0.leaderEpoch = partition.epoch
                     $0.replicaNodes = partition.replicas
                     $0.isrNodes = partition.inSync
-                    // Raft elects complete replicas only: there are no others to tell of.
+                    // Raft elects only replicas that have all committed records, so these lists are always empty.
                     $0.eligibleLeaderReplicas = []
                     $0.lastKnownElr = []
                     $0.offlineReplicas = partition.offline

@@ -3,32 +3,33 @@ import Environment
 import Raft
 import Replication
 
-/// Whether a group that nobody leads has lost its majority for good, and who has the most of what is left.
+/// Decides whether a leaderless Raft group has permanently lost its majority, and finds the most complete remaining replica.
 ///
-/// A member is lost when its node has another data directory now. One whose node is only down may come back with everything: then nothing is given up.
+/// A member is lost when its node runs with a new data directory. A node that is only down may return with all its data, so the recovery
+/// waits for it.
 struct LostGroup {
     enum Verdict: Equatable {
-        /// It has a leader, or enough members to elect one.
+        /// The group has a leader, or enough members to elect one.
         case isWell
-        /// These nodes may have what is needed: start them, or put empty disks in their place.
+        /// These nodes may have the missing data. The operator must start them, with empty disks if theirs are lost.
         case waits(for: [NodeID])
         case refound(on: NodeID, after: Term)
     }
 
-    /// The nodes on which its replicas shall stand, or stood before a move that is under way.
+    /// The nodes of the assigned replicas, including the former ones during a reassignment.
     var places: [NodeID]
-    /// Of the nodes that answered, those that have a replica.
+    /// The reports of the responding nodes that have a replica.
     var reports: [MemberReport]
-    /// Nodes that answered.
+    /// The nodes that responded.
     var present: Set<NodeID>
-    /// The member that each node was when it was last heard from.
+    /// Each node's voter id when it was last heard from.
     var registered: [NodeID: VoterID]
-    /// The newest term of which anybody knows.
+    /// The highest known term.
     var lastTerm: Term
 
     func verdict(preferring order: [NodeID]) -> Verdict {
         if reports.contains(where: \.isLed) { return .isWell }
-        // Who has the newest log has the newest list of voters, too.
+        // The most complete log also has the newest list of voters.
         guard let best = reports.mostComplete, best.voters.contains(best.member) else { return withoutVoters(order) }
         let left = best.voters.filter(mayReturn)
         if left.count > best.voters.count / 2 {
@@ -36,12 +37,12 @@ struct LostGroup {
             return away.isEmpty ? .isWell : .waits(for: away)
         }
         let away = left.map(\.node).filter { !present.contains($0) }
-        // It may have more than those that answered.
+        // An absent voter may have more entries than those that responded.
         guard away.isEmpty else { return .waits(for: away) }
         return .refound(on: best.member.node, after: max(lastTerm, best.last.term))
     }
 
-    /// Nobody who answered has a vote: all that there was is lost, unless it is on a learner or on a node that is away.
+    /// The most complete responding replica, if there is one, is not a voter. Data can remain only on a learner or on an absent node.
     private func withoutVoters(_ order: [NodeID]) -> Verdict {
         let away = places.filter { !present.contains($0) && registered[$0] != nil }
         guard away.isEmpty else { return .waits(for: away) }
@@ -55,7 +56,7 @@ struct LostGroup {
         return .refound(on: first, after: lastTerm)
     }
 
-    /// Whether a member exists, or may: its node is there as the same, or is away and was the same when it was last heard from.
+    /// Whether a member may still exist: its node has reported it, or is absent and was last registered with this voter id.
     private func mayReturn(_ member: VoterID) -> Bool {
         if present.contains(member.node) { return reports.contains { $0.member == member } }
         return registered[member.node] == member
