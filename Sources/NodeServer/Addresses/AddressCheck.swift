@@ -1,5 +1,6 @@
 import Environment
 import Node
+import PeerCalls
 import TransportSecurity
 
 /// Soon after startup, asks other nodes to connect to this node's advertised addresses, and logs the problems that clients would hit later.
@@ -23,7 +24,7 @@ struct AddressCheck {
             certificate: certificate)
         // The buffer is bounded, because the node accepts one request per peer at a time.
         let (requests, queue) = AsyncStream.makeStream(of: ProbeRequest.self)
-        node.addresses.areTried { queue.yield(ProbeRequest(addresses: $0, peer: $1, respond: $2)) }
+        node.addresses.setProber { queue.yield(ProbeRequest(addresses: $0, peer: $1, respond: $2)) }
         return Task { [environment = node.environment] in
             await withDiscardingTaskGroup { group in
                 for await request in requests {
