@@ -7,7 +7,8 @@ extension ClientPlace {
     }
 }
 
-/// Connections that clients closed lately, of one kind. The oldest are forgotten when there are many: then closing says little about a client.
+/// The connections that clients have closed recently. When there are many, the oldest are dropped: in a mass disconnect a closed connection
+/// says little about its client.
 struct LatestCloses {
     private static let countMax = 256
     private var closes: [(client: ClientPlace, at: Instant)] = []
@@ -17,7 +18,7 @@ struct LatestCloses {
         closes.append((client, now))
     }
 
-    /// A process that dies closes all its connections at once; how soon each end comes to hear of it is up to the network.
+    /// The window in which closes count as simultaneous. A dying process closes all its connections at once, but network delays vary.
     private static let moment: Duration = .milliseconds(250)
 
     func contain(_ client: ClientPlace, around time: Instant) -> Bool {

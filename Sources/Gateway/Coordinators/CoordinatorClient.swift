@@ -5,7 +5,7 @@ import GroupCoordinator
 import KafkaProtocol
 import TransactionCoordinator
 
-/// What decides for a kind of coordinator that this node hosts.
+/// The state machine of a kind of coordinator that this node hosts.
 protocol HostedLogic: CoordinatorLogic, SendableMetatype {
     static func shards(in client: CoordinatorClient) -> OwnedShards<Self>
 }
@@ -23,15 +23,15 @@ typealias CoordinatorOperation<Logic: CoordinatorLogic, Value> =
     @Sendable (Logic, @escaping Reply<Value>, inout Decision<Logic.Image.Record, Logic.Effect>) -> Void
 typealias GroupOperation<Value> = CoordinatorOperation<ConsumerGroups, Value>
 
-/// What a coordinator is asked, and how.
+/// An operation for a coordinator shard, with its options.
 struct CoordinatorCall<Logic: HostedLogic, Value: Sendable> {
     var shard: RaftGroupID
-    /// About how much it logs.
+    /// The approximate number of bytes that it writes to the log.
     var bytes = 0
-    /// Whether it may go on when the disk is below its reserve.
+    /// Whether it may run when the free disk space is below the reserve.
     var onFullDisk = true
     var operation: CoordinatorOperation<Logic, Value>
-    /// What is asked in its place from the second time on; nil: the same.
+    /// Replaces `operation` in retries; nil retries the same operation.
     var again: CoordinatorOperation<Logic, Value>?
 }
 

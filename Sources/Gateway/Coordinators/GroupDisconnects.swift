@@ -11,7 +11,7 @@ final class GroupDisconnects {
         var members: [GroupSession.Member]
         var client: ClientPlace
         var closedAt: Instant
-        /// The client also fetched over this connection, so it needs no other.
+        /// Whether the client also fetched over this connection, in which case it may have had no other.
         var wasForAll: Bool
     }
 
@@ -41,7 +41,7 @@ final class GroupDisconnects {
     /// - Returns: the client, as its coordinator knows it.
     func noteMember(_ member: String, of group: String, on request: Request) -> GroupClient {
         let session = request.groupSession
-        // Clients that are no members also commit offsets. An empty id stands for a future member only in JoinGroup.
+        // Non-members also commit offsets. Only in JoinGroup does an empty id mean a future member.
         if !member.isEmpty || request.apiKey == .joinGroup, group.utf8.count + member.utf8.count <= GroupSession.memberBytesMax {
             if session.members.isEmpty { memberConnectionCount += 1 }
             session.spoke(for: member, of: group, max: shared.limits.groups.membersPerConnectionMax)

@@ -6,7 +6,7 @@ public import Quotas
 public import Replication
 import Synchronization
 
-/// What all cores of a node's gateway share. Immutable, or guarded inside.
+/// The state that all cores of a node's gateway share. Each property is immutable or synchronizes itself.
 public final class GatewayShared: Sendable {
     public let node: NodeID
     public let environment: any NodeEnvironment
@@ -15,7 +15,7 @@ public final class GatewayShared: Sendable {
     public let recovery = RecoveryGate()
     public let leaders: LeaderTable
     public let sync: SyncTable
-    /// The other nodes, as this one hears them.
+    /// The liveness of the other nodes, as seen from this one.
     package let nodes: PeerTable
     package let peerClient: any PeerClient
     /// The node's static settings (Kafka's names), as given at start.
@@ -26,17 +26,17 @@ public final class GatewayShared: Sendable {
     public let health: NodeHealth
     public let memory: RecordMemory
     public let inboxes: [Inbox<GatewayCore>]
-    /// Who may come in.
+    /// Enforces the connection limits.
     public let connections: ConnectionRegistry
-    /// The listeners on which clients log in, and how.
+    /// The SASL settings of the listeners that use SASL.
     let logins: [ListenerName: LoginRules]
     let failedLogins = FailedLogins()
-    /// Who may do everything, and the like; nil: there are no rules to go by.
+    /// The authorizer's settings, such as the super users; nil if the node has no authorizer.
     let authorization: Authorizer.Settings?
     /// The node's listeners and security settings; nil if it registers none.
     public let security: NodeSecurity?
     package let refusals: Refusals
-    /// nil: delegation tokens are not switched on.
+    /// Nil if delegation tokens are disabled.
     package let tokens: TokenRules?
     public let quotas: QuotaMeter
     private let metadataHeard = Mutex<Instant?>(nil)
@@ -80,7 +80,7 @@ public final class GatewayShared: Sendable {
         self.inboxes = (0..<environment.cores.coreCount).map { Inbox(host: environment.cores, core: $0) }
     }
 
-    /// The time over which Kafka looks at what a client has used: all of its pieces but the newest, which has just begun.
+    /// The time over which Kafka measures a client's usage: all sample windows except the newest, which has just begun.
     private static func quotaWindow(_ settings: [String: String]) -> Duration {
         BrokerConfigs.quotaWindowSize.value(in: settings) * max(1, BrokerConfigs.quotaWindowNum.value(in: settings) - 1)
     }
@@ -88,12 +88,12 @@ public final class GatewayShared: Sendable {
     /// The broker settings that are in force on this node.
     func settings(in image: MetadataImage) -> BrokerSettings { BrokerSettings(of: node, in: image, staticConfigs: staticConfigs) }
 
-    /// The metadata has a leader that this node hears.
+    /// Records that the metadata group has a leader, and that this node reaches a majority of its voters.
     public func noteMetadata(heardAt now: Instant) { metadataHeard.withLock { $0 = now } }
 
-    /// How old the rules, quotas and settings may be that this node goes by: since when it has not heard of any that are newer.
+    /// How stale this node's ACLs, quotas and settings may be: the time since the last ``noteMetadata(heardAt:)``.
     public var metadataAge: Duration {
-        // Who is alone makes them itself.
+        // A node that has never called it, such as a single node, counts as current.
         metadataHeard.withLock(\.self).map { environment.clock.now - $0 } ?? .zero
     }
 
@@ -102,7 +102,7 @@ public final class GatewayShared: Sendable {
         BrokerConfigs.logDirs.parse(staticConfigs[BrokerConfigs.logDirs.name]) ?? BrokerConfigs.logDir.value(in: staticConfigs)
     }
 
-    /// The core that drives a group. Groups are numbered as they are made, so the partitions of a topic spread evenly.
+    /// The core that drives a Raft group. Groups are numbered in order of creation, so the partitions of a topic spread evenly.
     public func owner(of group: RaftGroupID) -> Int { Self.owner(of: group, cores: inboxes.count) }
 
     public static func owner(of group: RaftGroupID, cores: Int) -> Int { Int(group.rawValue % UInt64(cores)) }

@@ -2,8 +2,10 @@ import Environment
 import PeerCalls
 import Replication
 
-/// Asks the nodes that are said to lead some groups whether they do. Clients ask for a coordinator in the very moment in which its node dies or hands over; what was
-/// true a moment ago would cost them a second: librdkafka tries the node that it is told for so long. Confined to its core.
+/// Asks the presumed leaders of some Raft groups to confirm that they still lead. Confined to its core.
+///
+/// Clients look for a coordinator just when its node dies or transfers leadership. A stale response would cost them a second, because
+/// librdkafka keeps trying the returned node for that long.
 final class LeaderCheck {
     private let runtime: CoreRuntime
     private let shared: GatewayShared
@@ -11,16 +13,17 @@ final class LeaderCheck {
     private let groups: [RaftGroupID]
     private let deadline: Instant
     private let done: () -> Void
-    /// Nodes that have not answered yet.
+    /// The nodes that have not responded yet.
     private var open: Set<NodeID> = []
     private var cancellations: [() -> Void] = []
 
-    /// How long an answer is waited for. A node that has died is known to be lost by then, and is not asked again.
+    /// The timeout of one round. By then a dead node is known to be down, so the next round does not query it.
     private static let patience: Duration = .milliseconds(100)
-    /// Until it is asked anew, when a node leads no more: the news is on its way.
+    /// The pause before the next round, which lets the announcement of the new leader arrive.
     private static let retry: Duration = .milliseconds(2)
 
-    /// - Parameter done: is called when every group has a leader that confirms it, or at the deadline.
+    ///
+    /// - Parameter done: called when every group has a confirmed leader, or at the deadline.
     init(
         _ groups: [RaftGroupID], until deadline: Instant, runtime: CoreRuntime, shared: GatewayShared, leaderWaits: LeaderWaits,
         done: @escaping () -> Void

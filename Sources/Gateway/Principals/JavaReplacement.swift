@@ -1,4 +1,5 @@
-/// The replacement of a mapping rule, as Kafka passes it to Java's `replaceAll`: `$1` and `${name}` are groups, and a backslash quotes the next character.
+/// The replacement of a mapping rule, as Kafka passes it to Java's `replaceAll`: `$1` and `${name}` are groups, and a backslash quotes the
+/// next character.
 ///
 /// Where Java would throw for every client that matches the rule, this throws at startup.
 struct JavaReplacement: Sendable {

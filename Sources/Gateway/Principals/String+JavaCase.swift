@@ -1,5 +1,6 @@
 extension String {
-    /// Java's `toLowerCase(Locale.ENGLISH)`. Unlike `lowercased()`, it writes a sigma as ς if that is the last cased letter of a word, and not the only one.
+    /// Java's `toLowerCase(Locale.ENGLISH)`. Unlike `lowercased()`, it writes a sigma as ς if that is the last cased letter of a word, and
+    /// not the only one.
     var lowercasedAsInJava: String {
         let scalars = Array(unicodeScalars)
         return scalars.indices.map { index in

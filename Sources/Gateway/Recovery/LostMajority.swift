@@ -5,8 +5,8 @@ import KafkaProtocol
 import Raft
 public import Replication
 
-/// Proof that a Raft group cannot elect a leader without `martlet cluster recover`: the nodes of too many voters run with new data directories.
-/// A node that is merely down proves nothing, because it may return with its data.
+/// Proof that a Raft group cannot elect a leader without `martlet cluster recover`: the nodes of too many voters run with new data
+/// directories. A node that is merely down proves nothing, because it may return with its data.
 public struct LostMajority: Equatable, Sendable {
     /// The voters according to the most complete remaining replica.
     public var voters: [VoterID]

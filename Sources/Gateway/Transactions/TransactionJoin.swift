@@ -4,13 +4,14 @@ public import KafkaProtocol
 import PeerCalls
 public import TransactionCoordinator
 
-/// A producer that has records for partitions, or offsets for coordinators of groups: its transaction must know of them, or they would never hear its outcome.
+/// Adds partitions or group coordinators to a producer's transaction, or verifies that they were added. A participant that the transaction
+/// coordinator does not know would never get a marker.
 public struct TransactionJoin: Sendable {
     /// The transactional id.
     public var name: String
     public var producer: ProducerIdentity
     public var participants: [RaftGroupID]
-    /// They are added (KIP-890); else the client has done that before.
+    /// True to add the participants (KIP-890). False to verify that the client has added them.
     public var adds: Bool
 
     public init(_ name: String, _ producer: ProducerIdentity, _ participants: [RaftGroupID], adds: Bool) {
@@ -18,7 +19,7 @@ public struct TransactionJoin: Sendable {
     }
 }
 
-/// Which transaction under its transactional id it is (see `OpenTransaction`), or why they do not take part in it.
+/// The transaction's number within its transactional id (see `OpenTransaction`), or the reason why the join failed.
 public typealias TransactionNumber = Result<UInt64, ErrorCode>
 
 /// Adds participants to a transaction, or verifies that they were added, at its coordinator on any node. Confined to its core.

@@ -3,8 +3,8 @@ import Environment
 public import GroupCoordinator
 public import KafkaMessages
 
-/// Members that leave a group, wherever that is coordinated. Clients that close send it once, to the coordinator that they know, and wait for no better one: left
-/// there, their partitions would lie still until their sessions end.
+/// A LeaveGroup request that can be forwarded to the current coordinator. A closing client sends it once, to the coordinator that it knows,
+/// and does not retry. Without forwarding, its partitions would not be consumed until its session times out.
 public struct GroupLeave: Sendable {
     public var message: LeaveGroupRequest
     public var version: Int16

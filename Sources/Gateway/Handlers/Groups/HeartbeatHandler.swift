@@ -1,8 +1,8 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// Heartbeat, v0-v4. Of clients that are proven to take it (``ProvenClients``) it is held open, so that they hear of a rebalance when it begins and
-/// not at their next heartbeat.
+/// Heartbeat, v0-v4. For clients that tolerate it (``ProvenClients``) the response is held back, so that they learn of a rebalance when it
+/// begins and not at their next heartbeat.
 ///
 /// - v1: throttle time. v3: static members. v4: flexible.
 struct HeartbeatHandler: RequestHandler {
@@ -18,7 +18,8 @@ struct HeartbeatHandler: RequestHandler {
 
     func handle(_ message: HeartbeatRequest, _ request: Request) {
         let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
-        // Answers leave in order: behind requests that wait already it could not tell anything, and one more behind it would wait.
+        // Hold it only if no other request is in flight. Responses are sent in order, so earlier requests would delay its response, and it
+        // would delay later ones.
         let isAlone = request.connection.requestsInFlight == 1
         let isAwaited = message.groupInstanceId != nil && ProvenClients.staticMembersAwaitHeartbeats(request.connection.clientSoftware)
         let holdFor = isAlone && client.isProven && !isAwaited ? shared.limits.groups.heartbeatHoldMax : nil
@@ -26,7 +27,7 @@ struct HeartbeatHandler: RequestHandler {
             request.groupSession.held = GroupSession.Held(
                 slot: request.slot, member: GroupSession.Member(group: message.groupId, id: message.memberId))
         }
-        // Asked again, it is answered at once: what came behind it meanwhile has released it already, and would wait for as long as it is held.
+        // A retry is not held. A later request may have sent its release already, and would then wait for the whole hold time.
         let again: GroupOperation<HeartbeatResponse> = { groups, reply, decision in
             groups.classic.heartbeat(message, from: client, holdFor: nil, reply: reply, &decision)
         }

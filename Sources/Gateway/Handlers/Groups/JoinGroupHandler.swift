@@ -1,7 +1,7 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// JoinGroup, v0-v9: the answer comes when the generation is formed.
+/// JoinGroup, v0-v9: responds when the new generation is formed.
 ///
 /// - v1: rebalance timeout. v2: throttle time. v4: MEMBER_ID_REQUIRED (KIP-394). v5: static members (KIP-345).
 /// - v6: flexible. v7: protocol type. v8: reason (KIP-800). v9: skip assignment (KIP-814).
@@ -28,7 +28,7 @@ struct JoinGroupHandler: RequestHandler {
         } done: { result in
             switch result {
             case .success(let response):
-                // The first answer is what gives a new member its id. Who has hung up meanwhile, or is refused, speaks for nobody.
+                // A new member gets its id in this response. Track it, unless the connection has closed or the join was rejected.
                 if request.connection.isOpen, response.errorCode == .none || response.errorCode == .memberIdRequired {
                     _ = disconnects.noteMember(response.memberId, of: group, on: request)
                 }

@@ -2,12 +2,12 @@ import ClusterMetadata
 import KafkaMessages
 import KafkaProtocol
 
-/// OffsetCommit, v0-v10. Answers when the offsets are committed by a quorum.
+/// OffsetCommit, v0-v10. Responds when the offsets are committed by a quorum.
 ///
 /// - v1: members; commit timestamps. v2-v4: retention times. v3: throttle time.
 /// - v6: leader epochs. v7: static members. v8: flexible. v9: KIP-848. v10: topics by id (KIP-848).
 ///
-/// What no topic has is answered here; the coordinator sees the rest, by name.
+/// Unknown partitions are rejected here. The coordinator gets the others, by topic name.
 struct OffsetCommitHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...10
 
@@ -42,7 +42,7 @@ struct OffsetCommitHandler: RequestHandler {
         guard !message.topics.isEmpty else { return request.respond(OffsetCommitResponse.with { $0.topics = refused }) }
         let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
         let asked = message
-        // The image is large to keep: only who names topics by id needs it again.
+        // The metadata image is large, so retain it only if the response needs topic ids.
         let named = version >= 10 ? metadata : nil
         // A commit is about as large in the log as on the wire.
         coordinatorClient.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) {
@@ -69,8 +69,8 @@ struct OffsetCommitHandler: RequestHandler {
         return topic.partitions.allSatisfy { $0.partitionIndex >= 0 && Int($0.partitionIndex) < count }
     }
 
-    /// Takes out of the request what no topic has, and gives the rest its names.
-    /// - Returns: the answers to what was taken out.
+    /// Removes unknown partitions from the request, and fills in the names of the remaining topics.
+    /// - Returns: the errors for the removed partitions.
     private static func divide(_ message: inout OffsetCommitRequest, _ metadata: MetadataImage, byID: Bool) -> [Topic] {
         var refused: [Topic] = []
         var kept: [OffsetCommitRequest.OffsetCommitRequestTopic] = []
@@ -116,7 +116,7 @@ struct OffsetCommitHandler: RequestHandler {
         }
     }
 
-    /// The ids that the request named its topics by.
+    /// Fills in the topic ids, for a request that identified its topics by id.
     private static func name(_ topics: inout [Topic], _ metadata: MetadataImage) {
         for position in topics.indices { topics[position].topicId = metadata.topics[topics[position].name]?.id ?? .zero }
     }

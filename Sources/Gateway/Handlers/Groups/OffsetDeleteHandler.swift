@@ -2,7 +2,7 @@ import ClusterMetadata
 import KafkaMessages
 import KafkaProtocol
 
-/// OffsetDelete, v0: forgets committed offsets of topics that the group is not subscribed to (KIP-496).
+/// OffsetDelete, v0: deletes the committed offsets of topics that the group is not subscribed to (KIP-496).
 struct OffsetDeleteHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
 
@@ -45,7 +45,7 @@ struct OffsetDeleteHandler: RequestHandler {
         }
     }
 
-    /// What the coordinator is asked, and the answers to partitions that no topic has.
+    /// Returns the request for the coordinator, and the errors for unknown partitions.
     private static func divide(_ message: OffsetDeleteRequest, _ metadata: MetadataImage) -> (OffsetDeleteRequest, refused: [Topic]) {
         var asked = message
         asked.topics = []

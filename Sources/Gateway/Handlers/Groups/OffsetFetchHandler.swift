@@ -2,9 +2,9 @@ import ClusterMetadata
 import KafkaMessages
 import KafkaProtocol
 
-/// OffsetFetch, v0-v10: committed offsets of one group, or (v8) of many, each asked of its coordinator.
+/// OffsetFetch, v0-v10: the committed offsets of one group, or from v8 of many, each read from its coordinator.
 ///
-/// - v2: all topics (null); an error for the whole group. v3: throttle time. v5: leader epochs. v6: flexible. v7: stable offsets (KIP-447).
+/// - v2: all topics (null); a group-level error. v3: throttle time. v5: leader epochs. v6: flexible. v7: stable offsets (KIP-447).
 /// - v8: many groups (KIP-709). v9: members (KIP-848). v10: topics by id.
 struct OffsetFetchHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...10
@@ -17,7 +17,7 @@ struct OffsetFetchHandler: RequestHandler {
     private typealias AskedGroup = OffsetFetchRequest.OffsetFetchRequestGroup
 
     static func admit(_ message: inout OffsetFetchRequest, for access: Access) -> Admission<OffsetFetchResponse> {
-        // Each group has a list of its own, or none: they are looked at below.
+        // Each group has its own topic list, which may be null, so `handle` authorizes them.
         .served
     }
 
@@ -57,7 +57,7 @@ struct OffsetFetchHandler: RequestHandler {
                 case .failure(let error): answer = Self.failure(named, ErrorCode(error, to: request.apiKey), version)
                 }
                 if named.topics == nil { answer.topics.removeAll { !access.shows(.topic, $0.name) } }
-                // Topics that are gone have no id to be told by.
+                // Omit deleted topics, which have no id to report.
                 if version >= 10 { answer.topics = answer.topics.compactMap { Self.identified($0, metadata) } }
                 if answer.errorCode.isNone { answer.topics += refused }
                 done(answer)
@@ -80,8 +80,8 @@ struct OffsetFetchHandler: RequestHandler {
         }
     }
 
-    /// Gives topics their names.
-    /// - Returns: the answers to those whose id no topic has, which are taken out.
+    /// Resolves topic ids to names, and removes the topics with unknown ids.
+    /// - Returns: the errors for the removed topics.
     private static func name(_ group: inout AskedGroup, _ metadata: MetadataImage) -> [OffsetFetchResponse.OffsetFetchResponseTopics] {
         guard let topics = group.topics else { return [] }
         var unknown: [OffsetFetchResponse.OffsetFetchResponseTopics] = []
@@ -119,7 +119,7 @@ struct OffsetFetchHandler: RequestHandler {
         }
     }
 
-    /// v0 and v1 have room for an error beside partitions only.
+    /// v0 and v1 have no group-level error, so each partition gets one.
     private static func failure(_ group: AskedGroup, _ code: ErrorCode, _ version: Int16) -> Group {
         .with {
             $0.groupId = group.groupId
@@ -156,7 +156,7 @@ struct OffsetFetchHandler: RequestHandler {
 }
 
 extension OffsetFetchResponse.OffsetFetchResponseGroup {
-    /// About how long it is on the wire.
+    /// The approximate encoded size.
     fileprivate var wireBytes: Int {
         topics.reduce(groupId.utf8.count + 16) { bytes, topic in
             topic.partitions.reduce(bytes + topic.name.utf8.count + 24) { $0 + 24 + ($1.metadata?.utf8.count ?? 0) }

@@ -1,7 +1,7 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// SyncGroup, v0-v5: the leader brings the assignments, and each member gets its own.
+/// SyncGroup, v0-v5: the group's leader sends the assignments, and each member gets its own.
 ///
 /// - v1: throttle time. v3: static members. v4: flexible. v5: protocol type and name (KIP-559).
 struct SyncGroupHandler: RequestHandler {

@@ -5,10 +5,11 @@ import KafkaMessages
 import KafkaProtocol
 import TransactionCoordinator
 
-/// TxnOffsetCommit, v0-v5: offsets of a consumer group that count once a transaction is committed. Asked of the group's coordinator, which asks that of the
-/// transaction.
+/// TxnOffsetCommit, v0-v5: commits a consumer group's offsets in a transaction. They take effect when the transaction commits. The client
+/// sends it to the group's coordinator, which checks with the transaction coordinator.
 ///
-/// - v1: throttle time. v2: leader epochs. v3: flexible; members and generations (KIP-447). v5: the group joins the transaction by itself (KIP-890).
+/// - v1: throttle time. v2: leader epochs. v3: flexible; members and generations (KIP-447).
+/// - v5: the group is added to the transaction implicitly (KIP-890).
 struct TxnOffsetCommitHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
 
