@@ -3,7 +3,7 @@ import Gateway
 import PeerCalls
 import Replication
 
-/// Asks every node that lives what it has of some Raft groups. Confined to its core.
+/// Queries every live node for its replicas of some Raft groups. Confined to its core.
 final class QuorumSurvey {
     private let runtime: CoreRuntime
     private let shared: GatewayShared
@@ -13,10 +13,11 @@ final class QuorumSurvey {
     /// Cancel the requests and the timer.
     private var cancellations: [() -> Void] = []
 
-    /// How long nodes have to answer. Then those count that did.
+    /// How long nodes have to respond. After that the survey ends with the reports that it has.
     private static let patience: Duration = .seconds(2)
 
-    /// - Parameter done: gets the reports in order of nodes.
+    ///
+    /// - Parameter done: gets the reports, sorted by node.
     init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, done: @escaping ([MemberReport]) -> Void) {
         (self.runtime, self.shared, self.done) = (runtime, shared, done)
         open = cluster.presence.living.union([shared.node])

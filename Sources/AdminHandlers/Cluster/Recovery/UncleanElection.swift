@@ -7,10 +7,12 @@ import PeerCalls
 import Raft
 import Replication
 
-/// An unclean election: groups whose majority is lost for good go on with what is left of them. Confined to the core of its request.
+/// An unclean election: Raft groups that have permanently lost their majority continue from their most complete remaining replica. Confined
+/// to the core of its request.
 ///
-/// Kafka lets any replica that lives lead. Here one does only if too few of the others' disks are left: nothing is given up that may come back.
-/// Besides topics it takes the coordinator shards as `__consumer_offsets` and the metadata as `__cluster_metadata`; no partitions named: all.
+/// Kafka lets any live replica lead. Martlet does so only if too few of the voters' disks remain, so it never discards data that may
+/// return. Besides topics it accepts `__consumer_offsets` and `__transaction_state` for the coordinator shards, and `__cluster_metadata`
+/// for the metadata. For these three, an empty partition list means all.
 final class UncleanElection {
     struct Place {
         var topic: String
@@ -19,7 +21,7 @@ final class UncleanElection {
         var group: RaftGroupID?
         var replicas: [NodeID]
 
-        /// For a client that named what does not exist.
+        /// The error message for a topic or partition that does not exist.
         func unknown(in image: MetadataImage) -> String {
             let isKnown = image.topics[topic] != nil || topic == shards || topic == metadata
             return isKnown ? "No such partition as \(topic)-\(index)" : "No such topic as \(topic)"
@@ -46,7 +48,7 @@ final class UncleanElection {
     /// Cancel the requests to other nodes.
     private var cancellations: [() -> Void] = []
 
-    /// How long nodes have to say what they have.
+    /// How long nodes have to report their replicas.
     private static let patience: Duration = .seconds(2)
     private static let retry: Duration = .milliseconds(50)
     private static let shards = "__consumer_offsets"
@@ -62,7 +64,8 @@ final class UncleanElection {
         deadline = runtime.now + time
     }
 
-    /// - Parameter partitions: nil: all that the name has; so does an empty list, of what is no topic.
+    ///
+    /// - Parameter partitions: nil means all. So does an empty list, for the three internal names.
     static func places(_ topic: String, _ partitions: [Int32]?, _ image: MetadataImage) -> [Place] {
         let known: [(group: RaftGroupID, replicas: [NodeID])] =
             switch topic {
@@ -124,11 +127,12 @@ final class UncleanElection {
         finish(waits)
     }
 
-    /// Minutes of the calendar. An empty disk remembers no term, and clients refuse epochs that go back: groups elect less often than that.
+    /// Minutes since the Unix epoch, as a lower bound for the new term. An empty disk has no term, and clients reject leader epochs that
+    /// decrease. Groups elect less than once a minute on average, so this exceeds the lost term.
     private var termOfNow: Term { Term(UInt64(max(0, runtime.environment.clock.wallTime.milliseconds / 60_000))) }
 
-    /// Waits for those that shall have a leader now.
-    /// - Parameter waits: groups that cannot have one, and the nodes that may change it.
+    /// Waits until the recoverable groups have leaders, or until the deadline.
+    /// - Parameter waits: the groups that cannot be recovered yet, with the nodes that they wait for.
     private func finish(_ waits: [RaftGroupID: [NodeID]], before: Set<RaftGroupID>? = nil) {
         let started = before ?? Set(orphans.compactMap(\.group))
         let open = orphans.contains { place in place.group.map { waits[$0] == nil } ?? false }
