@@ -4,13 +4,14 @@ import Replication
 
 /// Compacts a partition's archive on its leader, as if the archive were one more replica.
 ///
-/// Every record that a copy has lost has a newer record after it, and tombstones stay until all copies are compacted. A consumer can therefore begin
-/// in one copy and continue in another.
+/// Every record that a copy has lost has a newer record after it, and tombstones stay until all copies are compacted. A consumer can
+/// therefore begin in one copy and continue in another.
 public final class ArchiveCompactor {
     private let partition: PartitionState
     private var cleaning: ArchiveCleaning?
     private(set) var backoff = StoreBackoff()
-    /// Transactions with records below this offset have their markers in the archive. A restore aborts the others, so their records may not replace any.
+    /// Transactions with records below this offset have their markers in the archive. A restore aborts the others, so their records may not
+    /// replace any.
     private var stableOffset: Int64 = 0
     /// The next ``stableOffset``, and how far the archive must reach for it.
     private var pending: (stableOffset: Int64, end: Int64) = (0, 0)
@@ -89,7 +90,7 @@ public final class ArchiveCompactor {
         case .goesOn: done()
         case .replaces(let segment):
             partition.proposeQuietly(ArchivingCommand.replaceArchived(segment)) { [self] in
-                // If the entry was not logged, the old objects still count, and this compaction must not be logged as complete.
+                // If the entry was not logged, the old objects are still in use, and this compaction must not be logged as complete.
                 if !partition.image.archive.has(segment), segment.endOffset > partition.logStart { end() }
                 done()
             }

@@ -12,11 +12,11 @@ public final class ColdSegments {
 
     private struct Copy {
         var segment: ColdSegment
-        /// Counts on with each use.
+        /// The value of `uses` at the last access, for LRU eviction.
         var usedAt: UInt64
     }
 
-    /// See ``ArchiveLimits/copiesBytesMax``: this core's part of it. The one that was used last stays in any case.
+    /// This core's share of ``ArchiveLimits/copiesBytesMax``. The newest copy is kept even if it exceeds the limit.
     public var bytesMax: Int64 = 0
     private var copies: [Key: Copy] = [:]
     private(set) var byteCount: Int64 = 0
@@ -29,12 +29,12 @@ public final class ColdSegments {
     /// Why the latest download failed. A repeated cause is logged once.
     private var lastFailureCause: String?
 
-    /// Below the data directory; a file has its name there for a moment only.
+    /// Relative to the data directory. A file in it is unlinked right after it is created.
     public static let directory = "cold"
 
     init() {}
 
-    /// Makes the directory, and removes what a crash may have left there.
+    /// Creates the directory, and removes any files that a crash left in it.
     public static func prepare(_ disk: any Disk) throws(DiskError) {
         try disk.createDirectory(directory)
         for name in try disk.list(directory) { try disk.remove("\(directory)/\(name)") }
@@ -153,6 +153,6 @@ public final class ColdSegments {
 }
 
 extension StorageError {
-    /// The store has failed, or what it gave is damaged.
+    /// Maps an object store error to `archiveUnavailable`. Any other error means that the object is corrupt.
     init(ofArchive error: any Error) { self = error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)") }
 }

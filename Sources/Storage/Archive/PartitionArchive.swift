@@ -4,28 +4,28 @@ import NIOCore
 public import RecordLog
 import Replication
 
-/// What of a partition stands in the archive: part of its replicated state, so that every replica finds it.
+/// The list of a partition's segments in tiered storage. It is part of the replicated state, so every replica can find them.
 public struct PartitionArchive: Hashable, Sendable {
-    /// In the order of their offsets, without gaps.
+    /// Sorted by offset, without gaps.
     public private(set) var segments: [ArchivedSegment] = []
-    /// The first offset that can be read: records can be deleted up to the midst of a segment.
+    /// The first offset that can be read. After a deletion of records, it may be in the middle of a segment.
     public private(set) var startOffset: Int64 = 0
-    /// The partition has taken over what an earlier cluster had archived of it.
+    /// Whether the partition has been restored from an earlier cluster's archive.
     var isRestored = false
-    /// No two of its records below this offset have the same key.
+    /// No two archived records below this offset have the same key.
     private(set) var cleanedUpTo: Int64 = 0
 
     public init() {}
 
-    /// Behind the last record in it; nil: it has none.
+    /// The offset after the last archived record; nil if the archive is empty.
     public var endOffset: Int64? { segments.last?.endOffset }
 
-    /// Bytes of all batches in it.
+    /// The total size of the archived batches.
     public var byteCount: Int64 { segments.reduce(0) { $0 + $1.size } }
 
-    /// Takes note of a segment that was sent. One that does not go on from the last, or begin the archive, is none of it: two leaders can have sent the same
-    /// records, or what it holds was deleted meanwhile.
-    /// - Parameter logStart: the partition's first offset, for the first one.
+    /// Adds an uploaded segment. It is ignored unless it continues the last segment or begins the archive: two leaders may have uploaded
+    /// the same records, or the records may have been deleted meanwhile.
+    /// - Parameter logStart: the partition's log start offset, which becomes ``startOffset`` if the archive is empty.
     mutating func append(_ segment: ArchivedSegment, logStart: Int64) {
         let next = endOffset ?? logStart
         guard segment.baseOffset <= next, segment.endOffset > next, segments.isEmpty || segment.baseOffset == next else { return }
@@ -33,7 +33,7 @@ public struct PartitionArchive: Hashable, Sendable {
         segments.append(segment)
     }
 
-    /// Puts what compaction has made of some segments in their place. The first of them may have been deleted meanwhile, or all.
+    /// Replaces a run of segments with their compacted version. The first ones, or all of them, may have been deleted meanwhile.
     mutating func replace(by segment: ArchivedSegment) {
         guard let first = number(of: segment.baseOffset), let last = number(of: segment.endOffset - 1),
             segments[first].baseOffset >= segment.baseOffset, segments[last].endOffset == segment.endOffset
@@ -47,25 +47,24 @@ public struct PartitionArchive: Hashable, Sendable {
 
     func has(_ segment: ArchivedSegment) -> Bool { self.segment(holding: segment.baseOffset) == segment }
 
-    /// Segments that lie wholly below an offset are no part of it any more.
-    /// - Returns: whether there were any.
+    /// Removes the segments that are entirely below an offset.
+    /// - Returns: whether any segment was removed.
     @discardableResult
     mutating func removeBelow(_ offset: Int64) -> Bool {
         guard !segments.isEmpty, offset > startOffset else { return false }
         let gone = number(of: offset) ?? segments.count
         segments.removeFirst(gone)
-        // Of an empty one no form that is written says where it began.
+        // Checkpoints do not keep an empty archive's start offset, so reset it here too.
         startOffset = segments.isEmpty ? 0 : offset
         return gone > 0
     }
 
-    /// The one with the record at an offset, or else with the next one.
+    /// The segment that contains an offset, or else the first segment after it.
     func segment(holding offset: Int64) -> ArchivedSegment? { number(of: offset).map { segments[$0] } }
 
-    /// The one behind another.
     func segment(after segment: ArchivedSegment) -> ArchivedSegment? { self.segment(holding: segment.endOffset) }
 
-    /// - Returns: nil if all of it lies below.
+    /// The index of the first segment that ends after an offset; nil if there is none.
     private func number(of offset: Int64) -> Int? {
         var (low, high) = (0, segments.count)
         while low < high {
@@ -75,8 +74,9 @@ public struct PartitionArchive: Hashable, Sendable {
         return low < segments.count ? low : nil
     }
 
-    /// Whether an object of this partition, by what its name says, is of no use to anybody: it was deleted or replaced, or another leader sent the same.
-    /// - Parameter epoch: of who asks. Who leads after it may have sent what this node has not heard of.
+    /// Whether an object of this partition is obsolete, judging by its name: it was deleted or replaced, or another leader uploaded the
+    /// same records.
+    /// - Parameter epoch: the caller's leader epoch. A later leader may have uploaded objects that this node does not know of.
     func isVoid(_ object: ArchivedName, logStart: Int64, seenBy epoch: Int32) -> Bool {
         if object.endOffset <= logStart { return true }
         guard object.epoch <= epoch, object.baseOffset < endOffset ?? logStart else { return false }
@@ -84,7 +84,7 @@ public struct PartitionArchive: Hashable, Sendable {
     }
 }
 
-// MARK: - The form in which it stands in a checkpoint
+// MARK: - Encoding for checkpoints
 
 extension PartitionArchive {
     private static let segmentBytes = 36
@@ -117,10 +117,10 @@ extension PartitionArchive {
 }
 
 extension ArchivedSegment {
-    /// The one that a cluster must have to log it.
+    /// The feature level that the cluster needs before this segment can be logged.
     var featureLevel: Int16 { generation > 0 ? FeatureLevel.compactedArchive : FeatureLevel.archive }
 
-    /// Compaction has left one batch of it, without records.
+    /// Whether compaction has left only one batch, which has no records.
     var isEmpty: Bool { size == RecordBatchHeader.byteCount }
 
     func encode(into buffer: inout ByteBuffer, compacted: Bool) {

@@ -5,17 +5,17 @@ import Raft
 public import RecordLog
 import Replication
 
-/// What a topic asks of the archive.
+/// A topic's tiered storage settings.
 public struct ArchiveSettings: Hashable, Sendable {
-    /// Whether new records go there; what is there is read in any case (`remote.log.copy.disable`).
+    /// Whether new records are uploaded (the inverse of `remote.log.copy.disable`). Archived records are readable either way.
     public var takesRecords = true
-    /// How long records stay on the nodes, too (`local.retention.ms`); nil: as long as there.
+    /// How long records also stay on the nodes' disks (`local.retention.ms`); nil for as long as in the archive.
     public var localMilliseconds: Int64?
-    /// How many bytes of them do (`local.retention.bytes`); nil: all.
+    /// How many bytes of records also stay on the nodes' disks (`local.retention.bytes`); nil for no limit.
     public var localBytes: Int64?
-    /// It begins with what an earlier cluster has archived (`archive.origin`).
+    /// Whether the topic begins with the records that an earlier cluster archived (`archive.origin`).
     public var isRestored = false
-    /// For those who make it anew.
+    /// Stored with the objects, so that a restore can recreate the topic.
     public var topic: ArchivedTopic
 
     public init(
@@ -27,23 +27,23 @@ public struct ArchiveSettings: Hashable, Sendable {
     }
 }
 
-/// How the archive of a partition stands.
+/// The status of a partition's archive.
 public struct ArchiveReport: Hashable, Sendable {
     /// Bytes in the archive.
     public var bytes: Int64
-    /// Objects there.
+    /// The number of objects in the archive.
     public var objects: Int
-    /// About how many bytes are still to be sent.
+    /// The approximate number of bytes that are waiting for upload.
     public var waitingBytes: Int64
-    /// Why the store could not be used the last time; nil: it could.
+    /// Why the last use of the object store failed; nil if it succeeded.
     public var trouble: String?
 }
 
-/// When a store that has failed is asked again.
+/// Exponential backoff for retries after the object store has failed.
 struct StoreBackoff {
     var pausedUntil = Instant.origin
     private var pause = Self.pauseMin
-    /// Why it did not succeed the last time.
+    /// Why the last attempt failed; nil if it succeeded.
     private(set) var trouble: String?
 
     private static let pauseMin: Duration = .seconds(1)
@@ -60,9 +60,11 @@ struct StoreBackoff {
     mutating func succeeded() { (trouble, pause) = (nil, Self.pauseMin) }
 }
 
-/// Runs a leader's jobs on the object store, one at a time: restoring, uploading committed records, compacting, and removing unneeded objects.
+/// Runs a leader's jobs on the object store, one at a time: restoring, uploading committed records, compacting, and removing unneeded
+/// objects.
 ///
-/// Its state is valid for one leadership. ``Partition`` replaces the archiver when the role changes, so a late callback changes only the old one.
+/// Its state is valid for one leadership. ``Partition`` replaces the archiver when the role changes, so a late callback changes only the
+/// old one.
 public final class PartitionArchiver {
     private let partition: PartitionState
     private let aborts: AbortIndexer
@@ -285,7 +287,8 @@ public final class PartitionArchiver {
         }
     }
 
-    /// Removes the selected objects of a partition. Unless `toTheEnd` is set, it stops after the first page of the listing that keeps an object. Blocks.
+    /// Removes the selected objects of a partition. Unless `toTheEnd` is set, it stops after the first page of the listing that keeps an
+    /// object. Blocks.
     /// - Returns: the error that stopped it.
     public static func removeObjects(
         of place: ArchivePlace, from store: any ObjectStore, toTheEnd: Bool = false, where isVoid: (ArchivedName) -> Bool

@@ -4,17 +4,17 @@ import NIOCore
 import RecordLog
 import Replication
 
-/// A partition as the archive has it, for a cluster that begins with that: its records stay there, and its log goes on behind them.
+/// A partition's state, rebuilt from an earlier cluster's archive. The records stay in the archive, and the local log continues after them.
 struct RestoredPartition {
     var snapshot: PartitionSnapshot
-    /// The ends of transactions that had none when the archive ended, one record batch each: nobody else would write them.
+    /// Abort markers, one batch each, for the transactions that are open at the end of the archive. No coordinator would end them.
     var markers: ByteBuffer
 
-    /// Looks through the archive. Blocks; all records are read only where there are transactions.
+    /// Scans the archive. Blocks. It downloads an object's records only if they include transactions.
     /// - Parameters:
-    ///   - epoch: of the leader that restores it.
-    ///   - now: milliseconds since the epoch.
-    ///   - abortedMax: with this many aborted transactions in the image, those within one object are left to that object.
+    ///   - epoch: the epoch of the leader that restores the partition.
+    ///   - now: milliseconds since the Unix epoch.
+    ///   - abortedMax: once the image lists this many aborted transactions, it drops those that lie within a single object.
     init(
         _ place: ArchivePlace, in store: any ObjectStore, epoch: Int32, at now: Int64, abortedMax: Int = .max, mutant: Mutant? = nil
     ) throws(StorageError) {
@@ -27,16 +27,16 @@ struct RestoredPartition {
             guard label.segment.name == name else { throw .corrupt("\(path) holds a different segment than its name indicates") }
             image.archive.append(label.segment, logStart: image.archive.endOffset ?? name.baseOffset)
             image.requireFeatureLevel(label.segment.featureLevel)
-            // What compaction has taken before the first batch may be of any earlier epoch.
+            // Records that compaction removed before the first batch may be of any earlier epoch.
             epochs.begin(name.generation == 0 ? label.firstEpoch : 0, at: name.baseOffset)
             if label.hasTransactions { try Self.noteTransactions(of: ColdSegments.object(label.segment, of: place, in: store), in: &image) }
             if image.transactions.isDueForIndexing(perSegment: abortedMax) { image.indexAborted(nextAt: name.endOffset) }
-            // Where within the segment it began is of no interest: later than it was is not too early for anybody.
+            // The epoch's exact start is unknown. A later start is safe: no client sees the previous epoch end too early.
             epochs.begin(label.lastEpoch, at: name.endOffset)
         }
         let end = image.archive.endOffset ?? 0
         markers = Self.endOpen(in: &image, at: end, epoch, now)
-        // Producers' numbers are given out anew.
+        // The new cluster assigns producer ids from the beginning, so forget the old producers.
         image.producers = ProducerTable()
         image.archive.isRestored = true
         snapshot = PartitionSnapshot(startOffset: end, endOffset: end, epochs: epochs, image: image)
@@ -97,7 +97,7 @@ struct RestoredPartition {
         return markers
     }
 
-    // MARK: - As an entry of the log
+    // MARK: - Encoding as a log entry
 
     var encoded: ByteBuffer {
         let snapshot = snapshot.encoded(at: FeatureLevel.archive)

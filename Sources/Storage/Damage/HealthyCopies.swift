@@ -11,9 +11,9 @@ struct HealthyCopies {
 
     struct Outcome {
         var response = RepairResponse.noHealthyCopy
-        /// The replica that gave the records; nil for tiered storage.
+        /// The replica that returned the records; nil for tiered storage.
         var source: NodeID?
-        /// The replicas that gave nothing, and are not known to be damaged.
+        /// The replicas that returned no records, and are not known to be damaged.
         var undecided: [NodeID] = []
     }
 

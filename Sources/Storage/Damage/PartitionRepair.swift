@@ -5,12 +5,12 @@ import Replication
 
 /// Repairs the damaged segments of one replica.
 ///
-/// A *probe* looks for a healthy copy of one damaged place. It is repeated as long as there is damage: it moves the leadership to that copy, and keeps
-/// it there. After a successful probe, a *rewrite* makes the segment's next generation.
+/// A *probe* looks for a healthy copy of one damaged range. It is repeated as long as there is damage: it moves the leadership to that
+/// copy, and keeps it there. After a successful probe, a *rewrite* creates the segment's next generation.
 final class PartitionRepair {
     let partition: PartitionState
     private let copies: HealthyCopies
-    /// Called when something has ended, so that the owner can start what is due.
+    /// Called when a probe or a rewrite has ended, so that the owner can start the next one.
     private let changed: () -> Void
 
     private(set) var isProbing = false
@@ -46,7 +46,7 @@ final class PartitionRepair {
     // MARK: - Probing
 
     func probe() {
-        // One damaged place of each segment, and the segments in turn: one without a healthy copy must not block the others.
+        // Probe one damaged range per segment, round-robin: a segment without a healthy copy must not block the others.
         let candidates = partition.log.newestDamage
         guard !candidates.isEmpty else { return }
         let damage = candidates[probes % candidates.count]
@@ -54,7 +54,7 @@ final class PartitionRepair {
         nextProbe = now + Self.probeIntervalMax
         let first = max(damage.offsets.lowerBound, partition.log.startOffset)
         guard first < damage.offsets.upperBound else { return finishProbe(damage, isRepairable: true) }
-        // Another leader is asked first: it then knows not to hand the leadership back.
+        // If another replica leads, try it first: the request also stops it from handing the leadership back.
         let preferred = partition.isLeading ? source : partition.leader
         copies.fetch(first..<damage.offsets.upperBound, bytesMax: 1, first: preferred) { [self] outcome in
             guard !partition.isRemoved else { return finishProbe(damage, isRepairable: false) }
@@ -166,7 +166,7 @@ final class PartitionRepair {
     /// - Parameter reason: nil if the repair was stopped.
     private func abandon(_ repair: SegmentRepair, _ reason: String?) {
         if let reason { note(reason) }
-        // A rewrite copies the whole segment, so it is repeated less and less often: after five minutes at most.
+        // A rewrite copies the whole segment, so retries back off, up to about five minutes.
         nextRewrite = now + .milliseconds(300 << min(failedRewrites, 10))
         failedRewrites += 1
         guard !partition.isRemoved else { return endRewrite() }

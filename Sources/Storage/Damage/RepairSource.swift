@@ -18,7 +18,7 @@ public struct RepairSource {
     public func respond(to request: RepairRequest, of node: NodeID, done: @escaping (RepairResponse) -> Void) {
         guard !partition.isRemoved else { return done(.unavailable) }
         let finish = { [partition] (response: RepairResponse) in
-            // If this replica is no better, the preferred leader may as well lead.
+            // If this replica is damaged too, there is no reason to keep the leadership from the requester.
             if response != .noHealthyCopy, !partition.isRemoved { partition.replica.noteDamaged(on: node, for: Self.damagedFor) }
             done(response)
         }
@@ -39,8 +39,8 @@ public struct RepairSource {
         }
     }
 
-    /// The leader responds, because it must forget how far the other replica had compacted. Without a leader any replica does: the group may need
-    /// the other replica's vote.
+    /// The leader responds, because it must forget how far the other replica had compacted. Without a leader any replica does: the group
+    /// may need the other replica's vote.
     private func manifest(including position: LogPosition, for node: NodeID) -> RepairResponse {
         // After a restart, and without a leader, this replica may have the entry and not know that it is committed.
         partition.replica.noteCommitted(position)

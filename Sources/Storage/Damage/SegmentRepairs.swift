@@ -10,7 +10,7 @@ public final class SegmentRepairs {
     private var hasChanged = false
     private var next: Instant?
 
-    /// Damaged places found since the node started.
+    /// The number of damaged ranges found since the node started.
     public private(set) var foundCount: UInt64 = 0
     /// Segments rewritten since the node started.
     public private(set) var repairedCount: UInt64 = 0
@@ -19,7 +19,7 @@ public final class SegmentRepairs {
     /// Called after a repair, which is durable only with the partition's next checkpoint.
     public var repaired: (RaftGroupID) -> Void = { _ in }
 
-    /// Probes that run at a time. Others wait. Only one rewrite runs at a time.
+    /// The maximum number of concurrent probes. Only one rewrite runs at a time.
     private static let probesMax = 8
 
     public init(environment: any NodeEnvironment, core: Int, peers: any RepairPeers) {
@@ -51,8 +51,8 @@ public final class SegmentRepairs {
         environment.cores.wake(core: core)
     }
 
-    /// Starts what is due.
-    /// - Returns: when more is due.
+    /// Starts the probes and the rewrite that are due.
+    /// - Returns: when the next probe is due.
     public func turn(at now: Instant) -> Instant? {
         guard hasChanged || next.map({ $0 <= now }) ?? false else { return next }
         hasChanged = false
@@ -70,7 +70,7 @@ public final class SegmentRepairs {
             }
         }
         problem = Self.describe(all)
-        // A probe that is overdue waits for another to end, which asks for a turn.
+        // An overdue probe needs no timer: it waits for a running probe, whose end wakes the core.
         next = all.map(\.nextProbe).filter { $0 > now }.min()
         return next
     }

@@ -2,8 +2,8 @@ public import Environment
 public import KafkaProtocol
 public import NIOCore
 
-/// Bytes of a file as a piece of an answer: the machine sends them from the page cache (`sendfile`), the simulator reads them. Holds the file
-/// open until they have left. The bytes must not change meanwhile: segments are only appended to.
+/// A byte range of a file, as part of a response. A real node sends it from the page cache (`sendfile`), and the simulator reads it. It
+/// keeps the file open until the bytes are sent. They must not change meanwhile, which holds because segments are append-only.
 public struct DiskRegion: KafkaProtocol.FileRegion {
     public let file: any DiskFile
     public let offset: Int64
@@ -17,7 +17,7 @@ public struct DiskRegion: KafkaProtocol.FileRegion {
 }
 
 extension DiskRegion {
-    /// The bytes. Blocks.
+    /// Reads the bytes into memory. Blocks.
     public func read() throws(DiskError) -> ByteBuffer {
         var buffer = ByteBuffer()
         var failure: DiskError?
@@ -29,7 +29,7 @@ extension DiskRegion {
         return buffer
     }
 
-    /// Has the system read the bytes, so that whoever sends them does not wait for the disk. Blocks.
+    /// Loads the bytes into the page cache, so that sending them does not wait for the disk. Blocks.
     public func load() throws(DiskError) {
         // Small enough to stay in the processor's cache.
         var piece = [UInt8](repeating: 0, count: min(count, 128 << 10))
@@ -44,7 +44,7 @@ extension DiskRegion {
         }
     }
 
-    /// - Returns: why the file has not given all that there is room for.
+    /// - Returns: the error if the read failed or did not fill `space`.
     private func fill(_ space: UnsafeMutableRawBufferPointer, from start: Int64) -> DiskError? {
         do throws(DiskError) {
             let inputOutputError: Int32 = 5

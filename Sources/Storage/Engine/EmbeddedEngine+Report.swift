@@ -1,10 +1,10 @@
 public import Environment
 
-/// What a core tells of a partition that has a replica on it, for metrics.
+/// The metrics of one partition replica.
 public struct PartitionReport: Sendable {
     public var group: RaftGroupID
     public var logStart: Int64
-    /// The end of what is committed, as far as this replica has heard: exact where it leads.
+    /// The high watermark as this replica knows it. It is exact on the leader.
     public var logEnd: Int64
     public var bytes: Int64
     public var segments: Int
@@ -12,9 +12,9 @@ public struct PartitionReport: Sendable {
     public var isLeading: Bool
     /// nil: the topic is not compacted.
     public var compaction: CompactionReport?
-    /// nil: nothing of it is archived, or to be.
+    /// nil if the partition does not use tiered storage.
     public var archive: ArchiveReport?
-    /// Records that are not known to be stored in the topic that this one is published to; nil: it is published nowhere.
+    /// The number of records that the target topic is not known to have stored; nil if this node does not publish the partition.
     public var unpublished: Int64?
 }
 
@@ -22,7 +22,7 @@ extension EmbeddedEngine {
     /// All partitions, in no order.
     public var report: [PartitionReport] { partitions.values.map(PartitionReport.init) }
 
-    /// One, if it has a replica here.
+    /// nil if the partition has no replica on this core.
     public func report(_ group: RaftGroupID) -> PartitionReport? { partitions[group].map(PartitionReport.init) }
 }
 

@@ -1,14 +1,14 @@
 import Environment
 public import RecordLog
 
-/// When a record was written: known at once, or only to be found in a file.
+/// A record's timestamp, or the file search that finds it.
 public enum RecordTimeLookup: Sendable {
-    /// nil: there is no such record here.
+    /// nil if this replica has no such record.
     case known(RecordTime?)
-    /// Looks into the file. Blocks: for a lane.
+    /// Reads the segment file. Blocks, so run it on a worker thread.
     case search(@Sendable () -> RecordTime?)
 
-    /// Blocks if it must be searched for.
+    /// Blocks if a search is needed.
     public func time() -> RecordTime? {
         switch self {
         case .known(let time): time
@@ -18,11 +18,11 @@ public enum RecordTimeLookup: Sendable {
 }
 
 extension EmbeddedEngine {
-    /// When the records at some places were written, as far as the replicas here know. A replica that follows knows as well as the leader: what is
-    /// committed never changes.
+    /// Looks up the timestamps of the records at the given offsets in this core's replicas. A follower's result is as good as the leader's,
+    /// because committed records never change.
     ///
-    /// - Parameter searchesMax: how many may be looked for in files. The others are told by the index alone: not exactly.
-    /// - Returns: one for each place.
+    /// - Parameter searchesMax: the maximum number of file searches. The other lookups get an approximate time from the index.
+    /// - Returns: one lookup for each element of `places`.
     public func times(of places: some Sequence<PartitionOffset>, searchesMax: Int) -> [RecordTimeLookup] {
         var searches = 0
         return places.map { place in

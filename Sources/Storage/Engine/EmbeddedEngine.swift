@@ -3,11 +3,11 @@ import KafkaProtocol
 import NIOCore
 import Replication
 
-/// The built-in engine: every partition a Raft group with its log on this node's disk. One instance per core.
+/// The built-in storage engine. Each partition is a Raft group with its log on this node's disk. There is one instance per core.
 public final class EmbeddedEngine: StorageEngine {
     private(set) var partitions: [RaftGroupID: Partition] = [:]
 
-    /// What of the archive is on this node's disk for readers.
+    /// The local cache of archived segments.
     public let cold = ColdSegments()
 
     public init() {}
@@ -21,24 +21,24 @@ public final class EmbeddedEngine: StorageEngine {
         partitions[partition.group] = partition
     }
 
-    /// Forgets it here; the replication core removes its group and its files.
+    /// Only unregisters the partition. The replication core removes its Raft group and its files.
     public func remove(_ group: RaftGroupID) { partitions[group] = nil }
 
-    /// In order of group.
+    /// Sorted by Raft group id.
     public var all: [Partition] { partitions.sorted { $0.key < $1.key }.map(\.value) }
 
-    /// Partitions of compacted topics, in order of group.
+    /// The partitions of compacted topics, sorted by Raft group id.
     public var compacted: [Partition] {
         partitions.values.filter { $0.settings.compaction != nil }.sorted { $0.group < $1.group }
     }
 
-    /// Partitions that have to do with the archive, in order of group.
+    /// The partitions that use tiered storage, sorted by Raft group id.
     public var archived: [Partition] { partitions.values.filter(\.hasArchive).sorted { $0.group < $1.group } }
 
-    /// Partitions that are published to other systems, in order of group.
+    /// The partitions that are published to other systems, sorted by Raft group id.
     public var published: [Partition] { partitions.values.filter { $0.settings.published != nil }.sorted { $0.group < $1.group } }
 
-    /// Bytes of the newest records in memory, of all partitions.
+    /// The total size of the recent records that the partitions cache in memory.
     public var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.state.log.tailByteCount } }
 
     /// Drops the local copies of archived segments that hold deleted records. A consumer that needs the rest downloads it again.

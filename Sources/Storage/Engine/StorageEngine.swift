@@ -2,29 +2,29 @@ public import Environment
 public import KafkaProtocol
 public import NIOCore
 
-/// Where records live. One instance per core, confined to it; it serves the partitions that the core owns.
+/// Stores and reads records. Each core has its own instance, which is confined to that core and serves the core's partitions.
 ///
-/// Every answer comes through `done`, on this core, now or later, exactly once.
+/// Every `done` callback is called exactly once, on this core, possibly before the method returns.
 public protocol StorageEngine: AnyObject {
-    /// Appends one validated batch. Answers when it is committed (on disk at a quorum), unless it fails before.
+    /// Appends one validated batch. Succeeds when the batch is committed, that is, on the disks of a quorum.
     func append(_ batch: AppendBatch, to partition: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
-    /// Writes the marker that ends a transaction, once however often it is told. Answers when it is committed.
+    /// Writes a transaction marker. A repeated call does not write it again. Succeeds when the marker is committed.
     func endTransaction(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void)
-    /// Whether a producer has records there of a transaction without an outcome; nil: whoever leads the partition now is to be asked.
+    /// Whether a producer has an open transaction in the partition. nil means that the caller must ask the current leader.
     func hasOpenTransaction(of producer: Int64, in partition: RaftGroupID, done: @escaping (Bool?) -> Void)
     /// Reads whole batches.
     func read(_ request: ReadRequest, from partition: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void)
     /// Looks up one offset.
     func offset(_ query: OffsetQuery, in partition: RaftGroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void)
-    /// Moves the log start up to `offset`; -1 means the high watermark. Answers with the new log start once it is committed.
+    /// Advances the log start offset to `offset`; -1 means the high watermark. Returns the new log start offset once it is committed.
     func deleteRecords(before offset: Int64, in partition: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void)
-    /// The idempotent producers that the partition knows, in order of id.
+    /// The partition's idempotent producers, sorted by id.
     func producers(in partition: RaftGroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void)
-    /// Calls `notify` (any core) once, as soon as committed data at or beyond `offset` exists or the partition's fate changes.
+    /// Calls `notify` once, on any core, when there is committed data at or after `offset`, or the replica's role or log start changes.
     /// - Parameters:
     ///   - mayFollow: see ``ReadRequest/mayFollow``.
     ///   - committedOnly: see ``ReadRequest/committedOnly``.
-    /// - Returns: a registration for ``cancelWait(_:in:)``; nil if that is so already.
+    /// - Returns: a registration for ``cancelWait(_:in:)``; nil if there is nothing to wait for, and the caller should read again.
     func wait(
         forDataAt offset: Int64, in partition: RaftGroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64?
@@ -33,7 +33,7 @@ public protocol StorageEngine: AnyObject {
     func usage(of partition: RaftGroupID) -> PartitionUsage?
 }
 
-/// A validated batch (magic 2), a slice that nobody else writes to: base offset and leader epoch are patched in place.
+/// A validated batch (magic 2). Nothing else may write to its bytes, because the base offset and leader epoch are patched in place.
 public struct AppendBatch: Sendable {
     public var bytes: ByteBuffer
     public var recordCount: Int32
@@ -43,9 +43,10 @@ public struct AppendBatch: Sendable {
     public var producerEpoch: Int16
     public var baseSequence: Int32
     public var isTransactional: Bool
-    /// Which transaction under its transactional id it belongs to, from 1 on, if its coordinator was asked. Needed for the first batch of one.
+    /// The transaction's serial number within its transactional id, from 1. It is set if the coordinator has verified the transaction,
+    /// which a transaction's first batch in the partition requires.
     public var transaction: UInt64?
-    /// For fencing by a client's Produce metadata (none in released versions); nil: not checked.
+    /// The leader epoch that the client expects; nil if it is not checked. No released version of Produce carries one.
     public var currentLeaderEpoch: Int32?
 
     public init(
@@ -66,7 +67,7 @@ public struct AppendBatch: Sendable {
 public struct AppendOutcome: Equatable, Sendable {
     public var baseOffset: Int64
     public var logStart: Int64
-    /// Set for a retry, which is answered with the batch that was appended before: that batch's largest timestamp.
+    /// Set only for a duplicate batch: the largest timestamp of the original batch.
     public var originalTimestamp: Int64?
 
     public init(baseOffset: Int64, logStart: Int64, originalTimestamp: Int64? = nil) {
@@ -79,17 +80,17 @@ public struct AppendOutcome: Equatable, Sendable {
 public struct ReadRequest: Sendable {
     public var offset: Int64
     public var bytesMax: Int
-    /// The first batch comes whole even if it is longer than `bytesMax` (KIP-74).
+    /// Return the first batch even if it is larger than `bytesMax` (KIP-74).
     public var atLeastOneBatch: Bool
-    /// The client's idea of the leader's epoch; nil (-1 on the wire): not checked (KIP-320).
+    /// The leader epoch that the client expects; nil (-1 on the wire) if it is not checked (KIP-320).
     public var currentLeaderEpoch: Int32?
     /// The epoch of the last record that the client has; nil: no divergence check (KIP-595 `LastFetchedEpoch`).
     public var lastFetchedEpoch: Int32?
-    /// Large answers name places in files and keep no records in memory, also of those that are there.
+    /// Return large results as file regions, even if the records are cached, so that the response holds no records in memory.
     public var sparesMemory: Bool
-    /// A replica that follows may serve it, too (KIP-392).
+    /// Whether a follower may serve the read (KIP-392).
     public var mayFollow = false
-    /// Nothing of transactions without an outcome, and it is told which were aborted (`read_committed`).
+    /// `read_committed`: read only below the last stable offset, and list the aborted transactions.
     public var committedOnly = false
     /// Nodes with replicas that are nearer to the client than the leader.
     public var nearer: [NodeID] = []
@@ -110,16 +111,16 @@ public struct ReadRequest: Sendable {
 }
 
 public struct ReadOutcome: Sendable {
-    /// Whole batches; empty when nothing is there yet.
+    /// Complete batches; empty if there are no records at the offset yet.
     public var records: RecordData
     public var highWatermark: Int64
     public var lastStableOffset: Int64
     public var logStart: Int64
-    /// The logs diverge before the asked offset: the largest common epoch and where it ends; records are empty.
+    /// Set if the client's log diverges before the requested offset: the largest common epoch and its end. `records` is empty then.
     public var divergingEpoch: EpochEnd?
-    /// With records in what was read, in the order in which they ended; only if committed records were asked for.
+    /// The aborted transactions that overlap `records`, in the order of their markers. Set only for `read_committed`.
     public var aborted: [AbortedTransaction] = []
-    /// One of ``ReadRequest/nearer`` has what was asked for: the client reads there, and records are empty.
+    /// A node of ``ReadRequest/nearer`` that the client should read from instead. If it is set, `records` is empty.
     public var preferredReplica: NodeID?
     public var availability = Availability.local
 
@@ -166,24 +167,24 @@ public struct EpochEnd: Hashable, Sendable {
 public struct OffsetQuery: Sendable {
     public enum Kind: Sendable {
         case earliest
-        /// The high watermark; confirmed with a quorum that this node still leads.
+        /// The high watermark. The node first confirms its leadership with a quorum.
         case latest
         /// The record with the largest timestamp (KIP-734).
         case maxTimestamp
         /// The first record with at least this timestamp.
         case atOrAfter(timestamp: Int64)
-        /// The first record that stands on the nodes' own disks (KIP-405).
+        /// The first record on the nodes' own disks (KIP-405).
         case earliestLocal
         /// The last record in the archive (KIP-1005).
         case latestArchived
-        /// The first record that is still to go there (KIP-1023).
+        /// The first record that is not archived yet (KIP-1023).
         case earliestUnarchived
         /// Where the records of a leader epoch end (KIP-320).
         case endOfEpoch(Int32)
     }
 
     public var kind: Kind
-    /// Counts nothing of transactions without an outcome, nor what came later.
+    /// `read_committed`: ignore the records from the last stable offset on.
     public var committedOnly = false
     public var currentLeaderEpoch: Int32?
 
@@ -196,7 +197,7 @@ public struct OffsetQuery: Sendable {
 public struct OffsetOutcome: Equatable, Sendable {
     /// -1: none.
     public var offset: Int64
-    /// -1: none, or not of interest.
+    /// -1 if there is none, or the query does not return one.
     public var timestamp: Int64
     /// -1: unknown.
     public var leaderEpoch: Int32
@@ -213,7 +214,7 @@ public struct ProducerSummary: Sendable {
     public var epoch: Int16
     public var lastSequence: Int32
     public var lastTimestamp: Int64
-    /// Where its open transaction begins; nil: it has none.
+    /// The first offset of the producer's open transaction; nil if it has none.
     public var transactionStart: Int64?
 
     public init(producerID: Int64, epoch: Int16, lastSequence: Int32, lastTimestamp: Int64, transactionStart: Int64?) {
@@ -232,7 +233,7 @@ public struct PartitionUsage: Sendable {
     public var segments: Int
     /// nil: the topic is not compacted.
     public var compaction: CompactionReport?
-    /// nil: nothing of it is archived, or to be.
+    /// nil if the partition does not use tiered storage.
     public var archive: ArchiveReport?
 
     public init(

@@ -1,45 +1,45 @@
 public import Environment
 
-/// Why the storage engine refused or lost track of an operation. Mapped to Kafka's codes in one place (`Gateway`).
+/// Why a storage operation failed, or has an unknown outcome. `Gateway` maps these to Kafka's error codes in one place.
 public enum StorageError: Error, Equatable, Sendable {
-    /// This node does not lead the partition, or has no replica of it; `leader` if known. Whether the partition exists is told by the metadata alone.
+    /// This node does not lead the partition, or has no replica of it. `leader` is set if known. Only the metadata says whether the
+    /// partition exists.
     case notLeader(leader: NodeID?)
-    /// It led when it accepted the operation and lost leadership before the outcome was known: retriable, may have happened.
+    /// The node lost its leadership after it had accepted the operation. The operation may still take effect. Retriable.
     case outcomeUnknown
     case offsetOutOfRange(logStart: Int64, logEnd: Int64)
     case outOfOrderSequence(expected: Int32, got: Int32)
-    /// A batch of an idempotent producer came before those that precede it, which were refused: while another node came to lead, or for want of room.
-    /// Retriable.
+    /// An idempotent producer's batch arrived ahead of earlier ones that were rejected during a leader change or an overload. Retriable.
     case earlierBatchAwaited
     case staleProducerEpoch(current: Int16, got: Int16)
-    /// The first batch of a transaction here: its coordinator is to be asked whether there is one.
+    /// The batch is its transaction's first in this partition. The caller must verify the transaction with the coordinator.
     case transactionUnknown
-    /// The outcome of its producer's last transaction is still to be written here: it is on its way, and the batch may come right behind.
+    /// The marker of the producer's previous transaction has not arrived yet. The batch can be appended right after it.
     case outcomeAwaited
-    /// The batch's transaction has ended, or it has none and its producer is in the middle of one.
+    /// The batch's transaction has ended, or the batch is not transactional while its producer has an open transaction.
     case invalidTransactionState
-    /// Too much is proposed and not yet committed, or the disk is below its reserve: retriable.
+    /// Too many proposed bytes are uncommitted, or the partition is still waiting for its restore from the archive. Retriable.
     case overloaded
-    /// The majority of the partition's replicas is gone: nobody can write. Retriable, may take long.
+    /// A majority of the partition's replicas is offline, so writes are impossible. Retriable, but it may last long.
     case noMajority
-    /// The majority is gone, and more may be committed than this replica knows: it cannot say where the partition ends. Retriable.
+    /// A majority is offline, and more may be committed than this replica knows, so it cannot report the log end. Retriable.
     case endUnknown
-    /// This replica follows, and what is asked for has not come yet: the leader has it, or knows that there is none. Retriable.
+    /// This follower has not received the requested offset. Only the leader knows whether it exists. Retriable.
     case notHereYet
-    /// The disk is full or failed under this partition.
+    /// The disk that holds this partition is full or has failed.
     case diskFull
-    /// What was asked for stands in the archive alone, and that does not give it now. Retriable.
+    /// The requested records are only in the archive, which is unavailable now. Retriable.
     case archiveUnavailable(String)
     /// The client's epoch is older than the leader's.
     case fencedLeaderEpoch
     /// The client's epoch is newer than the leader's.
     case unknownLeaderEpoch
-    /// The log on disk gave bytes that are not what was written: names file and place.
+    /// The bytes read from the log differ from those written. The text names the file and the position.
     case corrupt(String)
     /// The requested records are damaged here, and no replica or archived object has them intact. Not retriable.
     case recordsLost(Range<Int64>)
 
-    /// In words, for those that have some.
+    /// The error's message, or the name of the case if it has none.
     var cause: String {
         switch self {
         case .corrupt(let why), .archiveUnavailable(let why): why

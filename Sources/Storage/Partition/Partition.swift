@@ -6,8 +6,8 @@ public import Replication
 
 /// One replica of a partition. It composes the parts that implement its features, and is the state machine of their Raft group.
 ///
-/// The parts share a `PartitionState` and do not refer back to this class. A part without state of its own is a struct that is created for each
-/// call. A part with state is created when it is first used, because a node may hold 100,000 idle partitions.
+/// The parts share a `PartitionState` and do not refer back to this class. A part without state of its own is a struct that is created for
+/// each call. A part with state is created when it is first used, because a node may hold 100,000 idle partitions.
 public final class Partition {
     let state: PartitionState
     public let producers: PartitionProducers
@@ -54,7 +54,7 @@ public final class Partition {
     /// nil if the partition does not use tiered storage.
     public var archiveReport: ArchiveReport? { hasArchive ? archiver?.report : nil }
 
-    // MARK: - What the node sees
+    // MARK: - Interface for the node
 
     public var group: RaftGroupID { state.group }
     public var settings: PartitionSettings { state.settings }

@@ -2,7 +2,7 @@ import DequeModule
 import Environment
 public import Raft
 
-/// What a replica currently is to its partition.
+/// A replica's current role in its partition.
 enum PartitionRole {
     /// - `leaderlessSince`: when the replica lost its leader; nil if it has one, or has never had one.
     case follower(leaderlessSince: Instant?)
@@ -52,7 +52,8 @@ final class PartitionLeadership {
     /// The producers that have batches in flight, as they will be when those are committed.
     var producers: [Int64: ProducerState] = [:]
     var ages: LogAges
-    /// The log end at the last retention check. Later records stay until the next check, so that imported records with old timestamps can be read.
+    /// The log end at the last retention check. Later records stay until the next check, so that imported records with old timestamps can
+    /// be read.
     var seenByRetention: Int64
     var rolls = SharedRolls()
     var compaction = CompactionAgreement.Reports()
@@ -85,14 +86,15 @@ final class PartitionLeadership {
 
     /// Whether a retry may still close a gap in a producer's sequence, because this leader or its predecessor rejected an earlier batch.
     ///
-    /// After `OUT_OF_ORDER_SEQUENCE_NUMBER`, librdkafka starts a new sequence and resends all unacknowledged batches. That would duplicate those that
-    /// the log already has.
+    /// After `OUT_OF_ORDER_SEQUENCE_NUMBER`, librdkafka starts a new sequence and resends all unacknowledged batches. That would duplicate
+    /// those that the log already has.
     func awaitsEarlier(than got: Int32, expected: Int32, at now: Instant) -> Bool {
         guard let since = refusedAt ?? tookOver, ProducerState.isAhead(got, of: expected) else { return false }
         return now - since < Self.retryTimeMax
     }
 
-    /// Whether the first batches of an unknown producer may still arrive. They begin at sequence 0, and may have gone to the previous leader.
+    /// Whether the first batches of an unknown producer may still arrive. They begin at sequence 0, and may have gone to the previous
+    /// leader.
     func awaitsBeginning(before sequence: Int32, at now: Instant) -> Bool {
         guard let tookOver, sequence != 0 else { return false }
         return now - tookOver < Self.retryTimeMax

@@ -1,25 +1,25 @@
 public import Environment
 public import RecordLog
 
-/// What of a topic's settings a partition acts on by itself.
+/// The topic settings that a partition applies itself.
 public struct PartitionSettings: Hashable, Sendable {
-    /// nil keeps for ever.
+    /// nil for no time limit.
     public var retentionMilliseconds: Int64?
-    /// nil keeps everything.
+    /// nil for no size limit.
     public var retentionBytes: Int64?
     public var segmentBytes: Int64
     public var segmentMilliseconds: Int64
     public var indexIntervalBytes: Int
     /// nil: the topic is not compacted.
     public var compaction: CompactionSettings?
-    /// nil: nothing of it goes to the archive.
+    /// nil if the topic does not use tiered storage.
     public var archive: ArchiveSettings?
-    /// The other system's topic that it is published to; its partition's number stands in `place`.
+    /// The topic in another system that this partition is published to. The partition number is in `place`.
     public var published: PublishedPartition?
-    /// Which partition it is, and where its records stand in the archive, if any do.
+    /// The partition's topic and number, which also locate its objects in the archive.
     public var place: ArchivePlace
 
-    /// How long a segment takes records. One that took them for longer than they may stay dirty would keep them so.
+    /// How long a segment stays active. `max.compaction.lag.ms` caps it, because the active segment is never compacted.
     public var segmentTime: Duration { .milliseconds(min(segmentMilliseconds, compaction?.lagMax ?? .max)) }
 
     public init(

@@ -2,15 +2,15 @@ public import Environment
 public import RecordLog
 import Replication
 
-/// What a compacted topic asks for.
+/// A topic's compaction settings.
 public struct CompactionSettings: Hashable, Sendable {
-    /// How much of the log must be new before it is cleaned, of one (`min.cleanable.dirty.ratio`).
+    /// The fraction of the log that must be dirty before it is compacted (`min.cleanable.dirty.ratio`).
     public var dirtyRatioMin: Double
-    /// Milliseconds for which records stay in any case (`min.compaction.lag.ms`).
+    /// The minimum time in milliseconds that a record stays uncompacted (`min.compaction.lag.ms`).
     public var lagMin: Int64
-    /// Milliseconds after which the log is cleaned however little is new (`max.compaction.lag.ms`).
+    /// The time in milliseconds after which a dirty record triggers compaction, whatever the dirty ratio (`max.compaction.lag.ms`).
     public var lagMax: Int64
-    /// Milliseconds for which tombstones stay (`delete.retention.ms`).
+    /// How long tombstones are retained, in milliseconds (`delete.retention.ms`).
     public var tombstones: Int64
 
     public init(dirtyRatioMin: Double, lagMin: Int64, lagMax: Int64, tombstones: Int64) {
@@ -20,49 +20,49 @@ public struct CompactionSettings: Hashable, Sendable {
         self.tombstones = tombstones
     }
 
-    /// Records of this time or later stay.
+    /// Records with this timestamp or a later one are too recent to compact.
     func youngest(at now: WallTime) -> Int64 {
         let (time, overflow) = lagMin > 0 ? now.milliseconds.subtractingReportingOverflow(lagMin) : (.max, false)
         return overflow ? .min : time
     }
 
-    /// How urgent a cleaning is; nil if it is not due.
+    /// How urgent a compaction is; nil if none is due.
     func urgency(_ dirt: PartitionLog.Dirt, at now: WallTime) -> Double? {
         if dirt.since >= 0, now.milliseconds - dirt.since > lagMax { return 1 + dirt.ratio }
         return dirt.ratio > dirtyRatioMin ? dirt.ratio : nil
     }
 }
 
-/// What compaction did to a partition here since the node began.
+/// A replica's compaction statistics since the node started.
 public struct CleaningTally: Hashable, Sendable {
-    /// When it last ended well; nil: not yet.
+    /// When a compaction last succeeded; nil if none has.
     public var last: WallTime?
-    /// Bytes that it took away, all in all.
+    /// The total number of bytes that compaction has removed.
     public var savedBytes: Int64 = 0
-    /// Why it did not end well the last time.
+    /// Why the last compaction failed; nil if it succeeded.
     public var trouble: String?
-    /// An intact batch has records that cannot be decoded: there is no use in another attempt.
+    /// An intact batch has records that cannot be decoded, so a retry would fail too.
     var isHopeless = false
     /// A damaged replica can use this one as its source only once it is compacted this far.
     var wantedUpTo: Int64 = 0
 }
 
-/// How a replica's compaction stands.
+/// The status of a replica's compaction.
 public struct CompactionReport: Hashable, Sendable {
-    /// Bytes that were never compacted, also of what cannot be yet.
+    /// Bytes that have never been compacted, including those that are not eligible yet.
     public var dirtyBytes: Int64
-    /// Bytes that compaction took away since the node began.
+    /// Bytes that compaction has removed since the node started.
     public var savedBytes: Int64
-    /// When it last ended well since the node began; nil: not yet.
+    /// When a compaction last succeeded; nil if none has since the node started.
     public var last: WallTime?
     public var isInTrouble: Bool
 }
 
-/// What a cleaning may use of the node.
+/// The resources that one compaction may use.
 public struct CompactionBudget: Sendable {
-    /// For the table of keys (`log.cleaner.dedupe.buffer.size`).
+    /// The memory limit of the key map (`log.cleaner.dedupe.buffer.size`).
     public var keyBytesMax: Int
-    /// Bytes that stay free on the disk.
+    /// The disk space that must stay free.
     public var freeBytesMin: Int64
 
     public init(keyBytesMax: Int, freeBytesMin: Int64) {
@@ -91,7 +91,8 @@ public final class PartitionCompactor {
         guard let compaction = partition.settings.compaction, partition.replica.featureLevel >= FeatureLevel.compaction else {
             return nil
         }
-        // Records are archived first. Otherwise the archive could end between a removed record and its successor, and a restore would lose that key.
+        // Records are archived first. Otherwise the archive could end between a removed record and its successor, and a restore would lose
+        // that key.
         let archived = partition.settings.archive?.takesRecords ?? false ? partition.archiveEnd : .max
         return log.dirt(
             youngest: compaction.youngest(at: now), stable: min(partition.lastStableOffset, archived),

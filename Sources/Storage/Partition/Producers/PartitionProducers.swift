@@ -76,7 +76,7 @@ public final class PartitionProducers {
         guard known?.transactionStart == nil || mutant == .outcomeOvertaken else { throw .outcomeAwaited }
     }
 
-    // MARK: - Following a batch
+    // MARK: - Tracking batches
 
     func noteRejected(_ batch: AppendBatch) {
         guard batch.producerID >= 0, pendingState(of: batch.producerID) == nil, partition.mutant != .refusedBeginningForgotten else {
@@ -106,8 +106,8 @@ public final class PartitionProducers {
             ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: header.isTransactional)
     }
 
-    /// Drops a producer's pending state if it has nothing in flight any more. Only the newest batch is compared, because the committed state has fewer
-    /// batches if the producer expired in between.
+    /// Drops a producer's pending state if it has nothing in flight any more. Only the newest batch is compared, because the committed
+    /// state has fewer batches if the producer expired in between.
     func dropPendingState(of id: Int64, _ leadership: PartitionLeadership) {
         let known = partition.image.producers[id]
         guard let pending = leadership.producers[id], pending.batches.last == known?.batches.last,
@@ -120,8 +120,8 @@ public final class PartitionProducers {
 
     /// Proposes to forget the producers that have written nothing for this long (`producer.id.expiration.ms`), by the leader's clock.
     ///
-    /// The log entry selects producers by their own timestamps. An idle producer therefore expires only if its records are older than those of every
-    /// active producer. Otherwise it stays until those are idle too, or until it is evicted.
+    /// The log entry selects producers by their own timestamps. An idle producer therefore expires only if its records are older than those
+    /// of every active producer. Otherwise it stays until those are idle too, or until it is evicted.
     public func expire(silentFor expiration: Duration) {
         let now = partition.environment.clock.now
         refusedBeginnings.forgetOld(at: now)
@@ -139,7 +139,8 @@ public final class PartitionProducers {
         evictIfFull(leadership)
     }
 
-    /// At the limit, evicts the eighth of the producers that wrote least recently. Offsets give that order; record timestamps are the clients' choice.
+    /// At the limit, evicts the eighth of the producers that wrote least recently. Offsets give that order; record timestamps are the
+    /// clients' choice.
     func evictIfFull(_ leadership: PartitionLeadership) {
         guard partition.image.producers.count > partition.limits.recordLog.producersMax, leadership.commands.isEmpty else { return }
         let idle = partition.image.producers.byID.filter { $0.value.transactionStart == nil }.map {

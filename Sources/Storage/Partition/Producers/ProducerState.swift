@@ -1,4 +1,4 @@
-/// What a partition knows of one idempotent producer: its epoch and its last batches, to tell a retry from a gap (KIP-98).
+/// A partition's state for one idempotent producer: its epoch and its last batches, which distinguish a retry from a gap (KIP-98).
 public struct ProducerState: Hashable, Sendable {
     /// A batch that was appended.
     public struct Batch: Hashable, Sendable {
@@ -23,15 +23,15 @@ public struct ProducerState: Hashable, Sendable {
     public var epoch: Int16
     /// Oldest first, at most ``batchesMax``.
     public var batches: [Batch]
-    /// The newest record's timestamp, as its producer gave it: by this the log tells who is forgotten.
+    /// The largest timestamp of the producer's records, as the producer set it. Expiry entries select producers by it.
     public var lastTimestamp: Int64
-    /// Where its open transaction begins here; nil: it has none.
+    /// The first offset of the producer's open transaction in this partition; nil if it has none.
     public var transactionStart: Int64?
-    /// The serial number of the newest outcome of its transactions that is written here. One that is told again is known by it.
+    /// The serial number of the producer's newest transaction that has a marker here. It identifies a resent marker.
     public var outcomes: UInt64 = 0
-    /// Of the newest marker that ended one; -1: there was none.
+    /// The offset of the producer's newest transaction marker; -1 if there is none.
     public var markerOffset: Int64 = -1
-    /// Of the last that came from it, or on its behalf.
+    /// The offset of the producer's last record or marker.
     var newestOffset: Int64 { max(batches.last?.lastOffset ?? -1, markerOffset) }
 
     public init(epoch: Int16, batches: [Batch] = [], lastTimestamp: Int64 = -1) {
@@ -43,7 +43,7 @@ public struct ProducerState: Hashable, Sendable {
     /// What to do with a batch.
     public enum Verdict: Equatable, Sendable {
         case append
-        /// It was appended before, at these offsets.
+        /// The batch is a retry of this earlier one.
         case duplicate(Batch)
         /// `OUT_OF_ORDER_SEQUENCE_NUMBER`
         case outOfOrder(expected: Int32)
@@ -51,7 +51,7 @@ public struct ProducerState: Hashable, Sendable {
         case staleEpoch(current: Int16)
     }
 
-    /// Judges a batch of `epoch` with sequences `first...last` (which may wrap past `Int32.max` to 0).
+    /// Validates a batch with the sequences `first...last`, which may wrap past `Int32.max` to 0.
     public func judge(epoch batchEpoch: Int16, first: Int32, last: Int32) -> Verdict {
         if batchEpoch < epoch { return .staleEpoch(current: epoch) }
         if batchEpoch > epoch { return first == 0 ? .append : .outOfOrder(expected: 0) }
@@ -61,7 +61,7 @@ public struct ProducerState: Hashable, Sendable {
         return first == expected ? .append : .outOfOrder(expected: expected)
     }
 
-    /// Notes an appended batch.
+    /// Records an appended batch.
     public mutating func note(_ batch: Batch, epoch batchEpoch: Int16) {
         if batchEpoch != epoch {
             epoch = batchEpoch
@@ -72,7 +72,7 @@ public struct ProducerState: Hashable, Sendable {
         lastTimestamp = max(lastTimestamp, batch.timestamp)
     }
 
-    /// Notes the end of its transaction.
+    /// Records a transaction marker.
     mutating func endTransaction(serial: UInt64, epoch end: Int16, markerAt offset: Int64, timestamp: Int64) {
         if end != epoch {
             epoch = end
@@ -84,7 +84,7 @@ public struct ProducerState: Hashable, Sendable {
         lastTimestamp = max(lastTimestamp, timestamp)
     }
 
-    /// Whether a sequence comes after another, within half of all that there are: after the largest comes 0.
+    /// Whether `sequence` is after `other` by less than half of the sequence space. Sequences wrap from `Int32.max` to 0.
     static func isAhead(_ sequence: Int32, of other: Int32) -> Bool {
         let ahead = (sequence &- other) & .max
         return ahead > 0 && ahead < 1 << 30

@@ -1,10 +1,10 @@
 import Environment
 
-/// First batches of idempotent producers that a replica refused.
+/// Remembers the first batches of idempotent producers that a replica has rejected.
 ///
-/// A partition takes a producer that it does not know at any sequence, as Kafka does (KIP-360). But producers have several batches on their way: when
-/// the first is refused, because this replica does not lead yet or has no room, and the next comes when it does, that one would be stored first, and
-/// the other never or behind it. So what is ahead of a refused beginning waits until that comes again.
+/// A partition accepts an unknown producer at any sequence, as Kafka does (KIP-360). But a producer has several batches in flight. If the
+/// first is rejected because this replica does not lead yet or is overloaded, the second might be accepted, and the first would be lost or
+/// reordered. Later batches are therefore rejected until the producer has retried the first.
 struct RefusedBeginnings {
     private struct Beginning {
         var epoch: Int16
@@ -14,14 +14,14 @@ struct RefusedBeginnings {
 
     private var beginnings: [Int64: Beginning] = [:]
 
-    /// How long a producer has to bring a refused batch again. Later it is taken at any sequence.
+    /// How long a producer has to retry a rejected batch. After that, it is accepted at any sequence.
     static let patience: Duration = .seconds(30)
-    /// Producers remembered. Further ones are taken as they come.
+    /// The maximum number of producers that are tracked. Further ones are accepted at any sequence.
     static let countMax = 1000
 
     var isEmpty: Bool { beginnings.isEmpty }
 
-    /// Notes a refused batch, if none before it is noted already.
+    /// Records a rejected batch, unless an earlier batch of the producer is recorded already.
     mutating func note(producer: Int64, epoch: Int16, sequence: Int32, at now: Instant) {
         if let known = beginnings[producer] {
             if epoch < known.epoch || (epoch == known.epoch && ProducerState.isAhead(sequence, of: known.sequence)) { return }
@@ -32,13 +32,13 @@ struct RefusedBeginnings {
         beginnings[producer] = Beginning(epoch: epoch, sequence: sequence, refusedAt: now)
     }
 
-    /// Whether a batch of the producer that comes before this one is still to come.
+    /// Whether the producer has yet to retry a batch that precedes this sequence.
     func awaitsEarlier(producer: Int64, epoch: Int16, than sequence: Int32, at now: Instant) -> Bool {
         guard let known = beginnings[producer], known.epoch == epoch, now - known.refusedAt < Self.patience else { return false }
         return ProducerState.isAhead(sequence, of: known.sequence)
     }
 
-    /// The producer is known from now on.
+    /// Called when the partition has accepted a batch of the producer.
     mutating func forget(producer: Int64) { beginnings[producer] = nil }
 
     mutating func forgetOld(at now: Instant) {

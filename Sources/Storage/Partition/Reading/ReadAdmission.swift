@@ -8,11 +8,13 @@ import Replication
 
 /// Decides whether a replica, in its current role, may serve a read.
 ///
-/// Committed records never change, so a follower (KIP-392) or a read-only replica serves the same records as the leader. It may only have fewer.
+/// Committed records never change, so a follower (KIP-392) or a read-only replica serves the same records as the leader. It may only have
+/// fewer.
 struct ReadAdmission {
     let partition: PartitionState
 
-    /// How long a follower keeps serving after it has lost its leader. An election takes less. After that, the client must try another replica.
+    /// How long a follower keeps serving after it has lost its leader. An election takes less. After that, the client must try another
+    /// replica.
     private static let leaderlessMax: Duration = .seconds(1)
 
     private var replica: Replica { partition.replica }
@@ -43,7 +45,8 @@ struct ReadAdmission {
             outcome.divergingEpoch = diverging
             return outcome
         }
-        // A follower can learn before the leader that records are committed. A consumer that has read them there waits here as if at the end.
+        // A follower can learn before the leader that records are committed. A consumer that has read them there waits here as if at the
+        // end.
         let offsetMax = partition.mutant == .leaderRefusesAhead ? outcome.highWatermark : logEnd
         guard request.offset >= outcome.logStart, request.offset <= offsetMax else { throw outOfRange }
         outcome.preferredReplica = preferredReplica(for: request)
@@ -129,14 +132,15 @@ struct ReadAdmission {
         return emptyOutcome
     }
 
-    /// An old epoch is harmless, because committed records never change. A newer epoch than this replica knows means that there is a leader.
+    /// An old epoch is harmless, because committed records never change. A newer epoch than this replica knows means that there is a
+    /// leader.
     static func validateReadOnlyEpoch(_ epoch: Int32?, lastTerm: Term) throws(StorageError) {
         if let epoch, epoch > lastTerm.leaderEpoch { throw .unknownLeaderEpoch }
     }
 }
 
 extension LogEntry {
-    /// nil if it is no batch.
+    /// nil if the entry holds no batch.
     fileprivate var batchHeader: RecordBatchHeader? {
         guard kind == .normal, let bytes = PartitionEntry(decoding: payload)?.batch else { return nil }
         do throws(RecordsError) {

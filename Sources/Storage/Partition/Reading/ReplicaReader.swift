@@ -6,8 +6,8 @@ import RecordLog
 
 /// Serves the reads of one partition from memory, from a segment file, or from a downloaded object of the archive.
 ///
-/// A read from a file runs on a worker thread. The partition may lose its leadership or its records meanwhile, so the request is validated again
-/// when the result arrives.
+/// A read from a file runs on a worker thread. The partition may lose its leadership or its records meanwhile, so the request is validated
+/// again when the result arrives.
 struct ReplicaReader {
     typealias Completion = (Result<ReadOutcome, StorageError>) -> Void
 
@@ -203,7 +203,7 @@ extension LogRead {
     /// A small read costs less as a copy than as a file region of its own.
     private static var copiedBytesMax: Int { 16 << 10 }
 
-    /// As a part of an answer. May read from the disk if the records lie there.
+    /// The records as part of a response. May read from the disk.
     func records() throws(RecordLogError) -> RecordData {
         switch body {
         case .empty: return .empty

@@ -7,7 +7,7 @@ import RecordLog
 struct TimestampSearch {
     let partition: PartitionState
 
-    /// A part of the partition that may hold what is sought.
+    /// A part of the partition that may hold the record.
     private enum Part {
         case archived(ArchivedSegment)
         /// The records on this node's own disk.
@@ -44,7 +44,7 @@ struct TimestampSearch {
         }
     }
 
-    /// - Parameter segments: the newest first, and of equally new ones the first.
+    /// - Parameter segments: sorted by largest timestamp, descending, and then by offset.
     private func findNewer(
         than best: FoundRecord?, in segments: ArraySlice<ArchivedSegment>, _ done: @escaping (Result<FoundRecord?, StorageError>) -> Void
     ) {

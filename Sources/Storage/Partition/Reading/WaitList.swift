@@ -1,9 +1,9 @@
-/// Consumers that wait for data in one partition, each called once.
+/// The fetches that wait for data in one partition. Each is notified once.
 struct WaitList {
     private struct Waiter {
         var registration: UInt64
         var offset: Int64
-        /// It reads nothing beyond the last stable offset.
+        /// The fetch reads only below the last stable offset.
         var committedOnly: Bool
         var notify: @Sendable () -> Void
     }
@@ -25,7 +25,7 @@ struct WaitList {
         }
     }
 
-    /// Calls those who wait for data below `end`, or below `stable` if they read committed data only.
+    /// Notifies the waiters whose offset is below `end`, or below `stable` for `read_committed`.
     mutating func wake(below end: Int64, stable: Int64) {
         guard !waiters.isEmpty else { return }
         waiters.removeAll { waiter in
@@ -35,7 +35,7 @@ struct WaitList {
         }
     }
 
-    /// Calls everybody: leadership moved, the partition is gone, the log start passed them.
+    /// Notifies all waiters, for example after a leader change, the partition's removal, or an advance of the log start offset.
     mutating func wakeAll() {
         let all = waiters
         waiters = []

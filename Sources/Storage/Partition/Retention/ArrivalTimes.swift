@@ -1,6 +1,7 @@
-/// When records without timestamps came: offsets, and times at which everything below them had been written.
+/// The arrival times of records without timestamps. Each entry has an offset, and a time by which all records below it were written.
 ///
-/// Kafka goes by the time of the segment's file, which a move or a restored backup makes new. Here the leader logs the time, so that every replica has it.
+/// Kafka uses the segment file's modification time, which a reassignment or a restored backup resets. Here the leader logs the time, so
+/// that all replicas agree on it.
 struct ArrivalTimes: Hashable, Sendable {
     struct Entry: Hashable, Sendable {
         var endOffset: Int64
@@ -11,7 +12,7 @@ struct ArrivalTimes: Hashable, Sendable {
     /// Ascending by offset.
     private(set) var entries: [Entry] = []
 
-    /// At the limit every second one is dropped: what they tell is then a little late.
+    /// At this limit, every second entry is dropped. The affected records then count as slightly newer than they are.
     static let countMax = 64
 
     init() {}
@@ -23,21 +24,21 @@ struct ArrivalTimes: Hashable, Sendable {
         self.entries = entries
     }
 
-    /// Where what is known ends.
+    /// The offset below which arrival times are known.
     var endOffset: Int64 { entries.last?.endOffset ?? 0 }
 
-    /// When everything below an offset had been written; nil if that is not known.
+    /// A time by which all records below an offset were written; nil if it is unknown.
     func time(below offset: Int64) -> Int64? { entries.first { $0.endOffset >= offset }?.time }
 
     mutating func note(_ time: Int64, at endOffset: Int64) {
         guard endOffset > self.endOffset else { return }
         if entries.count == Self.countMax {
-            // The newest stays: what lies below it has a time.
+            // Keep the newest entry, so that every record below it still has a time.
             entries = entries.enumerated().compactMap { $0.offset.isMultiple(of: 2) ? nil : $0.element }
         }
         entries.append(Entry(endOffset: endOffset, time: time))
     }
 
-    /// Forgets what tells only of records that are gone.
+    /// Drops the entries that cover only deleted records.
     mutating func removeBelow(_ logStart: Int64) { entries.removeAll { $0.endOffset <= logStart } }
 }

@@ -5,8 +5,8 @@ import Raft
 import RecordLog
 import Replication
 
-/// A partition's snapshot on its way here: the records are appended to a log of their own, the stage, whose segments become the partition's when all
-/// have come. Until then the partition goes on as if there were none, and may even catch up without it.
+/// A snapshot that this replica is receiving. Its records are appended to a separate log, the *stage*, whose segments move into the
+/// partition when all have arrived. Until then the partition is unaffected, and may even catch up without the snapshot.
 final class PartitionIntake: SnapshotIntake {
     let mark: SnapshotMark
     private let snapshot: PartitionSnapshot
@@ -16,8 +16,8 @@ final class PartitionIntake: SnapshotIntake {
     private var hasRecords = false
     /// Abort markers in the stage's last segment.
     private var abortMarkers = 0
-    /// The other replicas compacted past this one while it was not a member. Its records may include values whose tombstones are gone, and aborted
-    /// transactions that the snapshot no longer lists, so all records are fetched again.
+    /// The other replicas compacted past this one while it was not a member. Its records may include values whose tombstones are gone, and
+    /// aborted transactions that the snapshot no longer lists, so all records are fetched again.
     private let replacesRecords: Bool
 
     /// See ``CompactionProgress/cleanedUpTo``.
@@ -34,12 +34,12 @@ final class PartitionIntake: SnapshotIntake {
         replacesRecords = PartitionSnapshotter(partition: partition).isReplaced(by: snapshot)
         // Staged records can be as stale as the partition's own, or begin after them.
         if replacesRecords, stage.endOffset > 0, stageCleanedUpTo < cleanedUpTo || stage.startOffset > snapshot.startOffset { emptyStage() }
-        // Whoever gave the earlier snapshot was further than who gave this one.
+        // The stage was filled for an earlier snapshot that reached further than this one.
         if stage.endOffset > snapshot.endOffset { emptyStage() }
         self.stage.advanceLogStart(to: snapshot.startOffset)
     }
 
-    /// One that was saved before the node stopped; nil if what stands there does not read.
+    /// Resumes a snapshot that was saved before a restart; nil if the saved state is invalid or outdated.
     convenience init?(resuming opened: PartitionLog.Opened, of partition: PartitionState) {
         var bytes = opened.ownerState
         guard let configuration = Configuration(reading: &bytes), let snapshot = PartitionSnapshot(decoding: bytes),
@@ -55,7 +55,7 @@ final class PartitionIntake: SnapshotIntake {
     /// The end of the partition's own records that it keeps.
     private var keptEnd: Int64 { replacesRecords ? 0 : partition.highWatermark }
 
-    /// Behind what the partition and the stage have.
+    /// The offset after the records that the partition and the stage already have.
     private var floor: Int64 { max(keptEnd, stage.endOffset) }
 
     var needs: Range<Int64>? {
@@ -65,16 +65,16 @@ final class PartitionIntake: SnapshotIntake {
         return next < snapshot.endOffset ? next..<snapshot.endOffset : nil
     }
 
-    /// Makes the stage follow the partition, where it does not any more.
+    /// Adjusts or empties the stage if it no longer begins where the partition's records end.
     private func align() {
         guard !isSaving, let first = stage.coveredFrom else { return }
         if first < keptEnd {
-            // The partition has applied entries meanwhile. That is seldom, and soon after the beginning: a leader sends no entries to whom it offers a
-            // snapshot.
+            // The partition has applied entries meanwhile. That is rare, and happens only early on: a leader sends no entries to a follower
+            // that it offers a snapshot.
             if !partition.log.advanceStage(stage) { emptyStage() }
         } else if first > max(keptEnd, snapshot.startOffset) {
-            // The stage was saved, but the node stopped before the partition's own records were: the journal has them and does not know yet
-            // whether they are committed.
+            // The stage was saved, but the node stopped before the partition's own records were. They are in the journal, and are not yet
+            // known to be committed.
             emptyStage()
         }
     }
@@ -130,7 +130,7 @@ final class PartitionIntake: SnapshotIntake {
             else {
                 throw .unusable("received a batch with offsets \(header.baseOffset)...\(header.lastOffset), but requested \(needs)")
             }
-            // No entry of ours brought it: the log notes none.
+            // The batch did not come from an entry of this replica's Raft log, so it has no applied position.
             batches.append(
                 LogBatch(
                     bytes: batch.bytes, baseOffset: header.baseOffset, lastOffset: header.lastOffset, maxTimestamp: header.maxTimestamp,
@@ -184,7 +184,7 @@ final class PartitionIntake: SnapshotIntake {
         })
     }
 
-    // MARK: - Putting in place
+    // MARK: - Installing
 
     func beginInstall() throws(SnapshotHeldUp) -> Checkpoint {
         guard snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark else {

@@ -1,8 +1,8 @@
 import NIOCore
 import RecordLog
 
-/// A partition at one entry, but for its records: what a replica that is behind gets first. All replicas that have applied the same entries give the
-/// same.
+/// A partition's state at one entry, without its records. A lagging replica receives it before the records. It is identical on all replicas
+/// that have applied the same entries.
 struct PartitionSnapshot: Hashable, Sendable {
     var startOffset: Int64
     var endOffset: Int64
@@ -18,7 +18,7 @@ struct PartitionSnapshot: Hashable, Sendable {
         self.image = image
     }
 
-    /// Version 2, start 8, end 8, epochs (count 4, each epoch 4 and start 8), then the image with its own version.
+    /// Layout, with sizes in bytes: version (2), start (8), end (8), epoch count (4), each epoch (4) and its start (8), then the image.
     /// - Parameter level: the cluster's feature level.
     func encoded(at level: Int16) -> ByteBuffer {
         var buffer = ByteBuffer()
@@ -34,7 +34,7 @@ struct PartitionSnapshot: Hashable, Sendable {
         return buffer
     }
 
-    /// nil if the bytes are none, or of another version.
+    /// nil if the bytes are invalid, or of another version.
     init?(decoding bytes: ByteBuffer) {
         var bytes = bytes
         guard bytes.readInteger(as: Int16.self) == Self.formatVersion,

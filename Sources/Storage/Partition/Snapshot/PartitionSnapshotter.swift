@@ -4,7 +4,7 @@ import Raft
 import RecordLog
 import Replication
 
-/// Saves a partition's state in checkpoints, gives snapshots to lagging members, and begins to receive one.
+/// Saves a partition's state in checkpoints, sends snapshots to lagging members, and begins to receive one.
 struct PartitionSnapshotter {
     let partition: PartitionState
 

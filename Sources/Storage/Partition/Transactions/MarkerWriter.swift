@@ -4,16 +4,17 @@ import NIOCore
 import Raft
 import Replication
 
-/// How a transaction ended, for a partition with records of it.
+/// A request to write a transaction's commit or abort marker to one of its partitions.
 public struct TransactionEnd: Hashable, Sendable {
     public var producerID: Int64
-    /// From now on nothing of an earlier one is taken.
+    /// After the marker, the partition rejects batches with an older epoch.
     public var producerEpoch: Int16
     public var commits: Bool
-    /// Which of the outcomes under its transactional id it is, from 1 on; 0: somebody ended it without its coordinator.
+    /// The transaction's serial number within its transactional id, from 1; 0 if it is ended without its coordinator.
     public var serial: UInt64
     public var coordinatorEpoch: Int32
-    /// The transaction's own records have an earlier epoch, and those with ``producerEpoch`` are of the next one, which may have begun already.
+    /// If set, the transaction's records have an earlier epoch. Records with ``producerEpoch`` belong to the next transaction, which may
+    /// have begun already.
     public var raisesEpoch: Bool
 
     public init(
@@ -118,7 +119,8 @@ struct MarkerWriter {
         if isCommitted || !leadership.awaitBatchesInFlight({ done($0.map { _ in }) }) { done(.success(())) }
     }
 
-    /// This replica has no records of the transaction, but already some of the next one. A newer leader might have both, so confirm the leadership.
+    /// This replica has no records of the transaction, but already some of the next one. A newer leader might have both, so confirm the
+    /// leadership.
     private func respondWithoutMarker(_ done: @escaping Completion) {
         partition.replica.confirmLeadership { confirmed in
             done(confirmed && partition.isLeading ? .success(()) : .failure(.notLeader(leader: nil)))

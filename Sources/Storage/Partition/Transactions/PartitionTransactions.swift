@@ -2,13 +2,13 @@ import NIOCore
 import RecordLog
 import Replication
 
-/// A transaction without records for whoever reads committed ones.
+/// An aborted transaction. `read_committed` consumers skip its records.
 public struct AbortedTransaction: Hashable, Sendable {
     public var producerID: Int64
     public var firstOffset: Int64
-    /// Of the marker that says so.
+    /// The offset of the abort marker.
     public var lastOffset: Int64
-    /// Where the last stable offset was with that marker. No transaction that ends later begins before it.
+    /// The last stable offset right after the marker. No transaction that ends later begins before it.
     var stableOffset: Int64
 }
 
@@ -21,24 +21,25 @@ extension AbortedTransaction {
     var span: AbortedSpan { AbortedSpan(producerID: producerID, firstOffset: firstOffset, markerOffset: lastOffset) }
 }
 
-/// The transactions with records in a partition: those that are open, and those that were aborted recently. `AbortIndexLookup` finds the older ones.
+/// The transactions with records in a partition: those that are open, and those that were aborted recently. `AbortIndexLookup` finds the
+/// older ones.
 public struct PartitionTransactions: Hashable, Sendable {
-    /// The first offset of each open one, ascending.
+    /// The first offset of each open transaction, ascending.
     private var open: [Int64] = []
-    /// In the order in which they ended.
+    /// Sorted by the offset of the marker.
     public private(set) var aborted: [AbortedTransaction] = []
-    /// Transactions with markers below this offset are in the segments' indexes. ``aborted`` keeps only those that continue past the end of an
-    /// archived object, because a read of that object cannot find their markers.
+    /// Transactions with markers below this offset are in the segments' indexes. ``aborted`` keeps only those that continue past the end of
+    /// an archived object, because a read of that object cannot find their markers.
     private(set) var indexedBelow: Int64 = 0
-    /// The next value of ``indexedBelow``. The replicas started a segment at this offset. It is used one round later, when the transactions that were
-    /// open there have usually ended.
+    /// The next value of ``indexedBelow``. The replicas started a segment at this offset. It is used one round later, when the transactions
+    /// that were open there have usually ended.
     private(set) var nextIndexedBelow: Int64 = 0
 
     public init() {}
 
     var usesIndexes: Bool { nextIndexedBelow > 0 }
 
-    /// Nothing at this offset or beyond is decided; nil: all is.
+    /// The first offset of the oldest open transaction; nil if none is open.
     public var firstOpen: Int64? { open.first }
 
     mutating func begin(at offset: Int64) { open.insert(offset, at: place(of: offset)) }
@@ -51,13 +52,13 @@ public struct PartitionTransactions: Hashable, Sendable {
             AbortedTransaction(producerID: producer, firstOffset: first, lastOffset: marker, stableOffset: open.first ?? marker + 1))
     }
 
-    /// Where an open one stands, or would stand. A new one comes last.
+    /// The index in `open` at which an offset is, or would be inserted. A new transaction goes last.
     private func place(of offset: Int64) -> Int {
         if let last = open.last, last < offset { return open.count }
         return open.firstIndex { $0 >= offset } ?? open.count
     }
 
-    /// The aborted ones with records in a part of the log, in the order in which they ended.
+    /// The aborted transactions that overlap a range of offsets, in the order of their markers.
     func aborted(in offsets: Range<Int64>) -> [AbortedTransaction] {
         var found: [AbortedTransaction] = []
         for transaction in aborted[firstAborted(endingAtOrAfter: offsets.lowerBound)...] {
@@ -67,7 +68,7 @@ public struct PartitionTransactions: Hashable, Sendable {
         return found
     }
 
-    /// The same, together with those that indexes list.
+    /// Like ``aborted(in:)``, merged with the transactions from index files.
     func aborted(in offsets: Range<Int64>, with indexed: [AbortedSpan]) -> [AbortedTransaction] {
         let wanted = indexed.filter { $0.firstOffset < offsets.upperBound && $0.markerOffset >= offsets.lowerBound }
         return Self.merge(aborted(in: offsets), wanted)
@@ -89,7 +90,7 @@ public struct PartitionTransactions: Hashable, Sendable {
             || firstAborted(endingAtOrAfter: nextIndexedBelow) - firstAborted(endingAtOrAfter: indexedBelow) > 4 * count
     }
 
-    /// Leaves the transactions below ``nextIndexedBelow`` to the indexes.
+    /// Drops the transactions with markers below ``nextIndexedBelow``, which the indexes list from now on.
     mutating func index(nextAt offset: Int64, archive: PartitionArchive) {
         let limit = nextIndexedBelow
         aborted.removeAll { transaction in
@@ -99,10 +100,10 @@ public struct PartitionTransactions: Hashable, Sendable {
         (indexedBelow, nextIndexedBelow) = (limit, offset)
     }
 
-    /// Lists again transactions that continue past the end of a new archived object.
+    /// Adds back the transactions that continue past the end of a newly archived object.
     mutating func keep(_ spans: [AbortedSpan]) { aborted = Self.merge(aborted, spans) }
 
-    /// Their records are gone.
+    /// Drops the aborted transactions that end below an offset, because their records are gone.
     mutating func forgetAborted(below offset: Int64) { aborted.removeFirst(firstAborted(endingAtOrAfter: offset)) }
 
     private func firstAborted(endingAtOrAfter offset: Int64) -> Int {
@@ -115,10 +116,10 @@ public struct PartitionTransactions: Hashable, Sendable {
     }
 }
 
-// MARK: - In an image's bytes
+// MARK: - Encoding
 
 extension PartitionTransactions {
-    /// Only the aborted ones: what is open stands with its producer.
+    /// Writes only the aborted transactions. An open transaction is stored with its producer.
     func encode(into buffer: inout ByteBuffer, at level: Int16) {
         guard level >= FeatureLevel.transactions else { return }
         if level >= FeatureLevel.abortIndex { buffer.writeMultipleIntegers(indexedBelow, nextIndexedBelow) }
@@ -129,7 +130,7 @@ extension PartitionTransactions {
         }
     }
 
-    /// nil if the bytes are none.
+    /// nil if the bytes are invalid.
     init?(reading bytes: inout ByteBuffer, at level: Int16, open: some Sequence<Int64>) {
         guard level >= FeatureLevel.transactions else { return }
         let indexed = level >= FeatureLevel.abortIndex
