@@ -20,7 +20,7 @@ extension Transactions: HostedLogic {
 
 /// An operation of a coordinator: see `ConsumerGroups` and `Transactions`.
 typealias CoordinatorOperation<Logic: CoordinatorLogic, Value> =
-    @Sendable (Logic, @escaping Reply<Value>, inout Decision<Logic.Image.Record>) -> Void
+    @Sendable (Logic, @escaping Reply<Value>, inout Decision<Logic.Image.Record, Logic.Effect>) -> Void
 typealias GroupOperation<Value> = CoordinatorOperation<ConsumerGroups, Value>
 
 /// What a coordinator is asked, and how.
@@ -136,13 +136,13 @@ package final class CoordinatorClient: CorePart {
     }
 
     /// Notifies the coordinator of `group` of an event. There is no response.
-    func notifyGroup(_ group: String, _ event: @escaping @Sendable (ConsumerGroups, inout Decision<GroupRecord>) -> Void) {
+    func notifyGroup(_ group: String, _ event: @escaping @Sendable (ConsumerGroups, inout GroupDecision) -> Void) {
         guard let shard = cluster.metadata.shards?.group(for: group) else { return }
         let owner = shared.owner(of: shard)
         guard owner != runtime.index else {
-            groupShards[shard]?.tell(event)
+            groupShards[shard]?.submit(event)
             return
         }
-        shared.inboxes[owner].post { $0.coordinators[shard]?.tell(event) }
+        shared.inboxes[owner].post { $0.coordinators[shard]?.submit(event) }
     }
 }

@@ -1,0 +1,31 @@
+import KafkaMessages
+import KafkaProtocol
+import NIOCore
+
+extension ClassicMembership {
+    /// Of the last generation, by the protocol it voted for. Reads every member's metadata.
+    var subscription: GroupSubscription {
+        if members.isEmpty { return .none }
+        guard protocolType == "consumer" else { return .opaque }
+        var topics: Set<String> = []
+        for member in members.values {
+            guard let chosen = member.protocols.first(where: { Name($0.name) == protocolName.map(Name.init) }) else { return .unreadable }
+            do throws(ProtocolError) {
+                topics.formUnion(try Self.topics(of: chosen.metadata))
+            } catch {
+                return .unreadable
+            }
+        }
+        return .topics(topics)
+    }
+
+    /// A subscription of a version that we do not know begins as the newest that we do.
+    private static func topics(of metadata: Bytes) throws(ProtocolError) -> [String] {
+        try WireReader.open(ByteBuffer(bytes: metadata)) { reader throws(ProtocolError) in
+            let version = try reader.int16()
+            guard version >= 0 else { throw .unsupportedVersion(version) }
+            let known = min(version, ConsumerProtocolSubscription.versions.upperBound)
+            return try ConsumerProtocolSubscription(from: &reader, version: known).topics
+        }
+    }
+}

@@ -1,0 +1,79 @@
+import Coordination
+import Environment
+import KafkaMessages
+import KafkaProtocol
+
+extension Rebalancer {
+    /// Members leave, expire or are removed: what they have parked is answered with `error`, and the group goes on without them.
+    func remove(
+        _ leavers: [(member: LiveMember, cause: RebalanceCause)], from group: LiveGroup, answering error: ErrorCode,
+        _ decision: inout GroupDecision
+    ) {
+        guard let first = leavers.first else { return }
+        for (member, _) in leavers { discard(member, from: group, answering: error, &decision) }
+        if group.members.isEmpty {
+            var draft = RebalanceDraft(begunAt: decision.wallTime, begun: decision.now)
+            if case .preparing(let preparing) = group.phase { draft = preparing.draft }
+            for (_, cause) in leavers { draft.note(cause) }
+            becomeEmpty(group, draft, &decision)
+            return
+        }
+        switch group.phase {
+        case .empty: violated("an empty group must have no members to remove")
+        case .preparing(var preparing):
+            for (_, cause) in leavers { preparing.draft.note(cause) }
+            group.phase = .preparing(preparing)
+            completeIfReady(group, &decision)
+            // The generation's record names who is in it: no other is needed.
+            if case .preparing = group.phase { logRemoval(of: leavers.map(\.member), from: group, &decision) }
+        case .completing, .stable:
+            logRemoval(of: leavers.map(\.member), from: group, &decision)
+            beginRebalance(of: group, first.cause, &decision)
+            for (_, cause) in leavers.dropFirst() { note(cause, in: group) }
+        }
+    }
+
+    /// Takes the member out of the live group alone.
+    func discard(_ member: LiveMember, from group: LiveGroup, answering error: ErrorCode, _ decision: inout GroupDecision) {
+        let (join, sync) = (group.takeJoin(of: member), member.takeSync())
+        group.remove(member)
+        table.deadlines.forget(member.sessionArmedAt)
+        table.deadlines.forget(member.holdArmedAt)
+        if let join { decision.answer(join.reply, .failed(error, member: member.id)) }
+        if let sync { decision.answer(sync.reply, .failed(error)) }
+        member.answerHeartbeat(error, &decision)
+    }
+
+    func logRemoval(of members: [LiveMember], from group: LiveGroup, _ decision: inout GroupDecision) {
+        let ids = members.compactMap(\.imageID)
+        guard !ids.isEmpty, state.mutant != .leaveUnlogged else { return }
+        state.log(.membersRemoved(ids, at: decision.wallTime), of: group.name, in: &decision)
+        group.generation = table.logged(group.name)?.generation ?? 0
+    }
+
+    func note(_ cause: RebalanceCause, in group: LiveGroup) {
+        guard case .preparing(var preparing) = group.phase else { return }
+        preparing.draft.note(cause)
+        group.phase = .preparing(preparing)
+    }
+
+    /// The last member is gone: a generation without members is logged, which tells why.
+    func becomeEmpty(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
+        if let former = table.logged(group.name), !former.members.isEmpty, state.mutant != .leaveUnlogged {
+            let number = Self.next(former.generation)
+            var fact = draft.fact(generation: number, members: 0, at: decision)
+            // What is counted from is that it is empty: now, whatever was done to the time of day since it began.
+            fact.begunAt = WallTime(milliseconds: decision.wallTime.milliseconds.saturatingAdd(-fact.joinMilliseconds))
+            let type = group.protocolType ?? ""
+            let nobody = GroupRecord.Generation(
+                number: number, protocolType: type, protocolName: "", leader: "", members: [], fact: fact)
+            state.log(.generation(nobody), of: group.name, in: &decision)
+            group.generation = number
+        }
+        group.phase = .empty
+        group.leader = nil
+        group.protocolName = nil
+        group.formerAssignments = [:]
+        table.forgetIfIdle(group)
+    }
+}
