@@ -74,6 +74,7 @@ let package = Package(
         .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
         .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
         .systemLibrary(name: "CPCRE2", pkgConfig: "libpcre2-8", providers: [.apt(["libpcre2-dev"])]),
+        .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
 
         // Environment and protocol
@@ -103,6 +104,12 @@ let package = Package(
         module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque]),
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
         module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque]),
+        module(
+            "PeerCalls",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "Raft", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
+                "TransactionCoordinator", "Storage", bytes,
+            ]),
 
         // The node and its clients
         module(
@@ -110,13 +117,13 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "CPCRE2", logging, bytes, deque,
+                "PeerCalls", "CPCRE2", logging, bytes, deque,
             ]),
         module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
-                "Replication", "ClusterMetadata", "Storage", "Gateway", bytes,
+                "Replication", "ClusterMetadata", "Storage", "Gateway", "PeerCalls", bytes,
             ]),
         module("NetworkErrors", [bytes, nioPosix]),
         module(
@@ -127,24 +134,26 @@ let package = Package(
             ]),
         module(
             "ClientListeners", ["Environment", "KafkaProtocol", "Storage", "Gateway", "NetworkErrors", "Platform", bytes, nioPosix, deque]),
-        module("TransportSecurity", ["Environment", bytes, nioSSL, nioTLS, deque]),
-        module("ObjectStorage", ["Environment", "NetworkErrors", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
+        module("TransportSecurity", ["Environment", "COpenSSL", bytes, nioSSL, nioTLS, deque]),
+        module("HTTPFetch", ["Environment", "NetworkErrors", "TransportSecurity", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
+        module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
         module(
             "SeaweedMQ",
-            ["Environment", "NetworkErrors", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf], exclude: ["Messages/messages.proto"]),
+            ["Environment", "NetworkErrors", "HTTPFetch", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf],
+            exclude: ["Messages/messages.proto"]),
         module(
             "Node",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", bytes,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes,
             ]),
         module(
             "AdminAPI",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
-                "Platform", "CConsoleFiles", logging, bytes, nioPosix, nioHTTP1, metrics,
+                "Platform", "PeerCalls", "CConsoleFiles", logging, bytes, nioPosix, nioHTTP1, metrics,
             ]),
         module(
             "Simulator",
@@ -187,7 +196,7 @@ let package = Package(
             [
                 "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
                 "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
-                "WebConsole", bytes, logging, metrics, nioPosix,
+                "WebConsole", "PeerCalls", "HTTPFetch", bytes, logging, metrics, nioPosix,
             ], flags: settingsUnoptimised),
         executable(
             "martlet",
@@ -195,6 +204,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
                 "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
+                "HTTPFetch",
                 argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
@@ -242,7 +252,7 @@ let package = Package(
             [
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", bytes,
+                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", "PeerCalls", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
@@ -255,7 +265,7 @@ let package = Package(
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
                 "Journal", "ClusterMetadata", "Gateway", "Platform", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
-                "ClusterTools", "NodeServer", "martlet", argumentParser, bytes, logging,
+                "ClusterTools", "NodeServer", "martlet", "PeerCalls", "HTTPFetch", argumentParser, bytes, logging,
             ]),
         tests(
             "SimulatorTests",
@@ -271,7 +281,7 @@ let package = Package(
                 "Platform", "ClientListeners", "Environment", "Gateway", "KafkaProtocol", "PeerProtocol", "Raft", "Replication", logging,
                 bytes, nioPosix, nioEmbedded,
             ]),
-        tests("TransportSecurityTests", ["TransportSecurity", "Environment", bytes, nioSSL, nioPosix]),
+        tests("TransportSecurityTests", ["HTTPFetch", "TransportSecurity", "Environment", bytes, nioSSL, nioPosix]),
     ],
     swiftLanguageModes: [.v6]
 )
@@ -280,6 +290,7 @@ let package = Package(
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "NodeConfig", "NodeServer", "martlet", "AdminHandlers",
+    "PeerCalls",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

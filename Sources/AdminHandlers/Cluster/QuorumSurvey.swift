@@ -1,5 +1,6 @@
 import Environment
 import Gateway
+import PeerCalls
 import Replication
 
 /// Asks every node that lives what it has of some Raft groups. Confined to its core.
@@ -26,7 +27,8 @@ final class QuorumSurvey {
         cancellations.append { [unowned runtime] in runtime.cancelTimer(timer) }
         for node in open.sorted() {
             cancellations.append(
-                runtime.ask({ shared.members.askMembers(of: groups, on: node, $0) }) { [self] reports in
+                runtime.ask({ shared.peerClient.send(MemberReportsCall(groups: groups), to: node, done: $0) }) { [self] reports in
+                    guard let reports else { return }
                     self.reports += reports
                     open.remove(node)
                     if open.isEmpty { end() }

@@ -1,4 +1,5 @@
 import Environment
+package import PeerCalls
 import Replication
 
 /// Finds out whether a client that lost the connection of its group members is still running. Confined to its core.
@@ -49,7 +50,8 @@ package final class ClientTracer: CorePart {
         }
         guard !nodes.isEmpty else { return }
         for node in nodes {
-            search.cancellations.append(runtime.ask({ shared.members.askTraces(of: clients, on: node, $0) }) { search.add($0) })
+            let call = ClientTracesCall(clients: clients)
+            search.cancellations.append(runtime.ask({ shared.peerClient.send(call, to: node, done: $0) }) { search.add($0 ?? []) })
         }
         let timer = runtime.setTimer(at: runtime.now + Self.timeout) { search.end() }
         search.cancellations.append { [unowned runtime] in runtime.cancelTimer(timer) }

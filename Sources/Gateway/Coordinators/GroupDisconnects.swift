@@ -1,5 +1,6 @@
 import Environment
 import GroupCoordinator
+import PeerCalls
 
 /// Tracks the connections of group members on one core. Notifies a member's coordinator when a held heartbeat must be released, and when
 /// the member's client is gone. Confined to its core.

@@ -1,8 +1,7 @@
 import ClusterMetadata
-import Coordination
 import Environment
 import Journal
-import NIOCore
+import PeerCalls
 import Replication
 
 /// Runs the ``SlowDiskDetector`` of a node: feeds it the journal's timings and the peers' reports, and passes its verdict to the cores and
@@ -36,7 +35,7 @@ final class DiskWatch: CoreService {
             let actions = detector.observe(node.journal.takeActivity(), living: living, at: now)
             if actions.probes { node.journal.probe() }
             if let report = actions.report {
-                for peer in living { node.peers.send(PeerFrame(notes: [.request(number: 0, report.encoded)]), to: peer) }
+                for peer in living { node.peerClient.notify(peer, of: report) }
             }
             updateCores(at: now)
             reportProblem()
@@ -44,14 +43,10 @@ final class DiskWatch: CoreService {
         return detector.isAlert ? next : nil
     }
 
-    func hear(_ bytes: ByteBuffer, from peer: NodeID) {
-        do throws(EntryCodingError) {
-            let now = node.environment.clock.now
-            detector.hear(try DiskReport(decoding: bytes), from: peer, at: now)
-            updateCores(at: now)
-        } catch {
-            node.environment.log(.warning, "cannot decode the disk report from node \(peer): \(error)")
-        }
+    func receive(_ report: DiskReport, from peer: NodeID) {
+        let now = node.environment.clock.now
+        detector.hear(report, from: peer, at: now)
+        updateCores(at: now)
     }
 
     private func updateCores(at now: Instant) {
@@ -81,27 +76,5 @@ final class DiskWatch: CoreService {
         problem = text.map { NodeProblem(.slowDisk, $0, remedy: Self.remedy) }
         node.problems.set(Self.problemKey, problem)
         node.environment.log(text == nil ? .info : .warning, text ?? "the disk is healthy again")
-    }
-}
-
-extension DiskReport {
-    /// A notification between nodes: it gets no response.
-    var encoded: ByteBuffer {
-        var writer = EntryWriter(capacity: 12)
-        writer.int(PeerRequestKind.disk.rawValue)
-        for flag in [isSuspect, isSlow, isStalled] { writer.flag(flag) }
-        writer.int(latency?.nanosecondsSaturating ?? -1)
-        return writer.buffer
-    }
-
-    init(decoding bytes: ByteBuffer) throws(EntryCodingError) {
-        var reader = EntryReader(bytes)
-        _ = try reader.int(UInt8.self)
-        self.init()
-        isSuspect = try reader.flag()
-        isSlow = try reader.flag()
-        isStalled = try reader.flag()
-        let nanoseconds = try reader.int(Int64.self)
-        latency = nanoseconds < 0 ? nil : .nanoseconds(nanoseconds)
     }
 }

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import Gateway
 import KafkaProtocol
+import PeerCalls
 import Raft
 import Replication
 
@@ -31,8 +32,8 @@ final class MetadataHost: CoreService {
             mutant: context.node.configuration.mutant,
             changed: { [unowned self] delta, image in distribute(delta, image) },
             roleChange: { [unowned self] role in controllerChanged(role) },
-            ask: { [peers = context.node.peers] node, number, request in
-                peers.send(PeerFrame(notes: [.request(number: number, request)]), to: node)
+            sendRequest: { [peers = context.node.peers] node, number, request in
+                peers.send(PeerFrame(notes: [.request(number: number, request.encodedValue())]), to: node)
             })
         machine.replica = try opener.add(.metadata, machine, mark, in: MetadataMachine.directory)
         if voters.min()?.node == context.nodeID { machine.replica.campaign() }

@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
+import PeerCalls
 import Raft
 import Replication
 
@@ -84,7 +85,10 @@ final class UncleanElection {
         asked = cluster.presence.living.union([shared.node])
         for node in asked.sorted() {
             cancellations.append(
-                runtime.ask({ shared.members.askMembers(of: groups, on: node, $0) }) { [self] in heard($0, from: node) })
+                runtime.ask({ shared.peerClient.send(MemberReportsCall(groups: groups), to: node, done: $0) }) { [self] reports in
+                    // A node that sends no reports counts as absent, not as a node without replicas.
+                    if let reports { heard(reports, from: node) }
+                })
         }
         _ = runtime.setTimer(at: runtime.now + Self.patience) { [self] in decide() }
     }
@@ -114,7 +118,7 @@ final class UncleanElection {
             switch lost.verdict(preferring: place.replicas) {
             case .isWell: break
             case .waits(let nodes): waits[group] = nodes
-            case .refound(let node, let term): shared.members.refound(group, after: term, on: node)
+            case .refound(let node, let term): shared.peerClient.notify(node, of: RefoundGroup(group: group, after: term))
             }
         }
         finish(waits)
