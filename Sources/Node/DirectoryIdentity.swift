@@ -1,15 +1,15 @@
 public import Environment
 
-/// Who a data directory belongs to: written once, when it is new. A directory of another node is refused, since two nodes with one identity could both
-/// vote.
+/// The node that owns a data directory. It is written once, when the directory is new. A node refuses to start on another node's directory,
+/// because two nodes with one identity could both vote.
 public struct DirectoryIdentity: Hashable, Sendable {
     public var voter: VoterID
 
     private static let path = "identity"
     private static let formatVersion = "martlet-directory 1"
 
-    /// Reads it, or writes a new one.
-    /// - Throws: ``StartError`` if it is another node's or cannot be read.
+    /// Reads the identity, or writes a new one if the directory has none.
+    /// - Throws: ``StartError`` if the directory belongs to another node, or the identity cannot be read.
     public static func establish(
         _ node: NodeID, disk: any Disk, newDirectoryID: UInt64
     ) throws(StartError) -> DirectoryIdentity {
@@ -25,7 +25,7 @@ public struct DirectoryIdentity: Hashable, Sendable {
         return identity
     }
 
-    /// Outer nil: there is none. Inner nil: it does not read.
+    /// The outer nil means that the file does not exist. The inner nil means that it cannot be parsed.
     private static func read(_ disk: any Disk) throws(DiskError) -> DirectoryIdentity?? {
         guard try disk.exists(path) else { return .none }
         guard let bytes = try disk.contents(path, max: 256) else { return .some(.none) }

@@ -5,9 +5,10 @@ import NIOCore
 import Raft
 import Replication
 
-/// A coordinator shard of consumer groups as its Raft group's machine.
+/// The Raft state machine of a group coordinator shard.
 ///
-/// It only passes on. A conformance of a generic class is never specialised: through it, every entry's types would be looked up at run time.
+/// It only forwards calls. Swift does not specialize a generic class's conformance, so using the shard directly would look up types at run
+/// time for every entry.
 final class GroupMachine: StateMachine {
     let shard: GroupShard
 

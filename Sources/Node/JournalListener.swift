@@ -3,7 +3,7 @@ import Journal
 import Replication
 import Synchronization
 
-/// Brings the journal's news to the cores: what is durable, and which groups it wants checkpointed.
+/// Passes the journal's events to the cores: which writes are durable, and which Raft groups need a checkpoint.
 final class JournalListener: JournalClient {
     private let inboxes: [Inbox<ReplicationCore>]
     private let environment: any NodeEnvironment
@@ -17,7 +17,7 @@ final class JournalListener: JournalClient {
     func journaled(core: Int, batches: [UInt64]) { inboxes[core].post { $0.journaled(batches) } }
 
     func checkpointWanted(_ groups: [RaftGroupID]) {
-        // Each core takes those that are its own.
+        // Each core ignores the Raft groups that it does not own.
         for inbox in inboxes { inbox.post { $0.checkpoint(groups) } }
     }
 

@@ -10,8 +10,8 @@ public import Replication
 import Storage
 import Synchronization
 
-/// One node put together: the journal, the cores, what they share. The same on a machine and in the simulator; whoever hosts it gives each core's
-/// body (``makeCore(_:)``) its turns and opens sockets once ``isReady``.
+/// One node: its journal, its cores, and the state that they share. The server and the simulator run the same code. The host runs the turns
+/// of each core (``makeCore(_:)``), and opens the client sockets once ``isReady`` is true.
 public final class Node: Sendable {
     public let configuration: NodeConfiguration
     public let environment: any NodeEnvironment
@@ -20,23 +20,23 @@ public final class Node: Sendable {
     public let budget: NodeBudget
     let journal: Journal
     let peers: any PeerLinks
-    /// The other nodes, as this one hears them.
+    /// The liveness of the other nodes, as seen from this one.
     public let nodes = PeerTable()
     let replicationInboxes: [Inbox<ReplicationCore>]
     let inboxes: [Inbox<NodeCore>]
-    /// The metadata as the last checkpoint has it, and where that stands.
+    /// The last metadata checkpoint at startup: the image and its log position.
     let metadataCheckpoint: MetadataCheckpoint?
     package let peerClient: any PeerClient
     let peerRequests: PeerRequests
     let peerHandlers: PeerHandlerTable
     let elections: ElectionLog
-    /// What is wrong on this node now.
+    /// The node's current health problems.
     public let problems = NodeProblems()
-    /// Whether clients' addresses lead to their nodes.
+    /// Checks that the advertised addresses reach their nodes.
     public let addresses: AddressProbes
-    /// The members that other nodes are now, as they say themselves.
+    /// The voter id with which each peer last introduced itself.
     let met = Mutex<[NodeID: VoterID]>([:])
-    /// One at a time brings ``GatewayShared/leaders`` in line with ``nodes``.
+    /// Serializes the updates of ``GatewayShared/leaders`` from ``nodes``.
     let standing = Mutex<Void>(())
     private let recovered: Mutex<[RaftGroupID: RecoveredGroup]>
     private let hadEarlierLife: Bool
@@ -47,7 +47,7 @@ public final class Node: Sendable {
         var isRegistered = false
         var hasCaughtUp = false
         var hasSeenUser = false
-        /// Cores of which something waits for space on the disk.
+        /// The cores that are waiting for disk space.
         var coresWithoutSpace: Set<Int> = []
     }
 
@@ -55,7 +55,7 @@ public final class Node: Sendable {
 
     let coordinatorBudget: CoordinatorBudget
 
-    /// Opens what is on disk. Blocks; cores are made afterwards.
+    /// Opens the data directory. Blocks. The cores are created afterwards.
     public init(
         _ configuration: NodeConfiguration, environment: any NodeEnvironment, peers: any PeerLinks = NoPeers()
     ) throws(StartError) {
@@ -63,7 +63,7 @@ public final class Node: Sendable {
         configuration.limits.adopt(BrokerSettings(staticConfigs: configuration.settings))
         configuration.limits.fitMemory()
         coordinatorBudget = CoordinatorBudget(recordBytesMax: configuration.limits.memory.bytesMax)
-        // Some objects at a time are in memory, on their way to the archive or from there.
+        // Uploads and downloads hold several objects in memory at a time, so limit an object's size.
         let archived = configuration.limits.memory.bytesMax / 32
         configuration.limits.archive.objectBytesMax = min(configuration.limits.archive.objectBytesMax, archived)
         self.configuration = configuration
@@ -73,7 +73,7 @@ public final class Node: Sendable {
         identity = try DirectoryIdentity.establish(
             configuration.id, disk: environment.disk, newDirectoryID: configuration.newDirectoryID ?? random.next())
         do throws(DiskError) {
-            // A partition syncs its own directory and its name in this one; the name of this one is ours.
+            // A partition syncs its own directory and the parent. The parents' entries in the data directory are synced here.
             try environment.disk.createDirectory(Self.partitionsDirectory)
             try environment.disk.createDirectory(CoordinatorEntry.directory)
             if environment.archive != nil { try ColdSegments.prepare(environment.disk) }
@@ -124,29 +124,29 @@ public final class Node: Sendable {
         }
     }
 
-    /// The body of a core. Called on that core, once for each; opens the partitions that it owns.
+    /// Creates a core and opens its partitions. Call it once for each core, on that core.
     public func makeCore(_ index: Int) throws(StartError) -> NodeCore {
         let core = try NodeCore(index, of: self)
         progress.withLock { $0.coresOpened += 1 }
         return core
     }
 
-    /// What the journal had of a group when it was opened; given out once.
+    /// Removes and returns the state of a Raft group that was recovered from the journal at startup.
     func takeRecovered(_ group: RaftGroupID) -> RecoveredGroup { recovered.withLock { $0.removeValue(forKey: group) } ?? RecoveredGroup() }
 
-    /// Returns what ``takeRecovered(_:)`` gave, for a group that cannot be opened yet.
+    /// Puts back the result of ``takeRecovered(_:)``, for a Raft group that cannot be opened yet.
     func restoreRecovered(_ group: RaftGroupID, _ journaled: RecoveredGroup) { recovered.withLock { $0[group] = journaled } }
 
-    /// Whether the journal had anything of a group that has not been opened yet.
+    /// Whether the journal has recovered state for a Raft group that has not been opened yet.
     func hasRecovered(_ group: RaftGroupID) -> Bool { recovered.withLock { $0[group] != nil } }
 
-    /// Groups in the journal that nobody has asked for.
+    /// The Raft groups that were recovered from the journal and have not been opened.
     func unclaimedGroups() -> [RaftGroupID] { recovered.withLock { $0.keys.sorted() } }
 
     /// Whether this node has seen the metadata up to its own registration.
     var isRegistered: Bool { progress.withLock { $0.isRegistered } }
 
-    /// Whether since its start this node has had all of the metadata: what it hears now is news.
+    /// Whether the metadata has caught up since the node started. Later changes are new, not replayed history.
     var hasCaughtUp: Bool { progress.withLock { $0.hasCaughtUp } }
 
     /// Whether the first user is still to be created. Once the cluster has had a user, deleting it does not bring the first user back.
@@ -168,29 +168,29 @@ public final class Node: Sendable {
         if isNews { for inbox in inboxes { inbox.post { $0.openPostponed() } } }
     }
 
-    /// Whether what this node did in an earlier life may go beyond the metadata that it has now.
+    /// True from a restart until the metadata has caught up: the disk may hold Raft groups that the image lacks.
     var isBehindItself: Bool { hadEarlierLife && !hasCaughtUp }
 
-    /// With whom the cluster began: the first members of the metadata and of the coordinator shards.
+    /// The cluster's initial voters: the first members of the metadata group and of the coordinator shards.
     var founders: [VoterID] { configuration.firstVoters ?? [identity.voter] }
 
-    /// As the metadata shall have this node.
+    /// The registration that the metadata should have for this node.
     var record: NodeRecord {
         NodeRecord(
             id: configuration.id, directory: identity.voter.directory, rack: configuration.rack, endpoints: configuration.endpoints,
             features: configuration.features)
     }
 
-    /// A node has said who it is. One that has a new data directory must get the metadata before it can say so there.
+    /// Records a peer's voter id. A peer with a new data directory needs the metadata before it can register that id there.
     public func introduced(_ peer: VoterID) {
         let before = met.withLock { $0.updateValue(peer, forKey: peer.node) }
-        // Who it was before is gone, however much is heard from the node: what that one led would wait for it for ever.
+        // The peer has a new data directory, so it is a new voter. Forget the old voter's leaderships, or those groups never elect.
         guard let before, before != peer else { return }
         gateway.leaders.forgetLed(by: peer.node)
         if nodes.lose(peer.node) { lost(peer.node) }
     }
 
-    /// Who has been introduced, and lives.
+    /// The voter ids of the live peers that have introduced themselves.
     var acquaintances: [VoterID] {
         let living = nodes.living
         return met.withLock { met in living.compactMap { met[$0] } }
@@ -204,13 +204,13 @@ public final class Node: Sendable {
         }
     }
 
-    /// All cores run, this node is registered in the metadata, and every partition with a replica here has a leader: clients may come.
+    /// Whether to accept clients: all cores run, the node is registered, and every Raft group with a replica here has a leader.
     public var isReady: Bool { obstacle() == nil }
 
-    /// What is still to come before clients may, in words; nil if nothing is.
+    /// Why the node cannot accept clients yet; nil if it can.
     ///
-    /// On a full disk some partitions can get no leader before there is space; clients must come to make it.
-    /// - Parameter needsLeaders: whether groups without a leader count. A host that has waited long enough for them serves the others.
+    /// On a full disk, leaders are not required: some partitions cannot elect one until a client has deleted data.
+    /// - Parameter needsLeaders: whether leaderless Raft groups are an obstacle. A host that has waited long enough passes false.
     public func obstacle(needsLeaders: Bool = true) -> String? {
         let (isOpen, isRegistered, isFull) = progress.withLock {
             ($0.coresOpened == environment.cores.coreCount, $0.isRegistered, !$0.coresWithoutSpace.isEmpty)
@@ -226,8 +226,8 @@ public final class Node: Sendable {
             return
                 "this node is not registered in the cluster yet: that needs a majority of nodes \(founders.map { "\($0.node)" }.joined(separator: ", "))"
         }
-        // By the metadata of its former life it might let in whom the cluster has shut out since. Without rules it is better to serve than to wait for a
-        // majority that may not come.
+        // With stale metadata, the node might admit a client whose access has been revoked. If no security settings are at stake, serving
+        // is better than waiting for a majority that may not return.
         let isGuarded =
             configuration.authorization != nil || configuration.security.map { image.mayHaveShortfall($0, on: configuration.id) } ?? false
         guard hasCaughtUp || configuration.mutant == .staleACLsServed || !isGuarded && (isFull || !needsLeaders) else {
@@ -242,15 +242,14 @@ public final class Node: Sendable {
         return open.min().map { "\(open.count) Raft groups have no leader, including Raft group \($0)" }
     }
 
-    /// Nothing that was posted, or will be, is done any more: for hosts in which a process outlives its nodes. What was posted holds on to those who
-    /// wait for it.
+    /// Closes all inboxes and drops their jobs, for hosts whose process outlives the node. A queued job would keep its caller in memory.
     public func close() {
         for inbox in replicationInboxes { inbox.close() }
         for inbox in inboxes { inbox.close() }
         for inbox in gateway.inboxes { inbox.close() }
     }
 
-    /// Checkpoints everything, so that the next start replays nothing. `done` is called on a lane.
+    /// Checkpoints all Raft groups, so that the next start replays nothing. `done` is called on a worker thread.
     public func checkpointAll(_ done: @escaping @Sendable () -> Void) {
         let counter = Counter(open: replicationInboxes.count, done: done)
         for inbox in replicationInboxes {
@@ -259,7 +258,7 @@ public final class Node: Sendable {
     }
 }
 
-/// Calls `done` when it has been counted down.
+/// A countdown latch: it calls `done` when the count reaches zero.
 private final class Counter: Sendable {
     private let open: Mutex<Int>
     private let done: @Sendable () -> Void
@@ -279,7 +278,7 @@ private final class Counter: Sendable {
 }
 
 extension MetadataImage {
-    /// The groups that have a replica on a node.
+    /// The Raft groups that have a replica on a node, except the metadata group.
     func groups(on node: NodeID) -> [RaftGroupID] {
         coordinators.flatMap { $0.replicas.contains(node) ? $0.groups : [] }
             + topics.values.flatMap { topic in topic.partitions.filter { $0.replicas.contains(node) }.map(\.group) }

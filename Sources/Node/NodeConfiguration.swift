@@ -4,19 +4,19 @@ public import Environment
 public import Gateway
 import Replication
 
-/// What a node is told at its start.
+/// A node's startup configuration.
 public struct NodeConfiguration: Sendable {
     /// `node.id`
     public var id = NodeID(1)
     /// `broker.rack`
     public var rack: String?
-    /// Where clients reach this node, by listener.
+    /// The advertised address of each listener.
     public var endpoints: [Endpoint] = []
     /// Broker settings under Kafka's names, validated.
     public var settings: [String: String] = [:]
-    /// The listeners on which clients log in, and how.
+    /// The authentication rules of each listener that requires authentication.
     public var logins: [ListenerName: LoginRules] = [:]
-    /// Who may do everything, and the like; nil: everybody may.
+    /// The authorizer's settings, such as the super users; nil disables authorization.
     public var authorization: Authorizer.Settings?
     /// The listeners and security settings that the node registers; nil: it registers none, and is not compared with the other nodes.
     public var security: NodeSecurity?
@@ -25,17 +25,17 @@ public struct NodeConfiguration: Sendable {
     public var limits = Limits()
     /// The version of the program, which `martlet cluster status` shows.
     public var release = ""
-    /// The feature levels that this node knows; others than the release's are for tests.
+    /// The feature levels that this node supports. Only tests change them.
     public var features = FeatureLevel.known
     /// The voters with which the cluster's metadata group began (``ClusterIdentity/founders``); nil: this node alone.
     public var firstVoters: [VoterID]?
-    /// The identity of a new data directory; nil: drawn by chance.
+    /// The id of a new data directory; nil for a random one.
     public var newDirectoryID: UInt64?
-    /// Takes the records of topics that are published to another system, too; nil: this node knows of none.
+    /// Sends the records of published topics to the other system; nil if none is configured.
     public var publisher: (any RecordPublisher)?
     /// The first epoch of a transactional producer. Only simulations raise it, to reach the last epoch quickly.
     public var firstProducerEpoch: Int16 = 0
-    /// A known fault, for tests.
+    /// A deliberately injected bug, for tests.
     public var mutant: Mutant?
 
     public init() {}

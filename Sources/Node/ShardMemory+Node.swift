@@ -3,7 +3,7 @@ import Environment
 import Gateway
 
 extension ShardMemory {
-    /// A count with the node's limits, which reports the requests that it rejects.
+    /// Creates a shard's memory accounting with the node's limits. It reports the requests that it rejects.
     static func limited(for subject: String, by shared: GatewayShared, budget: CoordinatorBudget) -> ShardMemory {
         ShardMemory(bytesMax: shared.limits.memory.shardBytesMax, budget: budget) {
             [rejections = shared.limitRejections, environment = shared.environment] user, limit, reason in

@@ -3,14 +3,14 @@ import Journal
 import PeerCalls
 import Replication
 
-/// Decides whether this node's disk is slow compared with those of its peers. Pure.
+/// Decides whether this node's disk is slow compared with those of its peers. It does no I/O.
 ///
 /// The node suspects its disk when syncs stay above a limit. Its peers then probe their disks, so that the comparison uses only writes from
 /// the same moment: an idle peer's last sync says nothing about a stall that all nodes share.
 struct SlowDiskDetector {
     /// What the host must do after an observation.
     struct Actions: Equatable {
-        /// Send it to all peers.
+        /// A report to send to all peers.
         var report: DiskReport?
         var probes = false
     }
@@ -30,7 +30,7 @@ struct SlowDiskDetector {
     /// For how much of that time the peers must be much faster. They notice a shared stall up to 300 ms later than a node that is writing.
     private static let outlierMin: (severe: Duration, mild: Duration) = (.milliseconds(350), .seconds(1))
     private static let severeFactor = 5
-    /// A disk becomes slow at this multiple of its peers' sync time, and is healthy again below the second.
+    /// A disk counts as slow at `slow` times its peers' sync time, and as healthy again below `healthy` times.
     private static let ratio = (slow: 10, healthy: 3)
     private static let window: Duration = .milliseconds(500)
     private static let reportFresh: Duration = .milliseconds(300)
@@ -119,7 +119,7 @@ struct SlowDiskDetector {
             return nil
         }
         if latency >= limits.slowSync { (slowFor, slowAt) = (slowFor + elapsed, now) } else { slowFor = .zero }
-        // The last of a series of slow writes says more than the age of the one that has just begun.
+        // The last completed slow write is a better measure than the age of one that has just begun.
         return activity.completed == nil ? recent.map(\.latency).max() : latency
     }
 
@@ -172,7 +172,7 @@ struct SlowDiskDetector {
             actions.probes = !isSuspect || isIdle
             if actions.probes { nextProbe = now + (isUrgent ? Self.suspectAfter : .seconds(1)) }
         }
-        // The reports go on for a moment, so that the peers also hear that all is over.
+        // Keep reporting for a moment, so that the peers also learn that the suspicion has ended.
         if isSuspect || finding != nil || !suspects.isEmpty { reportsUntil = now + Self.window }
         guard now < reportsUntil else { return actions }
         // A disk that is under suspicion itself needs no probe to show that it is no faster.

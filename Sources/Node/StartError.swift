@@ -2,14 +2,14 @@ public import Environment
 public import Coordination
 public import Journal
 
-/// Why a node does not start. Each says what to do.
+/// Why a node cannot start. The description tells the operator what to do.
 public enum StartError: Error, Sendable, CustomStringConvertible {
     case disk(DiskError)
     case unreadableIdentity(String)
     case foreignDirectory(owner: NodeID, node: NodeID)
     case journal(JournalError)
     case checkpoint(ImageCheckpointError)
-    /// The cluster uses what this release does not know.
+    /// The cluster's feature level is one that this release does not support.
     case featureLevel(String)
     /// A group's checkpoint and journal contradict each other, or its files are damaged.
     case group(RaftGroupID, String)

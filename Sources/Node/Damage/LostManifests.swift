@@ -10,8 +10,8 @@ import Storage
 
 /// The replicas on one core that cannot be opened, because their manifest is damaged or missing.
 ///
-/// Each gets another replica's manifest, and is then opened as after a snapshot. Until then it is down. Its Raft state stays in the journal, so it
-/// forgets no vote and no entry that it has acknowledged.
+/// Each gets another replica's manifest, and is then opened as after a snapshot. Until then it is down. Its Raft state stays in the
+/// journal, so it forgets no vote and no entry that it has acknowledged.
 final class LostManifests {
     private struct Lost {
         var topic: String
@@ -27,10 +27,10 @@ final class LostManifests {
     private let context: CoreContext
     private let link: RepairLink
     private var lost: [RaftGroupID: Lost] = [:]
-    /// Since the node started.
+    /// The number of lost manifests found since the node started.
     private(set) var foundCount: UInt64 = 0
 
-    /// Manifests requested at a time. Others wait.
+    /// The maximum number of concurrent manifest requests.
     private static let requestsMax = 4
 
     init(_ context: CoreContext, link: RepairLink) {
@@ -59,7 +59,7 @@ final class LostManifests {
                 + "from a backup, or replace its disk")
     }
 
-    /// - Returns: when more is due.
+    /// - Returns: when the next request is due.
     func turn(at now: Instant) -> Instant? {
         guard !lost.isEmpty else { return nil }
         let due = lost.compactMap { group, entry in entry.due.flatMap { $0 <= now ? ($0, group) : nil } }.sorted { $0 < $1 }

@@ -25,7 +25,7 @@ final class Scrubber {
 
     /// Bytes that one step verifies.
     private static let stepBytes: Int64 = 1 << 20
-    /// What a step counts as at least, so that many small files are read at a bounded rate too.
+    /// The minimum size that a step is charged for, so that many small files are also read at a bounded rate.
     private static let stepBytesMin: Int64 = 64 << 10
     private static let firstDelay: Duration = .seconds(60)
 

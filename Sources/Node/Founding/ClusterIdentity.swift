@@ -1,12 +1,12 @@
 public import Environment
 
-/// Which cluster a data directory belongs to: written once, before the node has a part in anything.
+/// The cluster that a data directory belongs to. It is written once, before the node joins any Raft group.
 ///
-/// The first voters of the metadata group stand in it, since every member must begin with the same.
+/// It includes the initial voters of the metadata group, because every member must start from the same configuration.
 public struct ClusterIdentity: Hashable, Sendable {
-    /// Drawn by chance when the cluster was founded; never 0.
+    /// Chosen at random when the cluster is bootstrapped; never 0.
     public var number: UInt64
-    /// In order.
+    /// The initial voters, sorted.
     public var founders: [VoterID]
 
     public init(number: UInt64, founders: [VoterID]) {
@@ -17,7 +17,7 @@ public struct ClusterIdentity: Hashable, Sendable {
     private static let path = "cluster"
     private static let formatVersion = "martlet-cluster 1"
 
-    /// - Returns: nil if the directory belongs to none yet.
+    /// - Returns: nil if the directory does not belong to a cluster yet.
     public static func read(_ disk: any Disk) throws(StartError) -> ClusterIdentity? {
         let bytes: [UInt8]?
         do throws(DiskError) {

@@ -1,14 +1,15 @@
 public import Environment
 public import PeerProtocol
 
-/// How new nodes come to belong to a cluster: the first ones found it together, later ones join it.
+/// Decides whether a new node bootstraps a cluster or joins an existing one.
 ///
-/// Each node that starts with an empty data directory introduces itself to those that it was told of. Once the one with the lowest id has heard of all of them,
-/// and none belongs to a cluster, it founds one, with these voters; the others take that over. Whoever hears of a cluster that exists joins it instead: so a
-/// node that lost its disk cannot found a second one beside those that are left, and cannot vote in the place of who it was.
+/// A node that starts with an empty data directory introduces itself to its configured peers. When the node with the lowest id has heard
+/// from all of them, and none belongs to a cluster, it bootstraps one with them as the voters. The others adopt that cluster. A node that
+/// hears of an existing cluster joins it instead. A node that lost its disk therefore cannot bootstrap a second cluster, and cannot vote
+/// under its former identity.
 public struct Founding: Sendable {
     private let own: VoterID
-    /// Everybody who shall found the cluster, this node too.
+    /// All nodes that are to bootstrap the cluster, including this one.
     private let expected: Set<NodeID>
     private var introduced: [NodeID: PeerIntroduction] = [:]
 
@@ -18,17 +19,17 @@ public struct Founding: Sendable {
         expected = Set(peers).union([own.node])
     }
 
-    /// A node has said who it is, or says it anew.
+    /// Records a peer's introduction, which replaces any earlier one.
     public mutating func heard(_ peer: PeerIntroduction) { introduced[peer.voter.node] = peer }
 
-    /// What a node said that is gone does not count: it may come back as another.
+    /// Forgets a disconnected peer's introduction: the peer may come back with another identity.
     public mutating func lost(_ node: NodeID) { introduced[node] = nil }
 
-    /// Those who have not been heard of, in order: what is waited for.
+    /// The expected peers that have not introduced themselves yet, sorted.
     public var missing: [NodeID] { expected.filter { $0 != own.node && introduced[$0] == nil }.sorted() }
 
-    /// The cluster that this node belongs to, once that is known.
-    /// - Parameter number: of the new cluster, if this node founds it; drawn by chance.
+    /// The cluster that this node belongs to; nil if that is not known yet.
+    /// - Parameter number: a random number, which identifies the cluster if this node bootstraps it.
     public func outcome(number: UInt64) -> ClusterIdentity? {
         for peer in introduced.values.sorted(by: { $0.voter < $1.voter }) where peer.cluster != 0 {
             return ClusterIdentity(number: peer.cluster, founders: peer.founders)

@@ -1,17 +1,17 @@
 import Environment
 import Synchronization
 
-/// Tells the log how long groups were without a leader because a node was lost. Any thread.
+/// Logs how long Raft groups had no leader after a node was lost. Thread-safe.
 final class ElectionLog: Sendable {
     private let environment: any NodeEnvironment
     private let begun = Mutex<[NodeID: Instant]>([:])
 
     init(_ environment: any NodeEnvironment) { self.environment = environment }
 
-    /// The node is lost: what it led elects others.
+    /// Called when a node is lost, and the Raft groups that it led begin their elections.
     func begin(_ node: NodeID) { begun.withLock { $0[node] = environment.clock.now } }
 
-    /// All of that has other leaders, as far as this node has heard.
+    /// Called when this node knows a new leader for each of those groups.
     func end(_ node: NodeID, groups: Int) {
         guard let since = begun.withLock({ $0.removeValue(forKey: node) }) else { return }
         let took = (environment.clock.now - since).milliseconds

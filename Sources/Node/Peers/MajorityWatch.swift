@@ -2,19 +2,19 @@ import ClusterMetadata
 import Environment
 import Replication
 
-/// Tells the log, once, which groups lack the majority of their nodes, and which nodes those are; and when all have theirs again. Confined to the home core.
+/// Logs once which Raft groups lack a majority and which nodes are missing, and again when all have recovered. Confined to the home core.
 struct MajorityWatch {
-    /// What a set of missing nodes keeps from working.
+    /// The Raft groups that lack a majority because of one set of missing nodes.
     private struct Lack {
         var hasMetadata = false
         var shards = 0
         var partitions: [String] = []
         var partitionCount = 0
-        /// Others may lead them without this node.
+        /// The missing nodes may be running, and lead these groups without this node.
         var mayBeLedElsewhere = false
     }
 
-    /// A majority that comes back sooner, as while nodes start, is no news.
+    /// A shorter loss of a majority, as while nodes start, is not logged.
     private static let patience: Duration = .seconds(1)
     private static let namedMax = 5
 

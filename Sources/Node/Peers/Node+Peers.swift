@@ -6,10 +6,10 @@ import NIOCore
 import PeerCalls
 public import Replication
 
-// What comes from other nodes. Any thread.
+// Handles frames and connection events from other nodes. Thread-safe.
 
 extension Node {
-    /// A frame from a peer: each of its messages goes to the core that drives its group, in order.
+    /// Passes each message of a peer's frame, in order, to the core that owns its Raft group.
     public func receive(_ frame: PeerFrame, from peer: NodeID) {
         if nodes.heard(peer, at: environment.clock.now) { came(peer) }
         if !frame.messages.isEmpty || !frame.snapshots.isEmpty { spread(frame, from: peer) }
@@ -17,7 +17,7 @@ extension Node {
     }
 
     private func spread(_ frame: PeerFrame, from peer: NodeID) {
-        // What a member said that has gone with its disk counts no more: who followed it again would wait for it for ever, since its node lives.
+        // Drop Raft messages from the peer's former disk. A follower that took that voter as leader would never time out.
         let sender = met.withLock { $0[peer] }
         var parts: [PeerFrame] = Array(repeating: PeerFrame(frame.lane), count: replicationInboxes.count)
         for message in frame.messages where sender == nil || message.message.from == sender {
@@ -62,14 +62,14 @@ extension Node {
     }
 
     /// An attempt to connect to a node has failed.
-    /// - Parameter isRefused: its machine says that its process has ended.
+    /// - Parameter isRefused: the connection was refused, so the peer's process is not running.
     public func unreachable(_ peer: NodeID, isRefused: Bool) {
         guard nodes.note(peer, isRefused: isRefused) else { return }
         for inbox in replicationInboxes { inbox.post { $0.presenceChanged() } }
     }
 
-    /// Has the leaders of a node count or not, as it is heard from now. The end of its last life and the begin of the next are told by two threads: what each of
-    /// them knew when it began might be written in the wrong order, and hold for good.
+    /// Marks a peer's leaderships as lost or valid, by its current liveness. Different threads report a disconnect and the reconnect.
+    /// Reading the liveness under the lock keeps a stale value from being written last.
     private func noteStanding(of peer: NodeID) {
         standing.withLock { _ in gateway.leaders.note(peer, isLost: nodes.isLost(peer)) }
     }
@@ -80,7 +80,7 @@ extension Node {
         for inbox in replicationInboxes { inbox.post { $0.peerCame(peer) } }
     }
 
-    /// A peer is not heard from any more.
+    /// Called when a peer has become unresponsive.
     func lost(_ peer: NodeID) {
         elections.begin(peer)
         noteStanding(of: peer)
@@ -89,6 +89,6 @@ extension Node {
         peerRequests.failCalls(to: peer)
     }
 
-    /// The core of what a node has once: it drives the metadata, and watches the peers.
+    /// The home core. It owns the metadata group, and runs the services that a node has only once, such as the peer heartbeats.
     var home: Int { gateway.owner(of: .metadata) }
 }

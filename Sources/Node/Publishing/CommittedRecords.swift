@@ -4,17 +4,17 @@ import KafkaRecords
 import NIOCore
 import Storage
 
-/// The records in a piece of a partition's log that readers of committed ones get.
+/// The records of one read that a `read_committed` consumer would see.
 struct CommittedRecords: Sendable {
     private(set) var records: [PublishedRecord] = []
-    /// Behind the last batch, whatever it holds.
+    /// The offset after the last batch, even if that batch was skipped.
     private(set) var nextOffset: Int64
     private(set) var byteCount = 0
 
-    /// Blocks, where the piece lies on the disk.
+    /// Blocks if the read refers to a file.
     /// - Parameters:
-    ///   - offset: of the first record that is wanted: it can lie in the midst of a batch.
-    ///   - limit: bytes that the records of a batch may decompress to.
+    ///   - offset: the first offset to include. It may be in the middle of a batch.
+    ///   - limit: the maximum decompressed size of a batch, in bytes.
     init(_ read: ReadOutcome, from offset: Int64, limit: Int) throws {
         nextOffset = offset
         var bytes = try Self.bytes(of: read.records)

@@ -1,6 +1,6 @@
-/// How far a partition's records have come on their way to another system.
+/// Tracks which of a partition's records have been read, sent to another system, and stored there.
 struct PublishedLog {
-    /// Records that were sent together, and are not acknowledged.
+    /// Records that were sent together, and are not acknowledged yet.
     private struct Piece {
         var end: Int64
         var bytes: Int
@@ -10,24 +10,25 @@ struct PublishedLog {
     private(set) var next: Int64
     private var pieces: [Piece] = []
     private var bytes = 0
-    /// Behind the last record that was sent; nil: none was.
+    /// The offset after the last record that was sent; nil if none was.
     private var sentEnd: Int64?
     private var storedEnd: Int64
     var isReading = false
 
-    /// What is on its way at most: enough for a quick network.
+    /// The maximum number of bytes in flight. It is enough for a fast network.
     private static let bytesMax = 4 << 20
 
     init(from offset: Int64) { (next, storedEnd) = (offset, offset) }
 
-    /// - Parameter share: what this partition may have of the node's memory.
+    /// - Parameter share: this partition's share of the node's memory, in bytes.
     func hasRoom(within share: Int) -> Bool { bytes < min(share, Self.bytesMax) }
 
-    /// All before it need not be sent again. What follows the last record that was sent is nothing that is published: markers, and what was aborted.
+    /// Records below this offset need not be sent again. Once all sent records are stored, it also skips the markers and aborted records
+    /// after them.
     var stored: Int64 { storedEnd >= sentEnd ?? storedEnd ? next : storedEnd }
 
-    /// All before `next` has been read, and the records in it were sent.
-    /// - Parameter end: behind the last of them; nil: there were none.
+    /// Records that the log has been read up to `next`, and its records sent.
+    /// - Parameter end: the offset after the last record sent; nil if the read had none.
     mutating func advance(to next: Int64, sent end: Int64?, bytes: Int) {
         self.next = next
         guard let end else { return }

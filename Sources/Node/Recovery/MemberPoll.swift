@@ -3,7 +3,7 @@ import PeerCalls
 import Replication
 import Synchronization
 
-/// Asks nodes what they have of some Raft groups, and collects the responses until ``finish()``. Any thread.
+/// Requests the state of some Raft groups' replicas from nodes, and collects the responses until ``finish()``. Thread-safe.
 struct MemberPoll: Sendable {
     private final class Responses: Sendable {
         let reports = Mutex<[MemberReport]>([])

@@ -4,15 +4,15 @@ public import GroupCoordinator
 public import Replication
 public import TransactionCoordinator
 
-/// What one core tells of itself, for metrics.
+/// The metrics of one core.
 public struct CoreReport: Sendable {
     public var connections: Int
     public var traffic: ClientTraffic
     public var requests: RequestMeter
     public var replication: ReplicationReport
-    /// Of the coordinator shards that this node leads.
+    /// One report for each group coordinator shard that this core leads.
     public var groups: [GroupsReport]
-    /// Of the shards of transactions that it leads.
+    /// One entry for each transaction coordinator shard that this core leads.
     public var transactions: [(image: TransactionsImage, tally: TransactionTally)]
     public var selfRepair: SelfRepairCounts
     public var rebalanceJoins: DurationHistogram
@@ -20,7 +20,7 @@ public struct CoreReport: Sendable {
 }
 
 extension NodeCore {
-    /// Copies what changes; what is large shares its storage.
+    /// Takes a snapshot of the metrics. Large values are copy-on-write, so this is cheap.
     func report() -> CoreReport {
         CoreReport(
             connections: gateway.connections.connectionCount, traffic: gateway.connections.traffic, requests: gateway.connections.meter,

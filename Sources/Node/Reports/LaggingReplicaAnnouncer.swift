@@ -2,7 +2,7 @@ import Environment
 import PeerCalls
 import Replication
 
-/// What a core has told the other nodes of replicas that lack something: each hears of a change at once, and of all from time to time, since frames can
+/// Reports a core's lagging replicas to the other nodes. It sends a change at once, and repeats the report periodically, because frames can
 /// be lost.
 struct LaggingReplicaAnnouncer {
     private var lacking: SyncTable.Lacking = [:]

@@ -2,14 +2,15 @@ import Environment
 import Gateway
 import Replication
 
-/// Finds the reassignments that make no progress on a node. Only the copy of a snapshot can take long, and only its receiver sees it advance.
+/// Finds the reassignments that make no progress on a node. Only the copy of a snapshot can take long, and only its receiver sees it
+/// advance.
 struct MoveWatch {
     struct Move {
         var group: RaftGroupID
         var name: String
         var from: [NodeID]
         var to: [NodeID]
-        /// Of this node's replica.
+        /// The snapshot that this node's replica is receiving, if any.
         var snapshot: SnapshotReception?
 
         /// With several new replicas, one that has its copy may be waiting for another that is still copying.

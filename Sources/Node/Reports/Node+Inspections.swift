@@ -3,15 +3,15 @@ public import Gateway
 public import GroupCoordinator
 public import Replication
 
-// What a node tells people who look for a fault. Any thread asks.
+// Diagnostic queries for operators. Thread-safe.
 
 extension Node {
-    /// What became of the question for a group.
+    /// The result of looking up a consumer group.
     public enum GroupFound: Sendable {
         case here(GroupInspection)
-        /// Another node coordinates it; nil: none is known.
+        /// Another node is the group's coordinator; nil if the coordinator is unknown.
         case elsewhere(NodeID?)
-        /// This node coordinates it, or would, and knows of no such group.
+        /// This node is the coordinator for the group id, and has no such group.
         case unknown
     }
 
@@ -27,15 +27,15 @@ extension Node {
         }
     }
 
-    /// Raft groups with a member here, at most so many, in order; and how many there are.
-    /// - Parameter all: also those that are well.
+    /// Lists up to `count` Raft groups with a replica here, sorted by id. `done` also gets their total number.
+    /// - Parameter all: whether to include healthy groups.
     public func raftGroups(all: Bool, atMost count: Int, _ done: @escaping @Sendable ([RaftInspection], _ all: Int) -> Void) {
         ask({ ($0.replication.inspect(all: all, atMost: count), $0.replication.groups.count) }) { (answers: [([RaftInspection], Int)]) in
             done(Array(answers.flatMap(\.0).sorted { $0.group < $1.group }.prefix(count)), answers.reduce(0) { $0 + $1.1 })
         }
     }
 
-    /// The client connections, at most so many, and how many there are.
+    /// Lists up to `count` client connections. `done` also gets their total number.
     public func connections(atMost count: Int, _ done: @escaping @Sendable ([ConnectionReport], _ all: Int) -> Void) {
         let share = (count + inboxes.count - 1) / inboxes.count
         ask({ core in

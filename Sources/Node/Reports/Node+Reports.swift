@@ -3,10 +3,10 @@ public import Journal
 public import Storage
 import Synchronization
 
-// What a node tells of itself. Any thread asks; each core answers once, in its next turn.
+// The node's metrics. Any thread may request them, and each core responds in its next turn.
 
 extension Node {
-    /// What the cores tell, in order. `done` is called on the core that answers last.
+    /// Collects the cores' reports, in core order. `done` is called on the core that responds last.
     public func report(_ done: @escaping @Sendable ([CoreReport]) -> Void) { ask({ $0.report() }, done) }
 
     /// Every partition that has a replica here, in no order.
@@ -19,7 +19,7 @@ extension Node {
     /// Bytes that the journal has accepted and not yet synced.
     public var journalWaitingBytes: Int { journal.waitingBytes }
 
-    /// Asks every core, and hands over the answers when all are in.
+    /// Runs a closure on every core, and passes the results to `done` when all have arrived.
     func ask<Answer: Sendable>(_ question: @escaping @Sendable (NodeCore) -> Answer, _ done: @escaping @Sendable ([Answer]) -> Void) {
         let answers = Answers<Answer>(count: inboxes.count)
         for (index, inbox) in inboxes.enumerated() {
@@ -28,13 +28,13 @@ extension Node {
     }
 }
 
-/// Gathers an answer of each core.
+/// Collects one result from each core.
 final class Answers<Answer: Sendable>: Sendable {
     private let answers: Mutex<[Answer?]>
 
     init(count: Int) { answers = Mutex(Array(repeating: nil, count: count)) }
 
-    /// - Returns: all of them, when this was the last.
+    /// - Returns: all results if this was the last one; otherwise nil.
     func add(_ answer: Answer, at index: Int) -> [Answer]? {
         answers.withLock { answers in
             answers[index] = answer

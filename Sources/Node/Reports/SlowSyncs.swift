@@ -1,6 +1,6 @@
 import Environment
 
-/// What the log is told of a disk that is slow: at once, then once a minute for as long as it is so.
+/// Rate-limits the warnings about slow journal syncs: the first is logged at once, and then at most one a minute.
 struct SlowSyncs {
     private static let interval: Duration = .seconds(60)
 

@@ -10,7 +10,7 @@ import TransactionCoordinator
 /// Runs this core's shards of the group coordinator and of the transaction coordinator: opens them, and passes time and metadata changes
 /// on to them.
 final class CoordinatorHost: CoreService {
-    /// Of all consumer groups that this core has coordinated.
+    /// The rebalance metrics of all consumer groups that this core has coordinated.
     let rebalances: RebalanceMeter
     private let context: CoreContext
     private let opener: ReplicaOpener

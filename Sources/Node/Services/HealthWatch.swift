@@ -6,7 +6,7 @@ import GroupCoordinator
 import KafkaProtocol
 import Replication
 
-/// Looks at a core's Raft groups for the health verdict. It uses turns that happen anyway, at least one every 10 s. Confined to its core.
+/// Checks a core's Raft groups for the health status. It uses turns that happen anyway, at least one every 10 s. Confined to its core.
 final class HealthWatch: CoreService {
     private static let interval: Duration = .seconds(1)
 

@@ -7,7 +7,7 @@ struct ErasureTimes {
     /// Work is overdue this long after it arose.
     let limit: Duration
 
-    /// Between two looks for work.
+    /// The time between two checks for work.
     var interval: Duration { max(.milliseconds(10), limit / 20) }
     /// Work waits this long, so that one pass covers many deletions. The other half of the limit is for the pass.
     var delay: Duration { limit / 2 }
@@ -22,8 +22,8 @@ struct ErasureTimes {
 
 /// Has the journal replace its files, so that no record stays in them for longer than the limit. Confined to the home core.
 ///
-/// It does not track deletions. A record is written before it is deleted, so a limit on its age in the journal covers every kind of deletion.
-/// A journal that got no entries since the last round is left alone.
+/// It does not track deletions. A record is written before it is deleted, so a limit on its age in the journal covers every kind of
+/// deletion. A journal that got no entries since the last round is left alone.
 final class JournalEraser: CoreService {
     private static let stepInterval: Duration = .milliseconds(250)
     private static let problemKey = "erasure of the journal"
@@ -42,7 +42,7 @@ final class JournalEraser: CoreService {
         self.node = node
         times = ErasureTimes(limit: node.configuration.limits.disk.erasureMax)
         (next, lookedAt) = (now + times.interval, now)
-        // The age of what a previous process wrote is unknown, so the first look begins a round.
+        // The age of what a previous process wrote is unknown, so the first check begins a round.
         if node.journal.erasure.hasRecords { recordsSince = now + (.zero - times.delay) }
     }
 

@@ -11,7 +11,7 @@ final class OffsetExporter: CoreService {
         case writing
     }
 
-    /// The age of the files while the store keeps up.
+    /// The time between two rounds, and so the maximum age of a file while the store keeps up.
     private static let interval: Duration = .seconds(2)
     /// The longest wait after a failure.
     private static let backoffMax: Duration = .seconds(60)

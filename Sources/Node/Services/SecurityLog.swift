@@ -3,7 +3,7 @@ import ClusterMetadata
 import Environment
 import Gateway
 
-/// Logs when the cluster begins or ends to enforce ACLs, and how this node's security settings differ from the others'. On the home core.
+/// Logs when the cluster starts or stops enforcing ACLs, and how this node's security settings differ from the others'. On the home core.
 final class SecurityLog: CoreService {
     private let node: Node
     private var enforcesAcls: Bool

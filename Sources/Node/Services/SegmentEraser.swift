@@ -18,9 +18,9 @@ final class SegmentEraser: CoreService {
     private var waiting: [RaftGroupID: Instant] = [:]
     /// The same for partitions whose obsolete files cannot be removed.
     private var failing: [RaftGroupID: Instant] = [:]
-    /// Partitions that were tried since the last look. One that fails must not keep the others waiting.
+    /// Partitions that were tried since the last check. One that fails must not keep the others waiting.
     private var tried: Set<RaftGroupID> = []
-    /// Waiting partitions whose failure is in the log.
+    /// Waiting partitions whose failure has been logged.
     private var reported: Set<RaftGroupID> = []
     private var isRewriting = false
     private var isFirstLook = true

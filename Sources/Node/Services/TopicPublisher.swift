@@ -172,7 +172,7 @@ private struct PublishingPause {
 }
 
 extension Partition {
-    /// Where it is published to.
+    /// The partition in the other system that this one is published to.
     fileprivate var target: PublishedPartition? {
         var target = settings.published
         target?.partition = settings.place.partition

@@ -95,7 +95,7 @@ final class TransactionMarkerSender: EffectPerformer {
 }
 
 extension MetadataImage {
-    /// Whether a partition was deleted: it has a number that was given out, and no topic has it.
+    /// Whether a partition was deleted: its Raft group id has been assigned, and no topic has it.
     fileprivate func isDeleted(_ partition: RaftGroupID) -> Bool {
         partition.isPartition && partition < nextGroup && !topics.values.contains { $0.partitions.contains { $0.group == partition } }
     }
