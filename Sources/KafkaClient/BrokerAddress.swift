@@ -8,7 +8,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
         self.port = port
     }
 
-    /// Reads `HOST:PORT` or `[IPv6]:PORT`. Nil for anything else.
+    /// Parses `HOST:PORT` or `[IPv6]:PORT`. Returns nil for anything else.
     public init?(_ text: some StringProtocol) {
         guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]), port > 0 else { return nil }
         var host = text[..<colon]
@@ -17,7 +17,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
         self.init(host: String(host), port: Int(port))
     }
 
-    /// Reads one or more addresses with commas between them. Nil if one of them is none, or there is none.
+    /// Parses a comma-separated list of addresses. Returns nil if the list is empty or an address is invalid.
     public static func list(_ text: String) -> [BrokerAddress]? {
         let parts = text.split(separator: ",", omittingEmptySubsequences: false)
         let addresses = parts.compactMap { BrokerAddress($0.drop { $0 == " " }) }

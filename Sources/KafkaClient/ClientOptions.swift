@@ -1,26 +1,26 @@
 public import TransportSecurity
 
-/// How a client behaves.
+/// The settings of a client.
 public struct ClientOptions: Sendable {
-    /// What the client calls itself in each request.
+    /// The client id that is sent with each request.
     public var clientID = "martlet"
-    /// The software and its version, as ApiVersions tells them from v3 on (KIP-511): servers know by it what a client can bear.
+    /// The software name and version, sent in ApiVersions v3 and later (KIP-511). Servers use them to infer what a client supports.
     public var software = (name: "martlet", version: "1")
-    /// How long a connection may take to come about.
+    /// How long it may take to establish a connection.
     public var connectTimeout: Duration = .seconds(5)
-    /// How long an answer may take before the connection is given up.
+    /// How long to wait for a response before closing the connection.
     public var requestTimeout: Duration = .seconds(30)
-    /// How long what fails with a retriable error is tried again.
+    /// How long a call is retried after retriable errors.
     public var retryTimeout: Duration = .seconds(30)
-    /// The wait before it is tried again.
+    /// The delay between retries.
     public var retryBackoff: Duration = .milliseconds(100)
-    /// Told why something is still being tried again after a second; once for each call.
+    /// Called with the latest error when a call is still being retried after one second. Called at most once per call.
     public var waits: @Sendable (KafkaClientError) -> Void = { _ in }
-    /// Bytes of one answer. A node that announces more is not believed and the connection is closed.
+    /// The maximum size of a response in bytes. The connection is closed if a node announces a larger one.
     public var answerBytesMax = 256 << 20
-    /// How TLS is spoken; nil: it is not.
+    /// The TLS configuration; nil for plaintext.
     public var tls: TLSDialler?
-    /// Who the client is; nil: it does not log in.
+    /// The SASL credentials; nil if the client does not authenticate.
     public var login: ClientLogin?
 
     public init() {}

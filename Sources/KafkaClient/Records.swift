@@ -1,4 +1,4 @@
-// What an application has to name of other rooms comes with `import KafkaClient`.
+// Re-export the types of other modules that the API uses, so that `import KafkaClient` is enough.
 @_exported public import enum Authentication.LoginMechanism
 @_exported public import struct KafkaProtocol.ErrorCode
 @_exported public import enum KafkaRecords.CompressionCodec
@@ -9,13 +9,13 @@
 /// A record to be written.
 public struct ProducerRecord: Hashable, Sendable {
     public var topic: String
-    /// Nil: the key tells, as in Kafka's Java client. Records without a key go to another partition with each call.
+    /// If nil, the key selects the partition, as in Kafka's Java client. Records without a key go to the next partition with each call.
     public var partition: Int32?
     public var key: ByteBuffer?
-    /// Nil deletes the key from a compacted topic.
+    /// Nil is a tombstone, which deletes the key from a compacted topic.
     public var value: ByteBuffer?
     public var headers: [RecordHeader]
-    /// Milliseconds since the epoch; nil: when it is sent.
+    /// Milliseconds since the epoch; nil for the time of sending.
     public var timestamp: Int64?
 
     public init(
@@ -30,7 +30,7 @@ public struct ProducerRecord: Hashable, Sendable {
         self.timestamp = timestamp
     }
 
-    /// Key and value as UTF-8.
+    /// Creates a record whose key and value are encoded as UTF-8.
     public init(topic: String, key: String? = nil, text: String, headers: [RecordHeader] = []) {
         self.init(topic: topic, key: key.map { ByteBuffer(string: $0) }, value: ByteBuffer(string: text), headers: headers)
     }
@@ -42,7 +42,7 @@ public struct RecordPlace: Hashable, Sendable {
     public var offset: Int64
 }
 
-/// A record that was read. Its buffers are slices of a whole answer: copy what is to be kept for long.
+/// A consumed record. Its buffers are slices that retain the entire fetch response, so copy any that you keep for long.
 public struct ConsumerRecord: Hashable, Sendable {
     public var partition: TopicPartition
     public var offset: Int64
@@ -52,11 +52,11 @@ public struct ConsumerRecord: Hashable, Sendable {
     public var value: ByteBuffer?
     public var headers: [RecordHeader]
 
-    /// The value as UTF-8, with U+FFFD for bytes that are none.
+    /// The value decoded as UTF-8. Invalid bytes become U+FFFD.
     public var text: String? { value.map { String(buffer: $0) } }
 }
 
-/// No fewer bytes than a record takes in a batch: its lengths, offset and time are counted as long as they can be.
+/// An upper bound on a record's size in a batch. It assumes the longest encoding of the lengths, the offset and the timestamp.
 func recordBytes(key: ByteBuffer?, value: ByteBuffer?, headers: [RecordHeader]) -> Int {
     var bytes = 36 + (key?.readableBytes ?? 0) + (value?.readableBytes ?? 0)
     for header in headers { bytes += 10 + header.name.readableBytes + (header.value?.readableBytes ?? 0) }

@@ -2,7 +2,7 @@ public import Authorization
 public import Environment
 import KafkaMessages
 
-/// Something that a client may not do, and wanted to, as a node tells it.
+/// An operation that a node's ACLs denied to a client.
 public struct AccessRefusal: Hashable, Sendable {
     public var principal: String
     public var address: String
@@ -10,10 +10,10 @@ public struct AccessRefusal: Hashable, Sendable {
     public var resource: ResourcePattern
     public var times: Int
     public var last: WallTime
-    /// It was done all the same: the node only tries its rules out.
+    /// The operation was allowed anyway, because the node only evaluates its ACLs and does not enforce them.
     public var isTrial: Bool
 
-    /// nil: the node is newer, and tells of what is not known here.
+    /// Returns nil if a newer node reports an operation or a resource type that this client does not know.
     init?(_ told: DescribeClusterResponse.AccessRefusal) {
         guard let operation = AccessOperation(rawValue: told.operation), let type = ResourceType(rawValue: told.resourceType) else {
             return nil

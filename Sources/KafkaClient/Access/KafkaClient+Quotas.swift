@@ -3,7 +3,7 @@ import KafkaProtocol
 public import Quotas
 
 extension KafkaClient {
-    /// All quotas of the cluster, in order.
+    /// All quotas of the cluster, sorted by entity.
     public func quotas() async throws(KafkaClientError) -> [(entity: QuotaEntity, quotas: [String: Double])] {
         let response = try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(DescribeClientQuotasRequest(), to: .any)
@@ -19,7 +19,7 @@ extension KafkaClient {
         }.sorted { $0.entity < $1.entity }
     }
 
-    /// - Parameter quotas: by their names; nil: the entity is to have none.
+    /// - Parameter quotas: the values by quota name; nil removes that quota from the entity.
     public func setQuotas(of entity: QuotaEntity, _ quotas: [String: Double?]) async throws(KafkaClientError) {
         let request = AlterClientQuotasRequest.with {
             $0.entries = [

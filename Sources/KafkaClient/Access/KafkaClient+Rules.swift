@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 
 extension KafkaClient {
-    /// The rules that a filter means, in order.
+    /// The ACLs that match a filter, sorted.
     public func rules(_ filter: RuleFilter = RuleFilter()) async throws(KafkaClientError) -> [AccessRule] {
         let response = try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(
@@ -43,7 +43,7 @@ extension KafkaClient {
         }
     }
 
-    /// - Returns: the rules that are gone.
+    /// - Returns: the ACLs that were deleted.
     public func removeRules(_ filters: [RuleFilter]) async throws(KafkaClientError) -> [AccessRule] {
         let request = DeleteAclsRequest.with {
             $0.filters = filters.map { filter in
@@ -73,7 +73,7 @@ extension KafkaClient {
 }
 
 extension AccessRule {
-    /// nil: the server knows of more than we do.
+    /// Returns nil for a resource type, operation or permission that this client does not know.
     fileprivate init?(type: Int8, name: String, pattern: Int8, principal: String, host: String, operation: Int8, permission: Int8) {
         guard let type = ResourceType(rawValue: type), let operation = AccessOperation(rawValue: operation),
             let permission = Permission(rawValue: permission)

@@ -1,7 +1,7 @@
 public import KafkaMessages
 public import KafkaProtocol
 
-/// A cluster as one of its nodes described it.
+/// The cluster's metadata, as returned by one node.
 public struct ClusterView: Sendable {
     public struct Broker: Hashable, Sendable {
         public var id: Int32
@@ -12,9 +12,9 @@ public struct ClusterView: Sendable {
     public struct Partition: Hashable, Sendable {
         public var index: Int32
         public var error: ErrorCode
-        /// -1: there is none at the moment.
+        /// -1 if the partition currently has no leader.
         public var leader: Int32
-        /// -1: the node is too old to tell.
+        /// -1 if the node is too old to report it.
         public var leaderEpoch: Int32
         public var replicas: [Int32]
         public var inSync: [Int32]
@@ -23,11 +23,11 @@ public struct ClusterView: Sendable {
 
     public struct Topic: Hashable, Sendable {
         public var name: String
-        /// Zero: the node is too old to tell.
+        /// Zero if the node is too old to report it.
         public var id: KafkaUUID
         public var error: ErrorCode
         public var isInternal: Bool
-        /// By index.
+        /// Sorted by index.
         public var partitions: [Partition]
 
         /// Whether every partition has a leader.
@@ -35,11 +35,11 @@ public struct ClusterView: Sendable {
     }
 
     public var clusterID: String?
-    /// By id.
+    /// Sorted by id.
     public var brokers: [Broker]
-    /// The node that takes administrative requests; nil if there is none at the moment.
+    /// The node that handles administrative requests; nil if there is currently none.
     public var controller: Int32?
-    /// By name.
+    /// Sorted by name.
     public var topics: [Topic]
 
     public init(_ response: MetadataResponse) {

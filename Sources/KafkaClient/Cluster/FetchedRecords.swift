@@ -1,10 +1,10 @@
 public import NIOCore
 
-/// A stretch of a partition, as a leader gave it.
+/// The result of a fetch from one partition.
 public struct FetchedRecords: Sendable {
-    /// Whole batches, the last perhaps cut; empty if there is nothing behind the offset.
+    /// Record batches, of which the last may be truncated. Empty if there are no records at or after the offset.
     public var bytes: ByteBuffer
     public var highWatermark: Int64
-    /// -1: the node is too old to tell.
+    /// -1 if the node is too old to report it.
     public var logStartOffset: Int64
 }

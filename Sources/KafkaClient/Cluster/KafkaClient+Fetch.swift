@@ -3,13 +3,13 @@ import KafkaProtocol
 import NIOCore
 
 extension KafkaClient {
-    /// What partitions have from given offsets on: one request to each leader, all at the same time.
+    /// Fetches from the given offsets, with one concurrent request per leader.
     ///
     /// - Parameters:
-    ///   - offsets: by partition.
+    ///   - offsets: the fetch offset of each partition.
     ///   - wait: how long a node may wait for the first byte.
-    ///   - bytesMax: of each answer; a first batch that is larger comes all the same.
-    /// - Returns: by partition. One whose leader could not be asked just now is left out; a failure is final.
+    ///   - bytesMax: the size limit of each response. The first batch is returned even if it is larger.
+    /// - Returns: the result of each partition. A partition with a retriable error is omitted, so a failure in the result is final.
     public func fetch(
         _ topic: String, from offsets: [Int32: Int64], wait: Duration = .milliseconds(500), bytesMax: Int32 = 8 << 20
     ) async throws(KafkaClientError) -> [Int32: Result<FetchedRecords, KafkaClientError>] {

@@ -2,16 +2,16 @@ import KafkaMessages
 import KafkaProtocol
 public import NIOCore
 
-/// Where records went.
+/// Where produced records were appended.
 public struct ProducedAt: Hashable, Sendable {
     public var partition: Int32
-    /// Of the first record; -1 with acks = 0.
+    /// The offset of the first record; -1 with acks = 0.
     public var baseOffset: Int64
-    /// Milliseconds since the epoch; -1 if the producer's timestamps stand.
+    /// Milliseconds since the epoch; -1 if the topic keeps the producer's timestamps.
     public var logAppendTime: Int64
 }
 
-/// A place in a partition to begin at.
+/// A position in a partition to start reading at.
 public enum OffsetSpec: Hashable, Sendable {
     case earliest
     case latest
@@ -22,7 +22,7 @@ public enum OffsetSpec: Hashable, Sendable {
 extension KafkaClient {
     /// Appends record batches to a partition.
     ///
-    /// - Parameter acks: -1 for all replicas in sync, 1 for the leader, 0 for no answer.
+    /// - Parameter acks: -1 waits for all in-sync replicas, 1 for the leader, and 0 for no response.
     public func produce(
         _ records: ByteBuffer, to topic: String, partition: Int32, acks: Int16 = -1, timeout: Duration = .seconds(30)
     ) async throws(KafkaClientError) -> ProducedAt {
@@ -65,7 +65,7 @@ extension KafkaClient {
         return ProducedAt(partition: partition, baseOffset: answer.baseOffset, logAppendTime: answer.logAppendTimeMs)
     }
 
-    /// The offset of a place in a partition; -1 if no record is that young.
+    /// Looks up the offset for `spec` in a partition. Returns -1 if no record has that timestamp or a later one.
     public func offset(of spec: OffsetSpec, in topic: String, partition: Int32) async throws(KafkaClientError) -> Int64 {
         let timestamp: Int64 =
             switch spec {
@@ -94,15 +94,15 @@ extension KafkaClient {
                 throw .badAnswer(from: "node \(leader)", to: .listOffsets, .truncated)
             }
             try Self.check(answer.errorCode, "partition \(partition) of \(topic)", nil)
-            // v0 has a list instead, the newest first.
+            // v0 returns a list of offsets instead, newest first.
             return answer.offset >= 0 ? answer.offset : answer.oldStyleOffsets.first ?? -1
         }
     }
 
-    /// A topic and the leader of one of its partitions, from what is known if that will do.
+    /// Returns a topic and the leader of one of its partitions, from cached metadata if possible.
     func leader(of name: String, _ index: Int32) async throws(KafkaClientError) -> (ClusterView.Topic, Int32) {
         var topic = try await recentTopic(name)
-        // It may have grown since.
+        // Partitions may have been added since the metadata was cached.
         if index >= topic.partitions.count { topic = try await self.topic(name) }
         guard let partition = topic.partitions.first(where: { $0.index == index }) else {
             throw .refused(

@@ -1,7 +1,7 @@
 import KafkaMessages
 public import KafkaProtocol
 
-/// What became of an election.
+/// The result of a leader election for one partition.
 public struct ElectionResult: Hashable, Sendable {
     public var place: TopicPartition
     public var error: ErrorCode
@@ -9,10 +9,10 @@ public struct ElectionResult: Hashable, Sendable {
 }
 
 extension KafkaClient {
-    /// Gives partitions other replicas, or the same in another order: the first is the one that shall lead.
+    /// Reassigns partitions to other replicas, or reorders their replicas. The first replica is the preferred leader.
     ///
-    /// Answers when the moves are begun; see ``moves()``.
-    /// - Throws: the first refusal, after all were tried.
+    /// Returns once the reassignments have started; see ``moves()``.
+    /// - Throws: the first error in the response. All partitions are attempted.
     public func moveReplicas(_ moves: [TopicPartition: [Int32]]) async throws(KafkaClientError) {
         let request = AlterPartitionReassignmentsRequest.with { request in
             request.allowReplicationFactorChange = false
@@ -39,7 +39,7 @@ extension KafkaClient {
         }
     }
 
-    /// Partitions that are on their way to other replicas.
+    /// The partitions that are being reassigned.
     public func moves() async throws(KafkaClientError) -> [TopicPartition] {
         try await retryingAdmin { () async throws(KafkaClientError) in
             let response = try await self.send(ListPartitionReassignmentsRequest.with { $0.topics = nil }, to: .controller)
@@ -48,9 +48,9 @@ extension KafkaClient {
         }
     }
 
-    /// Has partitions go on whose majority is lost for good, with what is left of them.
+    /// Runs an unclean leader election: partitions that have lost their majority for good continue with the surviving replicas.
     ///
-    /// - Parameter topics: names, each with some partitions or, if empty, all of them.
+    /// - Parameter topics: topic names, each with its partitions. An empty list means all partitions of the topic.
     public func electUnclean(_ topics: [(name: String, partitions: [Int32])]) async throws(KafkaClientError) -> [ElectionResult] {
         let request = ElectLeadersRequest.with { request in
             request.electionType = 1
@@ -73,7 +73,7 @@ extension KafkaClient {
         }
     }
 
-    /// A node's settings by name, and what it tells of its cluster among them.
+    /// A node's settings by name, including the entries in which it reports facts about its cluster.
     public func nodeFacts(_ node: Int32) async throws(KafkaClientError) -> [String: String] {
         let configs = try await nodeConfigs(node)
         return Dictionary(configs.compactMap { config in config.value.map { (config.name, $0) } }, uniquingKeysWith: { $1 })

@@ -2,10 +2,10 @@ public import KafkaMessages
 import KafkaProtocol
 
 extension KafkaClient {
-    /// Makes topics. Answers once the cluster has taken them; see ``waitForTopic(_:)`` for their leaders.
+    /// Creates topics. Returns once the cluster has accepted them; use ``waitForTopic(_:)`` to wait for their leaders.
     ///
-    /// - Parameter validateOnly: nothing is made, only checked.
-    /// - Throws: the first refusal, after all were tried.
+    /// - Parameter validateOnly: validate the request without creating anything.
+    /// - Throws: the first error in the response. All topics are attempted.
     public func createTopics(_ topics: [NewTopic], validateOnly: Bool = false) async throws(KafkaClientError) {
         let version = try await version(of: CreateTopicsRequest.self, at: .controller)
         if let version, version < 4, topics.contains(where: { $0.partitions == nil || $0.replicationFactor == nil }) {
@@ -36,9 +36,9 @@ extension KafkaClient {
         }
     }
 
-    /// Removes topics.
+    /// Deletes topics.
     ///
-    /// - Throws: the first refusal, after all were tried.
+    /// - Throws: the first error in the response. All topics are attempted.
     public func deleteTopics(_ names: [String]) async throws(KafkaClientError) {
         let request = DeleteTopicsRequest.with { request in
             request.topicNames = names
@@ -71,14 +71,14 @@ extension KafkaClient {
         }
     }
 
-    /// Sets settings of a topic, and puts those without a value back to their defaults. The others stay.
+    /// Changes settings of a topic. A change without a value resets the setting to its default. Other settings are left unchanged.
     public func alterTopicConfigs(_ topic: String, _ changes: [ConfigChange]) async throws(KafkaClientError) {
         try await alterConfigs(ConfigResource.topic, topic, about: "topic \(topic)", changes)
     }
 
-    /// The same for a node's settings; nil: those of all nodes that have none of their own.
+    /// Changes settings of a node in the same way. If `node` is nil, changes the cluster-wide defaults.
     ///
-    /// - Parameter target: who is asked. Kafka wants the node itself; ours take it from any, so that a dead node can be changed too.
+    /// - Parameter target: Kafka requires the node itself. Martlet accepts any node, so a dead node's settings can be changed too.
     public func alterNodeConfigs(
         _ node: Int32?, _ changes: [ConfigChange], at target: Target = .controller
     ) async throws(KafkaClientError) {
@@ -111,7 +111,7 @@ extension KafkaClient {
         }
     }
 
-    /// Takes a node that holds nothing any more out of the cluster's books.
+    /// Unregisters a node that no longer holds any replicas.
     public func unregisterNode(_ node: Int32) async throws(KafkaClientError) {
         try await retryingAdmin { () async throws(KafkaClientError) in
             let response = try await self.send(UnregisterBrokerRequest.with { $0.brokerId = node }, to: .controller)
@@ -124,9 +124,9 @@ extension KafkaClient {
         try await configs(ConfigResource.topic, topic, about: "topic \(topic)", at: .any)
     }
 
-    /// A node's settings, defaults included; nil: what is set for all nodes while they run.
+    /// A node's settings, defaults included. If `node` is nil, returns the dynamic cluster-wide defaults.
     public func nodeConfigs(_ node: Int32?) async throws(KafkaClientError) -> [DescribeConfigsResponse.DescribeConfigsResourceResult] {
-        // Only the node itself knows what it was started with.
+        // Only the node itself knows its startup configuration.
         guard let node else { return try await configs(ConfigResource.node, "", about: "all nodes", at: .controller) }
         return try await configs(ConfigResource.node, "\(node)", about: "node \(node)", at: .node(node))
     }
@@ -151,19 +151,19 @@ extension KafkaClient {
         }
     }
 
-    /// A topic as it is.
+    /// Requests the current metadata of a topic.
     ///
-    /// - Throws: ``KafkaClientError/refused(_:about:detail:)`` with `UNKNOWN_TOPIC_OR_PARTITION` if there is none.
+    /// - Throws: ``KafkaClientError/refused(_:about:detail:)`` with `UNKNOWN_TOPIC_OR_PARTITION` if the topic does not exist.
     public func topic(_ name: String) async throws(KafkaClientError) -> ClusterView.Topic {
         guard let topic = try await cluster(topics: [name]).topic(name) else {
             throw .refused(.unknownTopicOrPartition, about: "topic \(name)", detail: nil)
         }
-        // A topic whose leaders are being chosen is a topic all the same.
+        // The topic exists even while its leaders are being elected.
         if topic.error != .leaderNotAvailable { try Self.check(topic.error, "topic \(name)", nil) }
         return topic
     }
 
-    /// A topic once every partition of it has a leader.
+    /// Waits until every partition of a topic has a leader, and returns the topic.
     public func waitForTopic(_ name: String) async throws(KafkaClientError) -> ClusterView.Topic {
         try await retrying { () async throws(KafkaClientError) in
             let topic = try await self.topic(name)
@@ -172,7 +172,7 @@ extension KafkaClient {
         }
     }
 
-    /// The topic once it has leaders; made first if it is missing.
+    /// Creates the topic if it does not exist, and waits until it has leaders.
     public func ensureTopic(_ topic: NewTopic) async throws(KafkaClientError) -> ClusterView.Topic {
         do throws(KafkaClientError) {
             _ = try await retryingAdmin { () async throws(KafkaClientError) in try await self.topic(topic.name) }
@@ -184,7 +184,7 @@ extension KafkaClient {
         return try await waitForTopic(topic.name)
     }
 
-    /// As ``retrying(_:)``; but that a topic is unknown is final where it is named by a person.
+    /// Like ``retrying(_:)``, but does not retry `UNKNOWN_TOPIC_OR_PARTITION`. For calls where a person supplied the topic name.
     func retryingAdmin<Value: Sendable>(
         _ attempt: () async throws(KafkaClientError) -> Value
     ) async throws(KafkaClientError) -> Value {
@@ -209,7 +209,7 @@ extension KafkaClient {
     private nonisolated var timeoutMilliseconds: Int32 { Int32(clamping: options.requestTimeout.wholeMilliseconds) }
 }
 
-/// What a setting belongs to, by Kafka's numbers.
+/// Kafka's resource type codes for settings.
 enum ConfigResource {
     static let topic: Int8 = 2
     static let node: Int8 = 4

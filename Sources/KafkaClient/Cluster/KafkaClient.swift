@@ -3,15 +3,15 @@ public import KafkaProtocol
 public import NIOCore
 public import NIOPosix
 
-/// A cluster: finds the node for each request, connects to it, and tries again what may succeed later.
+/// A client of one cluster. It routes each request to the right node, manages the connections, and retries after retriable errors.
 ///
-/// Works with any server of Kafka's protocol. Close it when done.
+/// Works with any Kafka-protocol server. Close it when done.
 public actor KafkaClient {
-    /// Whom a request is for.
+    /// The destination of a request.
     public enum Target: Hashable, Sendable {
-        /// Any node that answers, first of those given at the start.
+        /// Any reachable node, preferably a bootstrap node.
         case any
-        /// The node that takes administrative requests.
+        /// The node that handles administrative requests.
         case controller
         case node(Int32)
         /// The coordinator of the consumer group of that name.
@@ -24,23 +24,23 @@ public actor KafkaClient {
     private let bootstrap: [BrokerAddress]
     private let group: any EventLoopGroup
     private var connections: [BrokerAddress: KafkaConnection] = [:]
-    /// Tasks that need the same node wait for the same attempt: thousands of them must not take a socket each.
+    /// Tasks that need the same node share one connection attempt, so that thousands of them do not open a socket each.
     private var connecting: [BrokerAddress: Task<Result<KafkaConnection, KafkaClientError>, Never>] = [:]
     private var view: ClusterView?
-    /// Topics as they were last described; dropped with the view.
+    /// Cached topic metadata, discarded together with `view`.
     private var topics: [String: ClusterView.Topic] = [:]
-    /// Where the nodes were last said to be. It outlives the view: the nodes given at the start may be the ones that have died.
+    /// The last known node addresses. They are kept when `view` is discarded, because the bootstrap nodes may be the ones that died.
     private var addresses: [BrokerAddress] = []
-    /// Nodes whose last connection failed. They are asked last, since one that has fallen silent costs a whole timeout.
+    /// Nodes whose last connection failed. They are tried last, because an unresponsive node costs a full timeout.
     private var suspects: Set<BrokerAddress> = []
-    /// As they were last told; dropped whenever an attempt fails.
+    /// Cached coordinators, discarded whenever an attempt fails.
     var coordinators: [CoordinatorKind: [String: ClusterView.Broker]] = [:]
-    /// What every request is told once the client is closed for good.
+    /// The error that every request throws once the client is permanently closed.
     private var ending: KafkaClientError?
 
-    /// Connects to nothing yet.
+    /// Creates a client. It connects on first use.
     ///
-    /// - Parameter bootstrap: nodes to ask first; one that answers is enough.
+    /// - Parameter bootstrap: the nodes to contact first. One reachable node is enough.
     public init(
         bootstrap: [BrokerAddress], options: ClientOptions = ClientOptions(),
         group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
@@ -50,7 +50,7 @@ public actor KafkaClient {
         self.group = group
     }
 
-    /// - Parameter bootstrap: `HOST:PORT`, or several with commas between them.
+    /// - Parameter bootstrap: `HOST:PORT`, or a comma-separated list of them.
     public init(bootstrap: String, options: ClientOptions = ClientOptions()) throws(KafkaClientError) {
         guard !bootstrap.contains("/"), let addresses = BrokerAddress.list(bootstrap) else {
             throw .invalid("bootstrap '\(bootstrap)': expected HOST:PORT, or a comma-separated list of them")
@@ -58,28 +58,28 @@ public actor KafkaClient {
         self.init(bootstrap: addresses, options: options)
     }
 
-    /// A client of the same cluster with connections of its own. A node answers in order, so a request that waits there holds up all behind it.
+    /// A client of the same cluster with its own connections. A node responds in order, so a waiting request blocks later ones.
     nonisolated func sibling(retryTimeout: Duration) -> KafkaClient {
         var options = options
         options.retryTimeout = retryTimeout
         return KafkaClient(bootstrap: bootstrap, options: options, group: group)
     }
 
-    /// Ends all connections.
+    /// Closes all connections.
     public func close() {
         for connection in connections.values { connection.close() }
         connections = [:]
     }
 
-    /// As ``close()``, but calls that are under way throw `error` instead of connecting again.
+    /// Like ``close()``, but calls in progress throw `error` instead of reconnecting.
     func closeForGood(_ error: KafkaClientError) {
         ending = error
         close()
     }
 
-    /// Sends a request once, without trying again.
+    /// Sends a request once, without retries.
     ///
-    /// - Parameter newest: the highest version to use; nil: the highest that both sides have.
+    /// - Parameter newest: the highest version to use; nil for the highest that both sides support.
     public func send<Request: RequestMessage>(
         _ request: Request, to target: Target, newest: Int16? = nil, timeout: Duration? = nil
     ) async throws(KafkaClientError) -> Request.Response {
@@ -97,24 +97,24 @@ public actor KafkaClient {
         }
     }
 
-    /// The highest version of a request that the node chosen for it and this client have; nil if there is none.
+    /// The highest version of a request that both the target node and this client support; nil if there is none.
     public func version<Request: RequestMessage>(
         of request: Request.Type, at target: Target
     ) async throws(KafkaClientError) -> Int16? {
         try await connection(to: target).versions.highest(request)
     }
 
-    /// The cluster as one of its nodes describes it now.
+    /// Requests the current cluster metadata from any node.
     ///
     /// - Parameters:
-    ///   - topics: those to describe; nil for all.
-    ///   - creating: whether the node may make topics that are missing.
+    ///   - topics: the topics to describe; nil for all.
+    ///   - creating: whether the node may auto-create missing topics.
     public func cluster(topics: [String]? = [], creating: Bool = false) async throws(KafkaClientError) -> ClusterView {
         let connection = try await connection(to: .any)
         var request = MetadataRequest()
         request.allowAutoTopicCreation = creating
         request.topics = topics.map { names in names.map { name in .with { $0.name = name } } }
-        // In v0 an empty list means all topics, and there is no way to say none.
+        // In v0 an empty list means all topics, and there is no way to request none.
         if topics == [], connection.versions.highest(MetadataRequest.self) == 0 { request.topics = [] }
         do throws(KafkaClientError) {
             let view = ClusterView(try await connection.send(request))
@@ -129,17 +129,17 @@ public actor KafkaClient {
         }
     }
 
-    /// The cluster with all topics, and also with nodes that have not been heard from for long: clients are not told of those (KIP-1073).
+    /// The cluster metadata with all topics and with the fenced nodes, which Metadata omits after a long absence (KIP-1073).
     public func wholeCluster() async throws(KafkaClientError) -> ClusterView {
         var whole = try await cluster(topics: nil)
-        // Older servers tell of nobody else.
+        // Older servers do not report fenced nodes.
         guard try await version(of: DescribeClusterRequest.self, at: .any) ?? 0 >= 2 else { return whole }
         whole.add(absent: try await send(DescribeClusterRequest.with { $0.includeFencedBrokers = true }, to: .any))
         view = whole
         return whole
     }
 
-    /// The connection for a target; opened if there is none.
+    /// Returns the connection to a target, and opens it if necessary.
     public func connection(to target: Target) async throws(KafkaClientError) -> KafkaConnection {
         switch target {
         case .any: return try await anyConnection()
@@ -157,8 +157,7 @@ public actor KafkaClient {
         }
     }
 
-    /// Carries out `attempt` until it succeeds, fails for good, or the options' time is over. Before each further attempt what is known of
-    /// the cluster is forgotten.
+    /// Runs `attempt` until it succeeds, fails fatally, or `retryTimeout` expires. Discards the cached metadata before each retry.
     public func retrying<Value: Sendable>(
         _ attempt: () async throws(KafkaClientError) -> Value
     ) async throws(KafkaClientError) -> Value {
@@ -169,7 +168,7 @@ public actor KafkaClient {
                 return try await attempt()
             } catch {
                 guard error.isRetriable, ContinuousClock.now < deadline else { throw error }
-                // Nobody listens there: waiting half a minute would only hide it.
+                // No node has been reached yet, so the address is probably wrong. Fail now rather than after the retry timeout.
                 if case .cannotConnect = error, addresses.isEmpty { throw error }
                 if let end = silence, ContinuousClock.now >= end {
                     options.waits(error)
@@ -181,16 +180,16 @@ public actor KafkaClient {
         }
     }
 
-    /// A topic as it was last described, if that was not yet doubted.
+    /// The cached metadata of a topic; nil if there is none.
     func knownTopic(_ name: String) -> ClusterView.Topic? { topics[name] }
 
-    /// As ``knownTopic(_:)``, or asked for now.
+    /// Like ``knownTopic(_:)``, but requests the metadata if it is not cached.
     func recentTopic(_ name: String) async throws(KafkaClientError) -> ClusterView.Topic {
         if let topic = knownTopic(name) { return topic }
         return try await topic(name)
     }
 
-    /// Makes the next request ask who leads and who coordinates.
+    /// Discards the cached metadata, so that the next request looks up leaders and coordinators again.
     func doubtView() {
         view = nil
         topics = [:]

@@ -1,4 +1,4 @@
-/// A topic to be made.
+/// A topic to create.
 public struct NewTopic: Hashable, Sendable {
     public var name: String
     /// Nil: the cluster's `num.partitions`.
@@ -16,7 +16,7 @@ public struct NewTopic: Hashable, Sendable {
     }
 }
 
-/// A setting and what it shall be; nil: its default.
+/// A setting and its new value. A nil value resets it to its default.
 public struct ConfigChange: Hashable, Sendable {
     public var key: String
     public var value: String?

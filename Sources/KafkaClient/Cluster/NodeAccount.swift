@@ -2,10 +2,10 @@ public import Environment
 import Foundation
 import KafkaMessages
 
-/// What a node tells of itself.
+/// The status that a node reports about itself.
 public struct NodeAccount: Hashable, Sendable {
     public struct Certificate: Hashable, Sendable {
-        /// Where the node reads it; nil: it is the one shown to this client.
+        /// The file that the node loads it from; nil for the certificate that the node presented to this client.
         public var file: String?
         public var end: WallTime
 
@@ -15,7 +15,7 @@ public struct NodeAccount: Hashable, Sendable {
         }
     }
 
-    /// Bytes of records that the node has in memory, of one kind.
+    /// The memory that the node uses for records, for one purpose.
     public struct MemoryShare: Hashable, Sendable, Encodable {
         public var kind: String
         public var bytes: Int64
@@ -39,24 +39,24 @@ public struct NodeAccount: Hashable, Sendable {
         }
     }
 
-    /// How far those partitions of a topic are archived that the node leads.
+    /// The tiered storage status of the partitions of a topic that the node leads.
     public struct TopicArchive: Hashable, Sendable {
         public var topic: String
         public var bytes: Int64
-        /// About how many are still to be sent.
+        /// The approximate number of bytes that remain to be uploaded.
         public var waitingBytes: Int64
-        /// Why the store could not be used the last time; nil: it could.
+        /// Why the last access to the object store failed; nil if it succeeded.
         public var trouble: String?
     }
 
-    /// A client that was beyond a quota.
+    /// A client that was throttled for exceeding a quota.
     public struct QuotaRest: Hashable, Sendable, Encodable {
         public var quota: String
         public var who: String
         public var seconds: Double
     }
 
-    /// Something that is wrong on the node, in its own words.
+    /// A problem that the node reports about itself.
     public struct Problem: Hashable, Sendable {
         /// For example `slow_disk`. Newer releases add kinds.
         public var kind: String
@@ -70,40 +70,40 @@ public struct NodeAccount: Hashable, Sendable {
         }
     }
 
-    /// Nil: it does not tell. Only Martlet does.
+    /// Nil if the server does not report it. Only Martlet does.
     public var node: Int32?
     public var clusterID: String?
-    /// From the question to its answer.
+    /// The round-trip time of the request.
     public var took: Duration = .zero
-    /// The node's clock against the one here, as far as the time that the answer took lets tell; nil: it does not tell.
+    /// How far the node's clock is ahead of the local one, accurate to the round-trip time; nil if not reported.
     public var clockAhead: Duration?
-    /// The other nodes that this one hears; nil: it does not tell.
+    /// The other nodes that this node receives messages from; nil if not reported.
     public var hears: [Int32]?
-    /// Coordinator shards (and the metadata) of which some replica is not complete, as far as this node has heard.
+    /// The number of coordinator shards (including the metadata group) that this node knows to be under-replicated.
     public var shardsLacking = 0
-    /// What it keeps of records in memory, by kind; empty if it does not tell.
+    /// The node's memory use for records, by kind; empty if not reported.
     public var memory: [MemoryShare] = []
     public var compactionTroubles: [PartitionTrouble] = []
     public var archives: [TopicArchive] = []
-    /// What its disk takes until producers are refused. Release 0.2.0 reports it only with ``archives``.
+    /// The disk space that is left before the node rejects producers. Release 0.2.0 reports it only with ``archives``.
     public var diskRoomBytes: Int64?
-    /// What clients may not do, and wanted to, lately.
+    /// Operations that ACLs denied recently.
     public var refusals: [AccessRefusal] = []
-    /// How old its rules, quotas and settings may be; nil: it does not tell.
+    /// How stale the node's ACLs, quotas and settings may be; nil if not reported.
     public var metadataAge: Duration?
-    /// Who had to rest since its start, the longest first.
+    /// The clients that were throttled since the node started, longest throttled first.
     public var quotaRests: [QuotaRest] = []
-    /// Those that the node uses, where it tells them; else the one that it has shown.
+    /// The certificates that the node uses. If it does not report them, the one that it presented on this connection.
     public var certificates: [Certificate] = []
 
-    /// The version of its program. Releases up to 0.2.0 report neither this nor the properties below.
+    /// The node's software version. Releases up to 0.2.0 report neither this nor the properties below.
     public var release: String?
     public var problems: [Problem] = []
     /// The setting `node.state` of every registered node.
     public var nodeStates: [Int32: String] = [:]
     /// The nodes that should vote in the metadata group and in the coordinator shards.
     public var metadataVoters: [Int32] = []
-    /// Coordinator shards for which it knows no leader.
+    /// The number of coordinator shards for which the node knows no leader.
     public var shardsWithoutLeader = 0
     /// Partitions that are being reassigned.
     public var moves: [TopicPartition] = []
@@ -116,7 +116,7 @@ public struct NodeAccount: Hashable, Sendable {
 }
 
 extension KafkaConnection {
-    /// Asks the node for itself: one small question on a connection that stands. Other servers than Martlet answer with less.
+    /// Requests the node's status with one small request on this connection. Servers other than Martlet report less.
     public func account() async throws(KafkaClientError) -> NodeAccount {
         var account = NodeAccount()
         if let certificate { account.certificates = [.init(end: certificate.notAfter)] }
@@ -131,7 +131,7 @@ extension KafkaConnection {
         account.clusterID = response.clusterId
         guard response.nodeId >= 0 else { return account }
         account.node = response.nodeId
-        // The node read its clock at some moment while we waited: half-way is the best guess.
+        // The node read its clock at some point during the round trip. The midpoint is the best estimate.
         let here = began.timeIntervalSince1970 + account.took / .seconds(1) / 2
         account.clockAhead = .seconds(Double(response.timeMs) / 1000 - here)
         account.hears = response.heardNodes

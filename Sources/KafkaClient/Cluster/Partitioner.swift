@@ -1,6 +1,6 @@
-/// Which partition a key belongs to: as Kafka's Java client decides, so that the same key lands in the same partition whoever sends it.
+/// Maps keys to partitions as Kafka's Java client does, so that a key goes to the same partition whichever client sends it.
 public enum Partitioner {
-    /// - Parameter count: partitions of the topic, at least 1.
+    /// - Parameter count: the topic's number of partitions, at least 1.
     public static func partition(of key: some Sequence<UInt8>, count: Int32) -> Int32 {
         Int32(bitPattern: murmur2(Array(key)) & 0x7FFF_FFFF) % count
     }

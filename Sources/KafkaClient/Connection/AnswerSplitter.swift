@@ -1,8 +1,8 @@
 import NIOCore
 
-/// Cuts what a node sends into answers: a 4-byte big-endian length, then that many bytes.
+/// Splits the bytes from a node into responses. Each is a 4-byte big-endian length followed by that many bytes.
 ///
-/// An answer that lies within one read is a slice of it; a longer one gets a buffer of exactly its length, once.
+/// A response that fits within one read is a slice of that read. A longer one is copied into a single buffer of exactly its length.
 struct AnswerSplitter {
     struct InvalidLength: Error {
         let length: Int32
@@ -10,19 +10,19 @@ struct AnswerSplitter {
 
     private let answerBytesMax: Int
     private var current = ByteBuffer()
-    /// The beginning of a length that a read ended in.
+    /// The first bytes of a length prefix that is split across reads.
     private var prefix: UInt32 = 0
     private var prefixBytes = 0
-    /// The answer that a read ended in, and the bytes it still lacks.
+    /// A response that is split across reads, and the number of bytes still missing.
     private var partial: ByteBuffer?
     private var missing = 0
 
     init(answerBytesMax: Int) { self.answerBytesMax = answerBytesMax }
 
-    /// Takes a read. ``next()`` must have returned nil before.
+    /// Adds the bytes of a read. Call it only after ``next()`` has returned nil.
     mutating func append(_ bytes: ByteBuffer) { current = bytes }
 
-    /// The next whole answer, without its length; nil if more must be read first.
+    /// The next complete response, without its length prefix; nil if more bytes are needed.
     mutating func next() throws(InvalidLength) -> ByteBuffer? {
         while current.readableBytes > 0 {
             if var begun = partial.take() {
@@ -39,7 +39,7 @@ struct AnswerSplitter {
             partial = ByteBufferAllocator().buffer(capacity: Int(length))
             missing = Int(length)
         }
-        // An idle connection keeps no read buffer alive.
+        // Release the read buffer, so that an idle connection does not retain it.
         current = ByteBuffer()
         return nil
     }

@@ -3,17 +3,17 @@ import NIOCore
 import NIOPosix
 public import TransportSecurity
 
-/// Why a connection did not come about, or ended.
+/// Why a connection could not be established, or why it ended.
 public enum ConnectFailure: Error, Hashable, Sendable {
-    /// No address is known for the host's name.
+    /// The host name cannot be resolved.
     case unknownHost(String)
-    /// The machine is there, and nobody listens at the port.
+    /// The host is reachable, but nothing listens on the port.
     case refused
-    /// Nothing came back.
+    /// The connection attempt timed out.
     case silent(milliseconds: Int64?)
     case noRoute
     case tls(TLSRefusal)
-    /// In the system's words.
+    /// Any other error, with the system's description.
     case other(String)
 
     public init(_ error: any Error) {
@@ -55,7 +55,7 @@ public enum ConnectFailure: Error, Hashable, Sendable {
 }
 
 extension ConnectFailure: CustomStringConvertible {
-    /// With what to look at.
+    /// The cause, with a hint on what to check.
     public var description: String {
         switch self {
         case .unknownHost(let host): "the host name \(host) cannot be resolved"

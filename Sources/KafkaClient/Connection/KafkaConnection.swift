@@ -2,12 +2,12 @@ public import KafkaProtocol
 public import NIOCore
 public import TransportSecurity
 
-/// One connection to a node, for `async` callers. Any task; requests of several tasks travel without waiting for one another.
+/// One connection to a node, for `async` callers. Any task may use it, and concurrent requests are pipelined.
 public final class KafkaConnection: Sendable {
     public let address: BrokerAddress
-    /// What the node serves.
+    /// The API versions that the node supports.
     public let versions: ServedVersions
-    /// What the node has shown; nil without TLS.
+    /// The certificate that the node presented; nil without TLS.
     public let certificate: CertificateDetails?
     private let pipe: NIOLoopBound<RequestPipe>
     private let loop: any EventLoop
@@ -20,7 +20,7 @@ public final class KafkaConnection: Sendable {
         self.loop = loop
     }
 
-    /// Connects and asks for the versions served.
+    /// Connects and requests the node's API versions.
     public static func connect(
         to address: BrokerAddress, on group: any EventLoopGroup, options: ClientOptions
     ) async throws(KafkaClientError) -> KafkaConnection {
@@ -39,11 +39,11 @@ public final class KafkaConnection: Sendable {
         }
     }
 
-    /// Sends a request in the highest version that both sides have, and waits for its answer.
+    /// Sends a request in the highest version that both sides support, and waits for the response.
     ///
     /// - Parameters:
-    ///   - newest: no version above this one is used; nil: no such limit.
-    ///   - timeout: of the answer; the options' if nil.
+    ///   - newest: the highest version to use; nil for no limit.
+    ///   - timeout: how long to wait for the response; nil for `requestTimeout`.
     public func send<Request: RequestMessage>(
         _ request: Request, newest: Int16? = nil, timeout: Duration? = nil
     ) async throws(KafkaClientError) -> Request.Response {
@@ -54,7 +54,7 @@ public final class KafkaConnection: Sendable {
         return try result.get()
     }
 
-    /// Sends a request to which no answer comes, and waits until the system has its bytes.
+    /// Sends a request that has no response, and waits until it is written to the socket.
     public func sendWithoutAnswer<Request: RequestMessage>(_ request: Request) async throws(KafkaClientError) {
         guard let version = versions.highest(Request.self) else { throw .unsupported(Request.apiKey, at: "\(address)") }
         let result = await withCheckedContinuation { (done: CheckedContinuation<Result<Void, KafkaClientError>, Never>) in
@@ -63,7 +63,7 @@ public final class KafkaConnection: Sendable {
         try result.get()
     }
 
-    /// Ends the connection; what is not answered fails.
+    /// Closes the connection. Requests in flight fail.
     public func close() { loop.execute { self.pipe.value.close() } }
 
     private func whenLoggedIn(_ ask: @escaping @Sendable () -> Void) { loop.execute { self.pipe.value.whenLoggedIn(ask) } }

@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import NIOPosix
 
-/// Opens connections, asks each which versions the node serves, and logs in.
+/// Opens a connection, requests the node's API versions, and authenticates.
 public enum PipeConnector {
     /// Connects on a loop of the caller's choice.
     ///
@@ -38,7 +38,8 @@ public enum PipeConnector {
             }
     }
 
-    /// v3 tells the node our name; one that is too old for it answers with an error in the form of v0 (KIP-511), and is asked again.
+    /// v3 sends the client's software name. A node that is too old for v3 returns an error in the v0 format (KIP-511), and the request is
+    /// then repeated in v0.
     private static func askVersions(
         _ pipe: RequestPipe, version: Int16, _ options: ClientOptions, _ known: EventLoopPromise<Void>
     ) {

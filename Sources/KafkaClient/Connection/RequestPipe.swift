@@ -3,13 +3,13 @@ public import KafkaProtocol
 public import NIOCore
 public import TransportSecurity
 
-/// One connection to a node, for callers on its event loop: requests go out without waiting for one another, answers come back in the same order,
-/// each to the closure it was asked with. Confined to its loop.
+/// One connection to a node, confined to its event loop. Requests are pipelined. Responses arrive in request order, and each is passed to
+/// the callback of its request.
 public final class RequestPipe: ChannelInboundHandler {
     public typealias InboundIn = ByteBuffer
     public typealias OutboundOut = ByteBuffer
 
-    /// An answer's body, behind its header.
+    /// Receives the body of a response, without its header.
     public typealias Answer = (Result<ByteBuffer, KafkaClientError>) -> Void
 
     private struct Pending {
@@ -22,9 +22,9 @@ public final class RequestPipe: ChannelInboundHandler {
     }
 
     public let address: BrokerAddress
-    /// What the node serves; set once it has told.
+    /// The API versions that the node supports; nil until its ApiVersions response arrives.
     public internal(set) var versions: ServedVersions?
-    /// What the node has shown; nil without TLS.
+    /// The certificate that the node presented; nil without TLS.
     public internal(set) var certificate: CertificateDetails?
     /// Called once, when the connection has ended and every request has failed.
     public var closed: (() -> Void)?
@@ -35,12 +35,12 @@ public final class RequestPipe: ChannelInboundHandler {
     private var lastCorrelationID: Int32 = 0
     private var context: ChannelHandlerContext?
     private var failure: KafkaClientError?
-    /// Whether the node has answered more than which versions it serves.
+    /// Whether the node has responded to any request after ApiVersions.
     private var isServed = false
     private var timer: (deadline: NIODeadline, task: Scheduled<Void>)?
-    /// From when on the login is renewed before a request; nil: it holds as long as the connection.
+    /// After this time, the next request re-authenticates first. Nil if the SASL session does not expire.
     private var renewalDue: NIODeadline?
-    /// Requests that wait while the login is renewed.
+    /// Requests that wait for re-authentication to finish.
     private var awaitingLogin: [() -> Void] = []
     private var writer = WireWriter(capacity: 512)
 
@@ -56,7 +56,7 @@ public final class RequestPipe: ChannelInboundHandler {
     /// False once the connection has ended or failed.
     public var isOpen: Bool { failure == nil && context != nil }
 
-    /// The highest version of a request that both sides have.
+    /// The highest version of a request that both sides support.
     ///
     /// - Throws: ``KafkaClientError/unsupported(_:at:)``
     public func version<Request: RequestMessage>(for request: Request.Type) throws(KafkaClientError) -> Int16 {
@@ -64,14 +64,14 @@ public final class RequestPipe: ChannelInboundHandler {
         return version
     }
 
-    // MARK: Asking
+    // MARK: Requests
 
-    /// Sends a request and reads its answer.
+    /// Sends a request and decodes its response.
     ///
     /// - Parameters:
-    ///   - version: one that the node serves.
-    ///   - timeout: of the answer; the options' if nil.
-    ///   - answer: called once, on the loop; at once if the request cannot be sent.
+    ///   - version: a version that the node supports.
+    ///   - timeout: how long to wait for the response; nil for `requestTimeout`.
+    ///   - answer: called once, on the event loop. It is called immediately if the request cannot be sent.
     public func send<Request: RequestMessage>(
         _ request: Request, version: Int16, timeout: Duration? = nil,
         _ answer: @escaping (Result<Request.Response, KafkaClientError>) -> Void
@@ -81,7 +81,7 @@ public final class RequestPipe: ChannelInboundHandler {
         }
     }
 
-    /// As ``send(_:version:timeout:_:)``, but hands out the answer's bytes.
+    /// Like ``send(_:version:timeout:_:)``, but returns the response body undecoded.
     public func sendForBody<Request: RequestMessage>(
         _ request: Request, version: Int16, timeout: Duration? = nil, flush: Bool = true, _ answer: @escaping Answer
     ) {
@@ -106,9 +106,9 @@ public final class RequestPipe: ChannelInboundHandler {
         watch(deadline)
     }
 
-    /// Sends a request to which no answer comes (Produce with acks = 0).
+    /// Sends a request that has no response (Produce with acks = 0).
     ///
-    /// - Parameter sent: called once the bytes have been given to the system, or with what went wrong.
+    /// - Parameter sent: called once the request is written to the socket, or with the error.
     public func sendWithoutAnswer<Request: RequestMessage>(
         _ request: Request, version: Int16, _ sent: @escaping (Result<Void, KafkaClientError>) -> Void
     ) {
@@ -130,10 +130,10 @@ public final class RequestPipe: ChannelInboundHandler {
         context.flush()
     }
 
-    /// Sends what was written without a flush.
+    /// Flushes the requests that were sent with `flush: false`.
     public func flush() { context?.flush() }
 
-    /// Ends the connection; what is not answered fails.
+    /// Closes the connection. Requests in flight fail.
     public func close() { fail(.closed(by: "\(address)", reason: "closed by this client")) }
 
     static func decode<Request: RequestMessage>(
@@ -148,27 +148,27 @@ public final class RequestPipe: ChannelInboundHandler {
 
     private func write(_ output: WireOutput, _ context: ChannelHandlerContext, promise: EventLoopPromise<Void>?) {
         for (index, piece) in output.pieces.enumerated() {
-            // Requests are made of memory alone; only a server's answers have file regions.
+            // Requests consist of bytes in memory. Only a server's responses contain file regions.
             guard case .bytes(let bytes) = piece else { continue }
             context.write(wrapOutboundOut(bytes), promise: index == output.pieces.count - 1 ? promise : nil)
         }
     }
 
-    // MARK: Logins that end
+    // MARK: Re-authentication
 
-    /// - Parameter milliseconds: how long the login holds; 0: as long as the connection.
+    /// - Parameter milliseconds: the lifetime of the SASL session; 0 if it does not expire.
     func noteLogin(holdsFor milliseconds: Int64, from start: NIODeadline) {
         renewalDue = milliseconds > 0 ? start + .milliseconds(Int64(Int32(clamping: milliseconds / 2))) : nil
     }
 
-    /// Calls `ask`, after logging in anew if half of the login's time is over (KIP-368). The node hangs up on who asks later than its end, or
-    /// in the midst of a login.
+    /// Calls `ask`, re-authenticating first if half of the session lifetime has passed (KIP-368). The node closes the connection if a
+    /// request arrives after the session has expired, or during authentication.
     func whenLoggedIn(_ ask: @escaping () -> Void) {
         guard awaitingLogin.isEmpty else { return awaitingLogin.append(ask) }
         guard let renewalDue, renewalDue <= .now(), let login = options.login else { return ask() }
         awaitingLogin = [ask]
         login.logIn(self) { [self] result in
-            // As the end of the connection, so that the client makes another.
+            // Report the failure as a closed connection, so that the client reconnects.
             if case .failure(let error) = result { fail(.closed(by: "\(address)", reason: "\(error)")) }
             let waiting = awaitingLogin
             awaitingLogin = []
@@ -176,7 +176,7 @@ public final class RequestPipe: ChannelInboundHandler {
         }
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
     public func handlerAdded(context: ChannelHandlerContext) { self.context = context }
 
@@ -211,13 +211,13 @@ public final class RequestPipe: ChannelInboundHandler {
     }
 
     public func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        // With TLS 1.3 a node judges our certificate when the handshake is done for us.
+        // With TLS 1.3, the node verifies the client certificate after the client has finished its handshake.
         if versions == nil, let refusal = TLSRefusal(error) { return handshakeFailed(refusal) }
         fail(.closed(by: "\(address)", reason: "\(ConnectFailure(error))"))
     }
 
     func handshakeFailed(_ refusal: TLSRefusal) {
-        // A node that just left may be starting anew.
+        // A node that closes the connection during the handshake may be restarting.
         if refusal == .leftEarly { return fail(.closed(by: "\(address)", reason: "\(refusal)")) }
         fail(.cannotConnect(to: "\(address)", reason: .tls(refusal)))
     }
@@ -232,7 +232,7 @@ public final class RequestPipe: ChannelInboundHandler {
                 let header = try ResponseHeader(from: &reader, version: next.headerVersion)
                 return (header, reader.bytesLeft)
             }
-            // Answers come in the order of the requests.
+            // Responses arrive in request order.
             guard header.correlationId == next.correlationID else { throw .invalidLength(Int(header.correlationId)) }
             var body = frame
             body.moveReaderIndex(forwardBy: frame.readableBytes - bodyBytes)
@@ -244,7 +244,7 @@ public final class RequestPipe: ChannelInboundHandler {
         }
     }
 
-    // MARK: The end
+    // MARK: Timeouts and failure
 
     private func watch(_ deadline: NIODeadline) {
         if let timer {

@@ -1,19 +1,19 @@
 public import KafkaMessages
 public import KafkaProtocol
 
-/// Which versions of which APIs a node serves, as it told in ApiVersions.
+/// The API versions that a node supports, from its ApiVersions response.
 public struct ServedVersions: Sendable {
     private var ranges: [ApiKey: ClosedRange<Int16>] = [:]
 
     public init(_ response: ApiVersionsResponse) {
         for api in response.apiKeys {
-            // What is unknown here is never asked for; a range that ends before it begins is none.
+            // Skip APIs that this client does not know, and invalid ranges.
             guard let key = ApiKey(rawValue: api.apiKey), api.minVersion <= api.maxVersion else { continue }
             ranges[key] = api.minVersion...api.maxVersion
         }
     }
 
-    /// The highest version that both sides have, not above `newest`; nil if there is none.
+    /// The highest version that both sides support, at most `newest`; nil if there is none.
     public func highest<Request: RequestMessage>(_: Request.Type, newest: Int16? = nil) -> Int16? {
         guard let served = ranges[Request.apiKey] else { return nil }
         let low = max(served.lowerBound, Request.versions.lowerBound)
@@ -21,6 +21,6 @@ public struct ServedVersions: Sendable {
         return low <= high ? high : nil
     }
 
-    /// The versions that the node serves of an API; nil if it does not.
+    /// The versions of an API that the node supports; nil if it supports none.
     public subscript(_ api: ApiKey) -> ClosedRange<Int16>? { ranges[api] }
 }

@@ -1,26 +1,26 @@
-/// How a consumer behaves.
+/// The settings of a consumer.
 public struct ConsumerOptions: Sendable {
-    /// Where a partition is begun that has no committed offset, or whose records at the position are gone; nil: `poll` throws then.
+    /// Where to start in a partition that has no committed offset, or whose position is out of range. If nil, `poll` throws instead.
     public var start: OffsetSpec? = .earliest
-    /// Leaves out aborted transactions, and waits for open ones (`isolation.level=read_committed`).
+    /// Skips aborted transactions, and waits for open ones (`isolation.level=read_committed`).
     public var readsCommitted = true
-    /// Records of one poll.
+    /// The maximum number of records that one poll returns.
     public var recordsMax = 500
-    /// Bytes asked of one node at a time. A first batch that is larger comes all the same.
+    /// The maximum bytes per fetch from one node. The first batch is returned even if it is larger.
     public var fetchBytesMax: Int32 = 16 << 20
-    /// The same for each partition.
+    /// The same limit for each partition.
     public var partitionBytesMax: Int32 = 1 << 20
-    /// How long a request, or a partition that cannot be read, is tried again before the call throws.
+    /// How long a failing request or partition is retried before the call throws.
     public var retryTimeout: Duration = .seconds(120)
-    /// A member that sends no heartbeat for so long loses its partitions.
+    /// A member that sends no heartbeat for this long loses its partitions.
     public var sessionTimeout: Duration = .seconds(45)
-    /// Also how long it may take to hear of a rebalance.
+    /// The time between heartbeats, which is also how long it may take to notice a rebalance.
     public var heartbeatInterval: Duration = .seconds(1)
-    /// A member that does not poll for so long leaves its group, and joins again with its next poll.
+    /// A member that does not poll for this long leaves its group, and rejoins on its next poll.
     public var pollIntervalMax: Duration = .seconds(300)
     /// How long new partitions of the group's topics may go unnoticed.
     public var metadataAgeMax: Duration = .seconds(30)
-    /// The preferred one first. All members of a group must have one in common.
+    /// In order of preference. All members of a group must have one assignor in common.
     public var assignors: [PartitionAssignor] = [.range, .roundRobin]
 
     public init() {}

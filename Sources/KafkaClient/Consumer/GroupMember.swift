@@ -1,23 +1,23 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// Who commits. Without id and generation it is somebody outside the group.
+/// The identity under which offsets are committed. A committer outside the group has no member id and no generation.
 struct Membership: Hashable, Sendable {
     var group: String
     var id = ""
     var generation: Int32 = -1
 }
 
-/// A member of a group, by the classic protocol with eager rebalances. It sends heartbeats by itself, but joins only when asked to: so
-/// partitions are not taken away while the application works on their records.
+/// A group member that uses the classic protocol with eager rebalancing. It sends heartbeats in the background, but joins only when `join`
+/// is called, so that partitions are not revoked while the application processes their records.
 actor GroupMember {
     private enum State {
         case outside
         case joining
         case stable
-        /// The group waits for it to join again; its heartbeats go on until then.
+        /// A rebalance has begun. Heartbeats continue until the member rejoins.
         case awaited
-        /// A heartbeat was refused for good. The next poll is told.
+        /// A heartbeat failed with a fatal error, which the next poll throws.
         case refused(KafkaClientError)
         case closed
     }
@@ -31,7 +31,7 @@ actor GroupMember {
     /// Nil during a poll.
     private var idleSince: ContinuousClock.Instant?
     private var lastHeard = ContinuousClock.now
-    /// Only in the group's leader: the partitions by topic that it has shared out, and when it last compared them with the cluster's.
+    /// Set only on the group leader: the partition count of each topic that it assigned, and when it last checked the counts.
     private var shared: (counts: [String: Int], checked: ContinuousClock.Instant)?
 
     init(_ client: KafkaClient, group: String, topics: [String], options: ConsumerOptions) {
@@ -46,7 +46,7 @@ actor GroupMember {
 
     func note(isPolling: Bool) { idleSince = isPolling ? nil : .now }
 
-    /// Whether the partitions of its last join are still its own.
+    /// Whether the assignment from the last join is still valid.
     func isStable() async throws(KafkaClientError) -> Bool {
         if case .refused(let error) = state {
             state = .outside
@@ -60,11 +60,11 @@ actor GroupMember {
         return ContinuousClock.now - lastHeard < options.sessionTimeout
     }
 
-    /// Waits for the group's next generation.
+    /// Joins the group, and waits for its next generation.
     func join() async throws(KafkaClientError) -> (Membership, [TopicPartition]) {
         heartbeats?.cancel()
         try change(to: .joining)
-        // Names a cluster that is not there, or a topic that may not be read, before the group is disturbed.
+        // Detect an unreachable cluster or an unauthorized topic before triggering a rebalance.
         _ = try await client.partitionCounts(of: topics)
         var failingSince: ContinuousClock.Instant?
         while true {
@@ -73,7 +73,7 @@ actor GroupMember {
                 let partitions = try await joinOnce()
                 try change(to: .stable)
                 lastHeard = .now
-                // Weakly, so that a consumer which is dropped without being closed does not keep its partitions.
+                // Capture weakly, so that a consumer that is released without being closed does not keep its partitions.
                 heartbeats = Task { [weak self] in while await self?.beat() ?? false {} }
                 return (membership, partitions)
             } catch {
@@ -87,12 +87,12 @@ actor GroupMember {
         }
     }
 
-    /// Leaves for good.
+    /// Leaves the group permanently.
     func close() async {
         let former = state
         state = .closed
         heartbeats?.cancel()
-        // The leave would wait behind the join.
+        // Close the connection first: LeaveGroup would be queued after the pending JoinGroup.
         if case .joining = former { await client.close() }
         await leave()
     }
@@ -160,9 +160,10 @@ actor GroupMember {
         return assignments
     }
 
-    /// Waits for the next heartbeat's time, and sends it. Once its task is cancelled it changes nothing: the state is of another generation then.
+    /// Waits for the heartbeat interval, and sends a heartbeat. If the task is cancelled, this changes nothing, because the state then
+    /// belongs to another generation.
     ///
-    /// - Returns: whether another shall follow.
+    /// - Returns: whether to continue sending heartbeats.
     private func beat() async -> Bool {
         do throws(KafkaClientError) {
             try await client.pause(options.heartbeatInterval)
@@ -174,7 +175,7 @@ actor GroupMember {
             }
             var request = HeartbeatRequest()
             (request.groupId, request.memberId, request.generationId) = (membership.group, membership.id, membership.generation)
-            // Soon enough to find the next coordinator within the session, should this one have fallen silent.
+            // If the coordinator is unresponsive, time out early enough to find the new one before the session expires.
             let timeout = min(client.options.requestTimeout, options.sessionTimeout / 3)
             try KafkaClient.check(try await client.send(request, to: coordinator, timeout: timeout).errorCode, about, nil)
             lastHeard = .now
@@ -198,7 +199,7 @@ actor GroupMember {
         membership.id = ""
         var request = LeaveGroupRequest()
         (request.groupId, request.memberId, request.members) = (membership.group, id, [.with { $0.memberId = id }])
-        // Twice, since the coordinator may have moved. If that fails too, the end of the session does the same.
+        // Try twice, because the coordinator may have moved. If both attempts fail, the session timeout removes the member.
         for _ in 0..<2 {
             do throws(KafkaClientError) {
                 let response = try await client.send(request, to: coordinator, timeout: client.options.connectTimeout)

@@ -3,12 +3,12 @@ import KafkaProtocol
 
 // A consumer's requests.
 extension KafkaClient {
-    /// How long a node may keep a fetch for which it has nothing.
+    /// How long a node may hold a fetch while it has no records to return.
     private static let fetchWait: Duration = .milliseconds(500)
-    /// Later versions have only the ids of topics.
+    /// Later versions identify topics only by id.
     private static let newestFetchWithNames: Int16 = 12
 
-    /// As they are now; 0 for a topic that is not there yet.
+    /// The current partition count of each topic; 0 for a topic that does not exist yet.
     func partitionCounts(of topics: [String]) async throws(KafkaClientError) -> [String: Int] {
         try await retrying { () async throws(KafkaClientError) in
             var counts: [String: Int] = [:]
@@ -22,7 +22,7 @@ extension KafkaClient {
         }
     }
 
-    /// Where the partitions of topics are led, from what is known if that will do. Those without a leader are left out.
+    /// The leader address of each partition of the topics, from cached metadata if possible. Leaderless partitions are omitted.
     func leaders(of names: [String]) async throws(KafkaClientError) -> [TopicPartition: BrokerAddress] {
         try await retrying { () async throws(KafkaClientError) in
             var topics = names.compactMap(self.knownTopic)
@@ -39,7 +39,7 @@ extension KafkaClient {
         }
     }
 
-    /// For a request that waits for other members, maybe for minutes. It cannot be called back, so cancelling the task ends its connection.
+    /// Sends a request that may wait minutes for other members. It cannot be withdrawn, so cancelling the task closes the connection.
     func sendUntilCancelled<Request: RequestMessage>(
         _ request: Request, to target: Target, timeout: Duration? = nil
     ) async throws(KafkaClientError) -> Request.Response {
@@ -56,14 +56,14 @@ extension KafkaClient {
         return try answer.get()
     }
 
-    /// Asks one leader, once.
+    /// Sends one fetch to one leader, without retries.
     func fetch(
         _ offsets: [TopicPartition: Int64], at leader: BrokerAddress, _ consumer: ConsumerOptions
     ) async throws(KafkaClientError) -> [TopicPartition: FetchResponse.PartitionData] {
         var request = FetchRequest()
         (request.maxWaitMs, request.minBytes, request.maxBytes) = (Int32(Self.fetchWait.wholeMilliseconds), 1, consumer.fetchBytesMax)
         request.isolationLevel = consumer.readsCommitted ? 1 : 0
-        // An answer is filled in the order of the request: in a fixed one, the last partitions could starve.
+        // The node fills the response in request order. Shuffle, because a fixed order could starve the last partitions.
         request.topics = offsets.keys.byTopic().shuffled().map { topic, indexes in
             .with { data in
                 data.topic = topic
@@ -80,7 +80,7 @@ extension KafkaClient {
         for topic in response.responses {
             for partition in topic.partitions { answers[TopicPartition(topic.topic, partition.partitionIndex)] = partition }
         }
-        // Beyond a quota the answer is empty, and the client is to wait (KIP-219).
+        // A throttled client gets an empty response, and must wait for the throttle time (KIP-219).
         if answers.isEmpty { try await pause(min(.milliseconds(response.throttleTimeMs), options.requestTimeout)) }
         return answers
     }

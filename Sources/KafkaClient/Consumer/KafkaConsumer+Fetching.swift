@@ -3,7 +3,8 @@ import KafkaProtocol
 import NIOCore
 
 extension KafkaConsumer {
-    /// Asks each leader that has no fetch of ours, once all that was fetched is taken: so one answer of each node is in memory at most.
+    /// Starts a fetch from each leader that has none in flight, once all fetched records have been consumed. This keeps at most one
+    /// response per node in memory.
     func beginFetches() async throws(KafkaClientError) {
         if assignment.isEmpty { return }
         let leaders = try await client.leaders(of: Set(assignment.map(\.topic)).sorted())
@@ -37,7 +38,7 @@ extension KafkaConsumer {
         }
         if isClosed { return }
         var hasFailed = false
-        // After a seek or a rebalance the answer may be for another place.
+        // After a seek or a rebalance, the response may be for an outdated position.
         for (partition, offset) in offsets.sorted(by: { $0.key < $1.key }) where readers[partition]?.fetchOffset == offset {
             do throws(KafkaClientError) {
                 guard let answer = try answers.get()[partition] else { continue }

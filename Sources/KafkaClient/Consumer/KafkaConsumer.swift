@@ -1,45 +1,45 @@
 import KafkaProtocol
 
-/// How far a member of a group has read, for ``KafkaProducer/sendOffsets(_:)``.
+/// The positions of a group member, for ``KafkaProducer/sendOffsets(_:)``.
 public struct ConsumedOffsets: Sendable {
-    /// Of the next record to be read.
+    /// The offset of the next record to read, by partition.
     public var offsets: [TopicPartition: Int64]
     let member: Membership
 }
 
-/// Reads records: of certain partitions, or its share of topics as a member of a group.
+/// Consumes records, either from fixed partitions or as a member of a consumer group.
 ///
-/// One task polls, deals with the records, and commits. Partitions change hands only within ``poll(wait:)``, and nothing is committed unasked.
+/// One task polls, processes the records, and commits. The assignment changes only within ``poll(wait:)``, and there is no auto-commit.
 /// Close it when done.
 public actor KafkaConsumer {
     static let closedError = KafkaClientError.invalid("the consumer is closed")
 
-    /// The partitions that it reads, in order. In a group: as of the last poll.
+    /// The assigned partitions, sorted. For a group member, this is the assignment as of the last poll.
     public private(set) var assignment: [TopicPartition]
 
     let client: KafkaClient
-    /// For fetches alone: they wait at the nodes.
+    /// A separate client for fetches, because they wait on the nodes and would block other requests.
     let fetcher: KafkaClient
     let options: ConsumerOptions
-    /// Of those partitions whose position is known.
+    /// A reader for each partition whose position is known.
     var readers: [TopicPartition: PartitionReader] = [:]
-    /// Partitions whose position was outside their log.
+    /// Partitions whose position was out of range.
     var outOfRange: Set<TopicPartition> = []
-    /// At most one for each leader. They outlive a poll, so that a node with records need not wait for one without.
+    /// At most one fetch per leader. Fetches outlive a poll, so that records from one node do not wait for a node that has none.
     var fetches: [BrokerAddress: Task<Void, Never>] = [:]
-    /// What a fetch has met, for the next poll to throw.
+    /// An error from a fetch, which the next poll throws.
     var failure: KafkaClientError?
-    /// The wait of a poll; cancelled when a fetch is answered.
+    /// The sleep of a waiting poll. It is cancelled when a fetch completes.
     var nap: Task<Void, any Error>?
     private(set) var isClosed = false
     private let member: GroupMember?
-    /// Under which it got its assignment; nil: it has to join.
+    /// The member id and generation of the current assignment; nil if the consumer has to join.
     private var membership: Membership?
-    /// Where partitions without a committed offset were begun. To ask for the latest offset once more would skip records.
+    /// The start offsets of partitions without a committed offset. Looking up the latest offset a second time would skip records.
     private var starts: [TopicPartition: Int64] = [:]
     private var isPolling = false
 
-    /// A member of a group. It joins with its first poll, on connections of its own. Topics that are not there yet are waited for.
+    /// Creates a group member with its own connections. It joins on its first poll, and waits for topics that do not exist yet.
     public init(_ client: KafkaClient, group: String, topics: [String], options: ConsumerOptions = ConsumerOptions())
         throws(KafkaClientError)
     {
@@ -49,7 +49,7 @@ public actor KafkaConsumer {
         self.init(own, GroupMember(own, group: group, topics: Set(topics).sorted(), options: options), [], options)
     }
 
-    /// A reader of certain partitions, without a group.
+    /// Creates a consumer of fixed partitions, without a group.
     public init(_ client: KafkaClient, partitions: [TopicPartition], options: ConsumerOptions = ConsumerOptions()) throws(KafkaClientError)
     {
         guard !partitions.isEmpty else { throw .invalid("a consumer without a group needs at least one partition") }
@@ -65,14 +65,14 @@ public actor KafkaConsumer {
         fetcher = client.sibling(retryTimeout: options.retryTimeout)
     }
 
-    /// By partition, the offset behind what polls have returned.
+    /// For each partition, the offset after the last record that a poll returned.
     public var positions: [TopicPartition: Int64] { readers.mapValues(\.position) }
 
-    /// The next records, in order within each partition, as soon as there are any.
+    /// Returns the next records as soon as there are any, in order within each partition.
     ///
-    /// - Parameter wait: for records. A rebalance, or a cluster that does not answer, can take longer.
-    /// - Returns: none if the wait is over.
-    /// - Throws: also when its task is cancelled. No record is skipped by an error, and it may be called again.
+    /// - Parameter wait: how long to wait for records. The call can take longer during a rebalance, or if the cluster is unresponsive.
+    /// - Returns: an empty array if the wait expires.
+    /// - Throws: also if the task is cancelled. An error never skips a record, and `poll` may be called again.
     public func poll(wait: Duration = .seconds(1)) async throws(KafkaClientError) -> [ConsumerRecord] {
         guard !isPolling else { throw .invalid("another task is polling this consumer: give each task its own consumer") }
         isPolling = true
@@ -92,8 +92,9 @@ public actor KafkaConsumer {
 
     /// Commits offsets for the group.
     ///
-    /// - Parameter offsets: of the next record to be read; nil: behind all that polls have returned.
-    /// - Throws: an error with ``KafkaClientError/isRebalance`` if the group has gone on: the records will come again, here or elsewhere.
+    /// - Parameter offsets: the offsets of the next records to read; nil for the current ``positions``.
+    /// - Throws: an error with ``KafkaClientError/isRebalance`` if the group has rebalanced. The records are then delivered again, to this
+    ///   member or another.
     public func commit(_ offsets: [TopicPartition: Int64]? = nil) async throws(KafkaClientError) {
         let consumed = try consumedOffsets()
         let offsets = offsets ?? consumed.offsets
@@ -116,7 +117,7 @@ public actor KafkaConsumer {
         return ConsumedOffsets(offsets: positions, member: membership)
     }
 
-    /// Has the next poll go on at an offset. In a group that holds until the next rebalance, unless it is committed.
+    /// Sets the offset at which the next poll continues. In a group, the next rebalance discards this position unless it is committed.
     public func seek(_ partition: TopicPartition, to offset: Int64) throws(KafkaClientError) {
         try check(offset, in: partition)
         readers[partition] = PartitionReader(partition, at: offset)
@@ -124,14 +125,14 @@ public actor KafkaConsumer {
         failure = nil
     }
 
-    /// Has the next poll go on at the committed offsets, or where it began if there are none: after an aborted transaction.
+    /// Returns to the committed offsets, or to the start offsets where none is committed. Call it after aborting a transaction.
     public func rewind() {
         readers = [:]
         outOfRange = []
         failure = nil
     }
 
-    /// Leaves the group, so that others take over at once, and ends the connections. It commits nothing.
+    /// Leaves the group, so that other members take over immediately, and closes the connections. It does not commit.
     public func close() async {
         isClosed = true
         nap?.cancel()
@@ -160,7 +161,7 @@ public actor KafkaConsumer {
             if hasRecords { return }
             try await beginFetches()
             if hasRecords || ContinuousClock.now >= deadline { return }
-            // Not for long: a rebalance, or a partition that has a leader again, wakes nobody.
+            // Sleep only briefly: neither a rebalance nor a newly elected leader wakes the poll.
             let end = min(deadline, .now + .milliseconds(100))
             let nap = Task { try await Task.sleep(until: end) }
             self.nap = nap
@@ -199,7 +200,7 @@ public actor KafkaConsumer {
         guard let first = partitions.first else { return [:] }
         guard let start = options.start else { throw .invalid("\(first) has no committed offset: seek, or set ConsumerOptions.start") }
         let found = try await client.offsets(of: start, in: partitions, committedOnly: options.readsCommitted)
-        // Where no record is as young as a time, the next one will be.
+        // If no record has the timestamp or a later one, start at the end of the log.
         let ends = try await client.offsets(of: .latest, in: partitions.filter { found[$0] == -1 }, committedOnly: options.readsCommitted)
         return found.merging(ends) { $1 }
     }

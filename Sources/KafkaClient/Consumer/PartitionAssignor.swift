@@ -1,13 +1,13 @@
-/// How the leader of a group shares the partitions out, by the names that other libraries know.
+/// How the group leader assigns partitions. The raw values are the assignor names that other Kafka clients use.
 public enum PartitionAssignor: String, Sendable, CaseIterable {
-    /// Each member gets a stretch of each topic: the same one of topics with as many partitions.
+    /// Each member gets a contiguous range of each topic. Topics with the same partition count are split in the same way.
     case range
-    /// The partitions of all topics go to one member after the other.
+    /// The partitions of all topics are assigned to the members in turn.
     case roundRobin = "roundrobin"
 
     /// - Parameters:
-    ///   - subscriptions: topics by member id.
-    ///   - counts: partitions by topic.
+    ///   - subscriptions: the subscribed topics, by member id.
+    ///   - counts: the number of partitions, by topic.
     func assign(_ subscriptions: [String: Set<String>], _ counts: [String: Int]) -> [String: [TopicPartition]] {
         var shares = subscriptions.mapValues { _ in [TopicPartition]() }
         var last = ""

@@ -3,18 +3,18 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 
-/// Where a consumer stands in one partition, and what it has fetched beyond that.
+/// A consumer's position in one partition, and the records that it has fetched but not yet returned.
 struct PartitionReader {
-    /// Bytes that a batch may become when it is decompressed; a larger one is an error.
+    /// The maximum size of a decompressed batch in bytes. A larger batch is an error.
     private static let batchBytesMax = 128 << 20
-    /// Bytes of records from which on the rest of an answer is dropped, and fetched again later.
+    /// Once this many bytes of records are buffered, the rest of the response is dropped and fetched again later.
     private static let readyBytesMax = 16 << 20
 
     let partition: TopicPartition
     /// Where the next fetch begins.
     private(set) var fetchOffset: Int64
     private(set) var ready: ArraySlice<ConsumerRecord> = []
-    /// Since when no fetch has succeeded; nil: the last one has.
+    /// When fetches began to fail; nil if the last one succeeded.
     var failingSince: ContinuousClock.Instant?
 
     init(_ partition: TopicPartition, at offset: Int64) {
@@ -22,7 +22,7 @@ struct PartitionReader {
         fetchOffset = offset
     }
 
-    /// Behind the last record that was taken.
+    /// The offset of the next record to return.
     var position: Int64 { ready.first?.offset ?? fetchOffset }
 
     mutating func take(_ count: Int) -> ArraySlice<ConsumerRecord> {
@@ -30,9 +30,9 @@ struct PartitionReader {
         return ready.prefix(count)
     }
 
-    /// Takes in the answer to a fetch from ``fetchOffset``, without markers and without the transactions that it names as aborted.
+    /// Buffers the records of a fetch from ``fetchOffset``. Skips transaction markers and the records of aborted transactions.
     ///
-    /// - Throws: for a damaged batch. The reader stays before it.
+    /// - Throws: if a batch is corrupt. ``fetchOffset`` does not advance past that batch.
     mutating func read(_ bytes: ByteBuffer, aborted: [FetchResponse.AbortedTransaction]) throws(KafkaClientError) {
         var coming = aborted.sorted { $0.firstOffset < $1.firstOffset }[...]
         var aborting: Set<Int64> = []
@@ -43,7 +43,7 @@ struct PartitionReader {
                 guard batch.hasValidChecksum else { throw .invalid("the batch fails its checksum") }
                 while let next = coming.first, next.firstOffset <= header.lastOffset { aborting.insert(coming.removeFirst().producerId) }
                 if header.isControl {
-                    // Compaction may leave a marker's batch without its record.
+                    // Compaction may leave a control batch without its record.
                     if header.recordCount > 0, case .abort = try batch.controlMarker() { aborting.remove(header.producerID) }
                 } else if !(header.isTransactional && aborting.contains(header.producerID)) {
                     for record in try batch.records(limit: Self.batchBytesMax) where record.offset >= fetchOffset {

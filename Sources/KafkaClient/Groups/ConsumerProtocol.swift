@@ -2,15 +2,15 @@ import KafkaMessages
 public import KafkaProtocol
 public import NIOCore
 
-/// What consumers write into JoinGroup and SyncGroup for one another: a 16-bit version, then one of the messages ``ConsumerProtocolSubscription``
-/// and ``ConsumerProtocolAssignment``. The coordinator does not look into it.
+/// The data that consumers exchange through JoinGroup and SyncGroup: a 16-bit version, then a ``ConsumerProtocolSubscription`` or a
+/// ``ConsumerProtocolAssignment``. It is opaque to the coordinator.
 public enum ConsumerProtocol {
-    /// The topics of a subscription, in order; nil if the bytes are none.
+    /// The topics of a subscription, sorted; nil if the bytes cannot be decoded.
     public static func topics(in metadata: ByteBuffer) -> [String]? {
         read(ConsumerProtocolSubscription.self, metadata)?.topics.sorted()
     }
 
-    /// The partitions of an assignment, in order; nil if the bytes are none. No bytes are no partitions: a member that was assigned nothing.
+    /// The partitions of an assignment, sorted; nil if the bytes cannot be decoded. An empty buffer is an empty assignment.
     public static func partitions(in assignment: ByteBuffer) -> [TopicPartition]? {
         if assignment.readableBytes == 0 { return [] }
         return read(ConsumerProtocolAssignment.self, assignment)?.assignedPartitions.flatMap { topic in
@@ -18,12 +18,12 @@ public enum ConsumerProtocol {
         }.sorted()
     }
 
-    /// A subscription to topics, as the first version writes it.
+    /// Encodes a subscription in version 0.
     public static func subscription(to topics: [String]) throws(ProtocolError) -> ByteBuffer {
         try write(ConsumerProtocolSubscription.with { $0.topics = topics }, version: 0)
     }
 
-    /// An assignment, as the first version writes it.
+    /// Encodes an assignment in version 0.
     public static func assignment(of partitions: [TopicPartition]) throws(ProtocolError) -> ByteBuffer {
         let message = ConsumerProtocolAssignment.with { message in
             message.assignedPartitions = partitions.byTopic().map { topic, partitions in
@@ -36,7 +36,7 @@ public enum ConsumerProtocol {
         return try write(message, version: 0)
     }
 
-    /// Newer versions add only at the end, and so are read as the newest that we know.
+    /// Newer versions only append fields, so they are decoded as the newest known version.
     private static func read<Message: WireMessage>(_: Message.Type, _ bytes: ByteBuffer) -> Message? {
         var bytes = bytes
         guard let version = bytes.readInteger(as: Int16.self), version >= 0 else { return nil }

@@ -8,13 +8,13 @@ public struct GroupDescription: Sendable {
         /// Static membership (KIP-345).
         public var instanceID: String?
         public var clientID: String
-        /// As the coordinator saw it: `/` and the address.
+        /// The client's address as the coordinator saw it, prefixed with `/`.
         public var host: String
-        /// What it subscribes to; nil if that cannot be read: another protocol than `consumer`, or damaged.
+        /// The subscribed topics; nil if the protocol type is not `consumer`, or the subscription cannot be decoded.
         public var topics: [String]?
-        /// In order; nil if they cannot be read.
+        /// The assigned partitions, sorted; nil if the assignment cannot be decoded.
         public var assigned: [TopicPartition]?
-        /// Of the assignment, if that cannot be read.
+        /// The size of the assignment, to show if it cannot be decoded.
         public var assignmentBytes: Int
 
         public init(
@@ -38,20 +38,20 @@ public struct GroupDescription: Sendable {
     /// `classic` or `consumer` (KIP-848).
     public var type: String
     public var protocolType: String
-    /// The assignor of consumers; another protocol's own name otherwise. Empty if there is none.
+    /// The assignor of a consumer group, or the selected protocol of another kind of group. Empty if there is none.
     public var assignor: String
-    /// Nil: the server does not tell.
+    /// Nil if the server does not report it.
     public var generation: Int32?
-    /// The node that told.
+    /// The id of the coordinator node.
     public var coordinator: Int32
-    /// By id.
+    /// Sorted by id.
     public var members: [Member]
-    /// Why it rebalanced, the oldest first; nil: the server does not tell, or was not asked.
+    /// The group's rebalances and their causes, oldest first; nil if not requested or not reported.
     public var rebalances: [DescribeGroupsResponse.Rebalance]?
 
     public var exists: Bool { state != "Dead" }
 
-    /// Which member has which partition now. A partition that two members were given, as a broken assignor can, is shown with the last of them.
+    /// The current owner of each partition. If a faulty assignor gave a partition to several members, the last of them is shown.
     public var owners: [TopicPartition: Member] {
         var owners: [TopicPartition: Member] = [:]
         for member in members { for partition in member.assigned ?? [] { owners[partition] = member } }
@@ -95,7 +95,7 @@ public struct GroupDescription: Sendable {
         }.sorted { $0.id < $1.id }
     }
 
-    /// A group that is not there.
+    /// Describes a group that does not exist.
     init(missing id: String, coordinator: Int32) {
         self.id = id
         state = "Dead"

@@ -1,10 +1,10 @@
 /// A committed offset.
 public struct GroupOffset: Hashable, Sendable {
-    /// Of the next record to be read.
+    /// The offset of the next record to read.
     public var offset: Int64
-    /// Of the record before it; nil: not told (KIP-320).
+    /// The leader epoch of the last consumed record; nil if unknown (KIP-320).
     public var leaderEpoch: Int32?
-    /// The client's own words.
+    /// Free-form text that the client committed with the offset.
     public var metadata: String
 
     public init(offset: Int64, leaderEpoch: Int32? = nil, metadata: String = "") {

@@ -1,7 +1,7 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// What a coordinator is for, as FindCoordinator has it.
+/// The key type of FindCoordinator.
 enum CoordinatorKind: Int8 {
     case group = 0
     case transaction = 1
@@ -10,9 +10,9 @@ enum CoordinatorKind: Int8 {
 }
 
 extension KafkaClient {
-    /// The node that coordinates a group, from what is known if that will do.
+    /// Returns the coordinator of a group, from the cache if possible.
     ///
-    /// - Throws: also ``KafkaClientError/refused(_:about:detail:)`` with `COORDINATOR_NOT_AVAILABLE`, which may succeed later.
+    /// - Throws: also ``KafkaClientError/refused(_:about:detail:)`` with `COORDINATOR_NOT_AVAILABLE`, which is retriable.
     public func coordinator(of group: String) async throws(KafkaClientError) -> ClusterView.Broker {
         try await coordinator(of: group, .group)
     }
@@ -25,12 +25,12 @@ extension KafkaClient {
         return found
     }
 
-    /// The coordinators of many groups, tried until all are known: one request for all, where the server has that (KIP-699).
+    /// Finds the coordinators of many groups, retrying until all are known. Batches the lookups if the server supports KIP-699.
     public func coordinators(of groups: [String]) async throws(KafkaClientError) -> [String: ClusterView.Broker] {
         try await retrying { () async throws(KafkaClientError) in try await self.findCoordinators(of: groups) }
     }
 
-    /// The nodes to ask for a whole list. A dead node stays listed for some seconds; it is left out once others have taken over all that it coordinated.
+    /// The nodes to query for a full listing. A dead node stays listed for some seconds, and is skipped once it coordinates nothing.
     func coordinatingNodes(_ kind: CoordinatorKind) async throws(KafkaClientError) -> [ClusterView.Broker] {
         var nodes: [ClusterView.Broker] = []
         for broker in try await known().brokers {
@@ -44,17 +44,17 @@ extension KafkaClient {
         return nodes
     }
 
-    /// Names whose hashes (Java's, of base 31) follow one another, so that each of up to 4,096 shards has one of them.
+    /// Names with consecutive hashes (Java's string hash, base 31), so that each of up to 4,096 shards owns at least one of them.
     private static let namesOfAllShards = (0..<4096).map { (number: Int) in
         let digits: [Int] = [number / 961, number / 31 % 31, number % 31]
         return "martlet-probe-" + String(decoding: digits.map { UInt8(65 + $0) }, as: UTF8.self)
     }
 
-    /// False also where it cannot be told: during an election, or for a user who may not ask.
+    /// Also returns false if this cannot be determined: during an election, or if the user is not authorized.
     private func coordinatesNothing(_ node: Int32, _ kind: CoordinatorKind) async -> Bool {
         coordinators[kind] = nil
         do throws(KafkaClientError) {
-            // One name first, so that a user without the right is not refused a thousand times.
+            // Try one name first, so that an unauthorized user is not denied a thousand times.
             _ = try await coordinator(of: Self.namesOfAllShards[0], kind)
             let found = try await findCoordinators(of: Self.namesOfAllShards, kind)
             return Self.namesOfAllShards.allSatisfy { (found[$0]?.id ?? node) != node }
@@ -66,7 +66,7 @@ extension KafkaClient {
     func findCoordinators(
         of names: [String], _ kind: CoordinatorKind = .group
     ) async throws(KafkaClientError) -> [String: ClusterView.Broker] {
-        // Before v4 a request asks for one.
+        // Before v4, a request carries only one key.
         let batch = (try await version(of: FindCoordinatorRequest.self, at: .any) ?? 0) >= 4 ? 1000 : 1
         var missing = names.filter { coordinators[kind]?[$0] == nil }[...]
         while let first = missing.first {

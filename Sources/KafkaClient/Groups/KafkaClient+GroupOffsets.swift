@@ -1,16 +1,16 @@
 import KafkaMessages
 import KafkaProtocol
 
-// Versions up to 9 name topics; later ones have only their ids, which a deleted topic's offsets can no longer be told by.
+// Versions up to 9 use topic names. Later ones use only topic ids, which cannot identify the offsets of a deleted topic.
 private let newestWithNames: Int16 = 9
 
 extension KafkaClient {
-    /// What a group has committed.
+    /// Fetches a group's committed offsets.
     ///
     /// - Parameters:
-    ///   - partitions: only these; nil: all.
-    ///   - stable: waits for open transactions that have offsets of them (KIP-447).
-    /// - Returns: only those that have a committed offset.
+    ///   - partitions: the partitions to look up; nil for all.
+    ///   - stable: wait for open transactions that have pending offsets for these partitions (KIP-447).
+    /// - Returns: only the partitions that have a committed offset.
     public func committedOffsets(
         of group: String, _ partitions: [TopicPartition]? = nil, stable: Bool = false
     ) async throws(KafkaClientError) -> [TopicPartition: GroupOffset] {
@@ -78,7 +78,8 @@ extension KafkaClient {
 
     /// Commits offsets for a group that has no members.
     ///
-    /// - Throws: ``KafkaClientError/refused(_:about:detail:)``, with `UNKNOWN_MEMBER_ID` if the group has members; some may be committed then.
+    /// - Throws: ``KafkaClientError/refused(_:about:detail:)`` (`UNKNOWN_MEMBER_ID` if it has members). Some offsets may be committed
+    ///   anyway.
     public func commitOffsets(_ offsets: [TopicPartition: GroupOffset], of group: String) async throws(KafkaClientError) {
         try await commitOffsets(offsets, as: Membership(group: group))
     }

@@ -2,11 +2,11 @@ import KafkaMessages
 import KafkaProtocol
 
 extension KafkaClient {
-    /// All groups of the cluster, by name.
+    /// All groups of the cluster, sorted by name.
     ///
     /// - Parameters:
-    ///   - states: only groups in one of them; empty: in any.
-    ///   - types: only groups of one of them; empty: of any.
+    ///   - states: list only groups in one of these states; empty for all.
+    ///   - types: list only groups of one of these types; empty for all.
     public func listGroups(states: [String] = [], types: [String] = []) async throws(KafkaClientError) -> [GroupListing] {
         let request = ListGroupsRequest.with {
             $0.statesFilter = states
@@ -30,9 +30,9 @@ extension KafkaClient {
         }
     }
 
-    /// Groups as they are, in the order asked for; those that are not there too (``GroupDescription/exists``).
+    /// Describes groups, in the order of `names`. The result includes groups that do not exist (``GroupDescription/exists``).
     ///
-    /// - Parameter explaining: also why they rebalanced, which only Martlet tells.
+    /// - Parameter explaining: also request the causes of their rebalances, which only Martlet reports.
     public func describeGroups(_ names: [String], explaining: Bool = false) async throws(KafkaClientError) -> [GroupDescription] {
         try await retrying { () async throws(KafkaClientError) in
             var found: [String: GroupDescription] = [:]
@@ -45,7 +45,7 @@ extension KafkaClient {
                     let response = try await self.send(request, to: .coordinator(chunk[0]))
                     var others: [String] = []
                     for group in response.groups {
-                        // v6 says so; older ones say Dead. It may be a group of the new protocol (KIP-848).
+                        // v6 returns GROUP_ID_NOT_FOUND, and older versions the state Dead. The group may still exist as a KIP-848 group.
                         if group.errorCode == .groupIdNotFound || (group.errorCode.isNone && group.groupState == "Dead") {
                             others.append(group.groupId)
                             continue
@@ -60,7 +60,7 @@ extension KafkaClient {
         }
     }
 
-    /// Groups of the protocol of KIP-848.
+    /// Describes groups that use the consumer protocol of KIP-848.
     private func describeNewGroups(_ names: [String], coordinator: Int32) async throws(KafkaClientError) -> [GroupDescription] {
         guard let first = names.first else { return [] }
         guard try await version(of: ConsumerGroupDescribeRequest.self, at: .coordinator(first)) != nil else {
@@ -79,9 +79,9 @@ extension KafkaClient {
         return groups
     }
 
-    /// Removes a group and its committed offsets.
+    /// Deletes a group and its committed offsets.
     ///
-    /// - Throws: ``KafkaClientError/refused(_:about:detail:)`` with `NON_EMPTY_GROUP` if it has members, `GROUP_ID_NOT_FOUND` if there is none.
+    /// - Throws: ``KafkaClientError/refused(_:about:detail:)`` with `NON_EMPTY_GROUP` if it has members, or `GROUP_ID_NOT_FOUND`.
     public func deleteGroup(_ name: String) async throws(KafkaClientError) {
         try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(DeleteGroupsRequest.with { $0.groupsNames = [name] }, to: .coordinator(name))
@@ -89,9 +89,9 @@ extension KafkaClient {
         }
     }
 
-    /// Removes members from a group, as an administrator: each must join anew.
+    /// Removes members from a group as an administrator. Each of them has to rejoin.
     ///
-    /// - Returns: how many were there to be removed.
+    /// - Returns: the number of members removed. Members that had already left are not counted.
     public func removeMembers(
         _ members: [GroupDescription.Member], from group: String, reason: String
     ) async throws(KafkaClientError) -> Int {
@@ -127,7 +127,7 @@ extension KafkaClient {
 }
 
 extension Array {
-    /// Pieces of at most `size`, in order.
+    /// Splits the array into consecutive chunks of at most `size` elements.
     func chunks(of size: Int) -> [[Element]] {
         stride(from: 0, to: count, by: size).map { Array(self[$0..<Swift.min(count, $0 + size)]) }
     }

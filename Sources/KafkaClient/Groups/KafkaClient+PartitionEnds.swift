@@ -1,32 +1,32 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// What a partition holds.
+/// The offset range and the size of a partition.
 public struct PartitionContents: Hashable, Sendable {
-    /// The offset of the first record that is there.
+    /// The log start offset.
     public var start: Int64
     /// The offset that the next record gets.
     public var end: Int64
-    /// Of one replica, on its disk. Nil: the server does not tell.
+    /// The size of one replica on disk; nil if the server does not report it.
     public var bytes: Int64?
-    /// Nil: the topic is not compacted, or the server does not tell.
+    /// Nil if the topic is not compacted, or the server does not report it.
     public var compaction: CompactionState?
 }
 
-/// How far the log of one replica is compacted.
+/// The compaction progress of one replica.
 public struct CompactionState: Hashable, Sendable, Encodable {
-    /// Bytes that were not compacted yet.
+    /// Bytes that have not been compacted yet.
     public var dirtyBytes: Int64
-    /// Bytes that compaction took away since the node began.
+    /// Bytes that compaction has removed since the node started.
     public var savedBytes: Int64
-    /// Milliseconds since the epoch; nil: not since the node began.
+    /// The time of the last compaction, in milliseconds since the epoch; nil if there was none since the node started.
     public var lastMs: Int64?
 }
 
 extension KafkaClient {
-    /// The offset of a place in many partitions: one request to each leader.
+    /// Looks up the offset for `spec` in many partitions, with one request per leader.
     ///
-    /// - Returns: partitions that do not exist are left out; -1 if no record is that young.
+    /// - Returns: the offsets; -1 if no record has that timestamp or a later one. Partitions that do not exist are omitted.
     public func offsets(
         of spec: OffsetSpec, in partitions: [TopicPartition], committedOnly: Bool = false
     ) async throws(KafkaClientError) -> [TopicPartition: Int64] {
@@ -45,7 +45,7 @@ extension KafkaClient {
         }
     }
 
-    /// What partitions hold that one node leads: where their records begin and end, and their bytes there. Asked once.
+    /// The start offset, end offset and size of partitions that one node leads. Does not retry.
     public func contents(of partitions: [TopicPartition], ledBy leader: Int32) async throws(KafkaClientError) -> [TopicPartition:
         PartitionContents]
     {
@@ -82,14 +82,14 @@ extension KafkaClient {
             for partition in topic.partitions {
                 let place = TopicPartition(topic.name, partition.partitionIndex)
                 try Self.check(partition.errorCode, "partition \(place)", nil)
-                // v0 has a list instead, the newest first.
+                // v0 returns a list of offsets instead, newest first.
                 offsets[place] = partition.offset >= 0 ? partition.offset : partition.oldStyleOffsets.first ?? -1
             }
         }
         return offsets
     }
 
-    /// - Returns: nothing for servers that do not tell.
+    /// - Returns: an empty result if the server does not support DescribeLogDirs.
     private func held(
         of partitions: [TopicPartition], on node: Int32
     ) async throws(KafkaClientError) -> [TopicPartition: (bytes: Int64, compaction: CompactionState?)] {

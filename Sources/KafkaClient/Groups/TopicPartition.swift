@@ -10,12 +10,12 @@ public struct TopicPartition: Hashable, Comparable, Sendable, CustomStringConver
 
     public static func < (a: TopicPartition, b: TopicPartition) -> Bool { (a.topic, a.partition) < (b.topic, b.partition) }
 
-    /// As log files and other tools write it.
+    /// The `topic-partition` form that logs and other tools use.
     public var description: String { "\(topic)-\(partition)" }
 }
 
 extension Sequence<TopicPartition> {
-    /// The partitions by topic, both in order.
+    /// The partitions grouped by topic. Topics and partitions are sorted.
     func byTopic() -> [(topic: String, partitions: [Int32])] {
         Dictionary(grouping: self, by: \.topic).sorted { $0.key < $1.key }.map { ($0.key, $0.value.map(\.partition).sorted()) }
     }

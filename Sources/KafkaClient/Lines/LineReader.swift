@@ -1,7 +1,7 @@
 import Environment
 import Glibc
 
-/// Reads lines from a descriptor as they come: what one read brings is handed on at once, so that typing and `tail -f` work.
+/// Reads lines from a file descriptor. The lines of each read are returned immediately, so that typing and `tail -f` work.
 public struct LineReader {
     private let descriptor: Int32
     private var rest: [UInt8] = []
@@ -10,7 +10,7 @@ public struct LineReader {
 
     public init(descriptor: Int32) { self.descriptor = descriptor }
 
-    /// The lines that are complete now, without their ends; waits for one. Nil at the end.
+    /// Waits for at least one complete line, and returns the available lines without line terminators. Returns nil at the end of input.
     public mutating func next() throws -> [[UInt8]]? {
         while !isAtEnd {
             var bytes = [UInt8](repeating: 0, count: Self.readBytes)
@@ -37,7 +37,7 @@ public struct LineReader {
             start = end + 1
         }
         rest += bytes[start...]
-        // The last line need not have an end.
+        // The last line may lack a terminator.
         if isAtEnd, !rest.isEmpty {
             lines.append(rest)
             rest.removeAll()

@@ -1,7 +1,7 @@
 public import KafkaRecords
 public import NIOCore
 
-/// Makes batches of lines, one or more for each partition they fall to.
+/// Turns lines into record batches, one or more per target partition.
 public struct RecordBatcher {
     public struct Batch {
         public var partition: Int32
@@ -9,7 +9,7 @@ public struct RecordBatcher {
         public var bytes: ByteBuffer
     }
 
-    /// Bytes of a batch before compression; a record that alone is longer has its own.
+    /// The maximum size of a batch before compression. A larger record gets a batch of its own.
     private static let batchBytesMax = 900_000
 
     private let partitions: Int
@@ -18,12 +18,12 @@ public struct RecordBatcher {
     private let headers: [RecordHeader]
     private let key: String?
     private let keySeparator: String?
-    /// Where the next records without a key go.
+    /// Selects the partition for the next records without a key, round-robin.
     private var turn = 0
 
     /// - Parameters:
-    ///   - partition: where all records go; nil: their keys tell.
-    ///   - key: of every record; nil: what stands before the separator in a line.
+    ///   - partition: the partition for all records; nil to partition by key.
+    ///   - key: the key of every record; nil to use the text before the separator in each line.
     public init(partitions: Int, partition: Int32?, codec: CompressionCodec, headers: [RecordHeader], key: String?, keySeparator: String?) {
         self.partitions = max(1, partitions)
         self.partition = partition
@@ -33,9 +33,9 @@ public struct RecordBatcher {
         self.keySeparator = keySeparator
     }
 
-    /// In the order of the lines, within each partition.
+    /// Builds batches that keep the order of the lines within each partition.
     ///
-    /// - Parameter time: the records', in milliseconds since the epoch.
+    /// - Parameter time: the timestamp of the records, in milliseconds since the epoch.
     /// - Throws: `RecordsError`, for a line that no batch can hold.
     public mutating func batches(of lines: [[UInt8]], at time: Int64) throws -> [Batch] {
         let keyless = partition ?? Int32(turn % partitions)

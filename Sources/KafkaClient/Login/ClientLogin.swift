@@ -3,10 +3,10 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// Who a client is, and how it shows that (SASL).
+/// A client's SASL credentials and mechanism.
 public struct ClientLogin: Sendable {
     public var user: String
-    /// For OAUTHBEARER the token.
+    /// The password, or the token for OAUTHBEARER.
     public var password: String
     public var mechanism: LoginMechanism
     private let salted = SaltedPassword()
@@ -19,10 +19,10 @@ public struct ClientLogin: Sendable {
 }
 
 extension ClientLogin {
-    /// Logs in on a connection whose versions are known.
+    /// Authenticates on a connection whose API versions are known.
     func logIn(_ pipe: RequestPipe, _ done: @escaping (Result<Void, KafkaClientError>) -> Void) {
         let handshake = SaslHandshakeRequest.with { $0.mechanism = mechanism.name }
-        // v0 would have the tokens travel without requests around them.
+        // Require v1: after a v0 handshake, SASL tokens are sent raw, not in SaslAuthenticate requests.
         guard pipe.versions?[.saslHandshake]?.contains(1) ?? false else {
             return done(.failure(.unsupported(.saslHandshake, at: "\(pipe.address)")))
         }
@@ -54,7 +54,7 @@ extension ClientLogin {
         switch mechanism {
         case .oauthBearer:
             send(BearerServer.message(with: password), pipe) { result in
-                // Nothing: it is let in. Else why not; the server says so properly once that is acknowledged.
+                // An empty reply means success. Otherwise it describes the failure, and the error code follows once it is acknowledged.
                 guard case .success(let refusal) = result, !refusal.isEmpty else { return done(result.map { _ in }) }
                 send(BearerServer.acknowledgement, pipe) { done($0.flatMap { _ in .failure(strange(pipe)) }) }
             }
@@ -73,7 +73,7 @@ extension ClientLogin {
         }
     }
 
-    /// Whoever answers does not know the password, and is not the cluster.
+    /// The error for a server that does not prove that it knows the password, and so may be an impostor.
     private func strange(_ pipe: RequestPipe) -> KafkaClientError {
         refusal(.saslAuthenticationFailed, at: pipe, "the server did not prove that it knows the password")
     }

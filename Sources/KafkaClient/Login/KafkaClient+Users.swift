@@ -3,15 +3,15 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// A user who logs in by SCRAM.
+/// A user with SCRAM credentials.
 public struct KnownUser: Sendable {
     public var name: String
-    /// Each with how often its password is hashed.
+    /// The user's mechanisms, each with its iteration count.
     public var mechanisms: [(mechanism: ScramMechanism, iterations: Int32)]
 }
 
 extension KafkaClient {
-    /// Those who can log in by SCRAM.
+    /// The users that have SCRAM credentials.
     public func users() async throws(KafkaClientError) -> [KnownUser] {
         let response = try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(DescribeUserScramCredentialsRequest.with { $0.users = nil }, to: .any)
@@ -27,7 +27,7 @@ extension KafkaClient {
         }
     }
 
-    /// Sets a user's password for some mechanisms. It is salted here: the cluster never learns it.
+    /// Sets a user's password for the given mechanisms. The client salts and hashes it, so the cluster never sees the password.
     public func setPassword(_ password: String, of user: String, _ mechanisms: [ScramMechanism], iterations: Int32)
         async throws(KafkaClientError)
     {
@@ -49,7 +49,7 @@ extension KafkaClient {
         }
     }
 
-    /// Takes back what a user logs in with by some mechanism. Open connections stay.
+    /// Deletes a user's credential for one mechanism. Existing connections stay open.
     public func deletePassword(of user: String, _ mechanism: ScramMechanism) async throws(KafkaClientError) {
         try await alterUser(
             user,

@@ -1,8 +1,8 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// The newest versions in which a producer names the participants of its transaction itself and keeps its epoch. Later ones mean KIP-890,
-/// which not every server has.
+/// The newest versions in which the producer adds partitions to its transaction explicitly and keeps its epoch. Later versions imply
+/// KIP-890, which not every server supports.
 enum TransactionVersions {
     static let produce: Int16 = 11
     static let addPartitions: Int16 = 3
@@ -10,20 +10,20 @@ enum TransactionVersions {
     static let end: Int16 = 4
 }
 
-/// What has become of the records for one partition.
+/// The result of sending records to one partition.
 struct Delivery: Sendable {
-    /// Of the first records, as far as they were acknowledged.
+    /// The offsets of the acknowledged records, which are a prefix of those sent.
     var offsets: [Int64] = []
-    /// Why the others were not.
+    /// Why the remaining records were not acknowledged.
     var failure: KafkaClientError?
 }
 
-// A producer's requests. Each can be repeated without harm, and is.
+// A producer's requests. Each is idempotent, and is retried.
 extension KafkaClient {
-    /// How long a node may take to hear of a topic that was made through another.
+    /// How long a node may take to learn of a topic that was created through another node.
     private static let topicNewsTime: Duration = .seconds(3)
 
-    /// Has the topic made if it is missing and the cluster does that.
+    /// Returns a topic's partition count. Auto-creates a missing topic if the cluster allows that.
     func partitionCount(of name: String) async throws(KafkaClientError) -> Int32 {
         let deadline = ContinuousClock.now + Self.topicNewsTime
         return try await retryingAdmin { () async throws(KafkaClientError) in
@@ -35,7 +35,7 @@ extension KafkaClient {
         }
     }
 
-    /// - Parameter former: the session that is given up. Naming it keeps a producer that was fenced from fencing its successor (KIP-360).
+    /// - Parameter former: the session to replace. Sending it keeps a fenced producer from fencing its successor (KIP-360).
     func beginSession(_ options: ProducerOptions, after former: ProducerSession? = nil) async throws(KafkaClientError) -> ProducerSession {
         let name = options.transactionalID
         let request = InitProducerIdRequest.with {
@@ -45,7 +45,7 @@ extension KafkaClient {
             $0.producerEpoch = former?.epoch ?? -1
         }
         return try await retrying { () async throws(KafkaClientError) in
-            // Learns of the other nodes, should the first one die.
+            // Load the metadata, so that other nodes are known if the first one dies.
             _ = try await self.known()
             let response = try await self.send(request, to: name.map { .transactionCoordinator($0) } ?? .any)
             try Self.check(response.errorCode, name.map(CoordinatorKind.transaction.about) ?? "a producer id", nil)
@@ -53,7 +53,7 @@ extension KafkaClient {
         }
     }
 
-    /// One batch after the other, up to the first that fails.
+    /// Sends the batches one at a time, and stops at the first failure.
     func deliver(_ batches: [ProducerSession.Batch], to place: TopicPartition, transactionalID: String?) async -> Delivery {
         var delivery = Delivery()
         do throws(KafkaClientError) {
@@ -85,7 +85,7 @@ extension KafkaClient {
         try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(request, to: .transactionCoordinator(name), newest: TransactionVersions.addPartitions)
             for topic in response.resultsByTopicV3AndBelow {
-                // Where one was not attempted, another has the cause.
+                // Skip OPERATION_NOT_ATTEMPTED: another partition carries the actual error.
                 for result in topic.resultsByPartition where result.partitionErrorCode != .operationNotAttempted {
                     try Self.check(result.partitionErrorCode, "\(topic.name)-\(result.partitionIndex) in transaction \(name)", nil)
                 }

@@ -1,25 +1,25 @@
 import KafkaProtocol
 
-/// How far a producer's transaction is.
+/// The state of a producer's transaction.
 enum TransactionState {
     struct Participants {
         var partitions: Set<TopicPartition> = []
         var hasOffsets = false
 
-        /// The coordinator has not heard of such a transaction, and would refuse to end it.
+        /// The coordinator does not know of an empty transaction, and would reject an EndTxn for it.
         var isEmpty: Bool { partitions.isEmpty && !hasOffsets }
     }
 
     case none
     case open(Participants)
-    /// Something of it may be missing: it can only be aborted.
+    /// Part of the transaction may be missing, so it can only be aborted.
     case failed(KafkaClientError)
-    /// Its commit got no answer, and may have been carried out: it can only be committed.
+    /// The commit got no response and may have succeeded, so the transaction can only be committed again.
     case inDoubt
-    /// A call that begins or ends it is under way.
+    /// A call that begins or ends the transaction is in progress.
     case changing
 
-    /// What a call is told that does not fit this state.
+    /// The error for a call that is not allowed in this state.
     var objection: KafkaClientError {
         switch self {
         case .none: .invalid("no transaction is open: a producer with a transactional id writes only in transactions")
@@ -35,7 +35,7 @@ enum TransactionState {
         return participants
     }
 
-    /// - Returns: those that did not take part yet.
+    /// - Returns: the partitions that were not in the transaction yet.
     mutating func add(_ partitions: some Sequence<TopicPartition>) throws(KafkaClientError) -> Set<TopicPartition> {
         var participants = try participants()
         let new = Set(partitions).subtracting(participants.partitions)
@@ -52,7 +52,8 @@ enum TransactionState {
 extension KafkaProducer {
     /// Runs `body` in a transaction, which is committed if it returns and aborted if it throws.
     ///
-    /// - Throws: what `body` or the commit threw; or what the abort threw, such as `PRODUCER_FENCED`, since then the producer cannot go on.
+    /// - Throws: the error from `body` or the commit. If the abort fails too, such as with `PRODUCER_FENCED`, throws that error instead,
+    ///   because the producer cannot continue.
     @discardableResult
     public func transaction<Value>(
         isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Value
@@ -64,9 +65,9 @@ extension KafkaProducer {
             return value
         } catch {
             if case .inDoubt = await transactionState { throw error }
-            // In a task of its own: this one may have been cancelled, and readers wait for the abort.
+            // Abort in a new task: this one may have been cancelled, and read_committed consumers wait for the abort.
             try await Task { try await self.abortTransaction() }.value
-            // The cluster has one code for both. Had there been a successor, the abort would have been refused.
+            // The cluster uses the same codes for fencing and for a timeout. The abort succeeded, so the producer was not fenced.
             if let code = (error as? KafkaClientError)?.code, code == .producerFenced || code == .invalidProducerEpoch {
                 throw KafkaClientError.refused(.transactionAbortable, about: "the transaction", detail: "it exceeded transactionTimeout")
             }
@@ -74,8 +75,8 @@ extension KafkaProducer {
         }
     }
 
-    /// Fences whoever had the transactional id before, and aborts what it left open. The first transaction does so by itself; call it before a
-    /// consumer polls, which would wait for offsets in that open transaction.
+    /// Fences the previous producer with this transactional id, and aborts its open transaction. The first transaction does this
+    /// implicitly. Call it before a consumer polls, or the consumer may wait for offsets that are pending in that open transaction.
     public func initTransactions() async throws(KafkaClientError) {
         _ = try transactionalID()
         guard case .none = transactionState else { throw transactionState.objection }
@@ -84,7 +85,7 @@ extension KafkaProducer {
         _ = try await currentSession()
     }
 
-    /// What is sent from now on, by any task, is seen by readers of committed records all or not at all.
+    /// Begins a transaction. It includes the records that any task sends from now on: read_committed consumers see all of them or none.
     public func beginTransaction() async throws(KafkaClientError) {
         try await initTransactions()
         transactionState = .open(.init())
@@ -92,7 +93,7 @@ extension KafkaProducer {
 
     /// Commits a consumer's offsets if, and only if, the transaction is committed.
     ///
-    /// - Throws: an error with ``KafkaClientError/isRebalance`` if the partitions may have gone to another member (KIP-447).
+    /// - Throws: an error with ``KafkaClientError/isRebalance`` if the partitions may have been assigned to another member (KIP-447).
     public func sendOffsets(_ consumed: ConsumedOffsets) async throws(KafkaClientError) {
         let name = try transactionalID()
         var participants = try transactionState.participants()
@@ -109,7 +110,7 @@ extension KafkaProducer {
         }
     }
 
-    /// - Throws: after a final refusal, abort. After any other error the outcome is not known: call it again.
+    /// - Throws: if the cluster returned a non-retriable error, abort. After any other error the result is unknown: call this again.
     public func commitTransaction() async throws(KafkaClientError) {
         let name = try idOfIdleTransaction()
         switch transactionState {
@@ -127,9 +128,9 @@ extension KafkaProducer {
         transactionState = .none
     }
 
-    /// Makes the transaction void, also one that has failed or timed out. The producer can then begin the next.
+    /// Aborts the transaction, even one that has failed or timed out. The producer can then begin the next.
     ///
-    /// - Throws: `PRODUCER_FENCED` if another producer has taken the id: this one is of no more use.
+    /// - Throws: `PRODUCER_FENCED` if another producer has taken over the transactional id. This producer is then unusable.
     public func abortTransaction() async throws(KafkaClientError) {
         let name = try idOfIdleTransaction()
         switch transactionState {
@@ -151,11 +152,11 @@ extension KafkaProducer {
         do throws(KafkaClientError) {
             try await client.endTransaction(name, former, commits: false)
         } catch {
-            // The coordinator never heard of it, or has ended it. Whether that was for a successor, the next request tells.
+            // The coordinator does not know the transaction, or has ended it. The next request reveals whether this producer was fenced.
             let ended: [ErrorCode?] = [.invalidTxnState, .invalidProducerEpoch, .producerFenced, .invalidProducerIdMapping]
             guard ended.contains(error.code) else { throw error }
         }
-        // A new epoch, so that no batch that is still on its way comes into the next transaction.
+        // Bump the epoch, so that a batch that is still in flight cannot become part of the next transaction.
         session = try await client.beginSession(options, after: former)
     }
 

@@ -3,18 +3,18 @@ import KafkaProtocol
 public import KafkaRecords
 import NIOCore
 
-/// How a producer behaves.
+/// The settings of a producer.
 public struct ProducerOptions: Sendable {
     public var compression = CompressionCodec.none
-    /// Bytes of a batch before compression. A record that does not fit into one is refused.
+    /// The maximum size of a batch before compression. A record that does not fit into a batch is rejected.
     public var batchBytesMax = 1_000_000
-    /// How long each request is tried again.
+    /// How long each request is retried.
     public var retryTimeout: Duration = .seconds(120)
     /// How long new partitions of a topic may go unnoticed.
     public var metadataAgeMax: Duration = .seconds(30)
-    /// With one, all records are written in transactions, and whoever had the same id before is fenced.
+    /// If set, all records are written in transactions, and any previous producer with the same id is fenced.
     public var transactionalID: String?
-    /// The cluster aborts a transaction that is open for longer.
+    /// The cluster aborts a transaction that stays open for longer than this.
     public var transactionTimeout: Duration = .seconds(60)
 
     public init(compression: CompressionCodec = .none, transactionalID: String? = nil) {
@@ -23,9 +23,9 @@ public struct ProducerOptions: Sendable {
     }
 }
 
-/// Writes records: each once, and in order within its partition, also when a leader dies.
+/// An idempotent producer. Each record is written once and in order within its partition, even if a leader fails.
 ///
-/// Any number of tasks may send. What they send while a round of requests is on its way goes together in the next round. Close it when done.
+/// Any number of tasks may send. Records sent while a round of requests is in flight are batched into the next round. Close it when done.
 public actor KafkaProducer {
     private struct Call {
         var records: [(partition: TopicPartition, record: ProducerRecord)]
@@ -44,10 +44,10 @@ public actor KafkaProducer {
     private var waiting: [Call] = []
     private var sender: Task<Void, Never>?
     private var partitionCounts: [String: (count: Int32, asked: ContinuousClock.Instant)] = [:]
-    /// By topic: where the next records without a key go.
+    /// For each topic, the partition for the next records without a key.
     private var turns: [String: Int32] = [:]
 
-    /// Connects to nothing yet. It has connections of its own, made as those of `client` are.
+    /// Creates a producer that connects on first use. It opens its own connections, with the settings of `client`.
     public init(_ client: KafkaClient, options: ProducerOptions = ProducerOptions()) {
         self.client = client.sibling(retryTimeout: options.retryTimeout)
         self.options = options
@@ -57,10 +57,10 @@ public actor KafkaProducer {
     @discardableResult
     public func send(_ record: ProducerRecord) async throws(KafkaClientError) -> RecordPlace { try await send([record])[0] }
 
-    /// Writes records, and returns when the cluster has acknowledged all of them. Cancelling the task does not call them back.
+    /// Writes records, and returns when the cluster has acknowledged all of them. Cancelling the task does not cancel the writes.
     ///
-    /// - Returns: their places, in the same order.
-    /// - Throws: the first failure; some may be written all the same. A transaction can then only be aborted.
+    /// - Returns: the partition and offset of each record, in the same order.
+    /// - Throws: the first failure. Some records may have been written anyway. A transaction can then only be aborted.
     @discardableResult
     public func send(_ records: [ProducerRecord]) async throws(KafkaClientError) -> [RecordPlace] {
         try checkNotClosed()
@@ -82,8 +82,8 @@ public actor KafkaProducer {
         }
     }
 
-    /// Waits for records that are on their way, and ends the connections. A transaction left open is aborted at its timeout, or by the next
-    /// producer with its id.
+    /// Waits for records in flight, and closes the connections. A transaction left open is aborted at its timeout, or by the next producer
+    /// with the same transactional id.
     public func close() async {
         isClosed = true
         await sender?.value
@@ -94,7 +94,7 @@ public actor KafkaProducer {
         if isClosed { throw Self.closedError }
     }
 
-    /// Checks each record before it can share a batch with those of other calls.
+    /// Validates each record and chooses its partition, before it can share a batch with the records of other calls.
     private func place(_ records: [ProducerRecord]) async throws(KafkaClientError) -> [(partition: TopicPartition, record: ProducerRecord)]
     {
         var topics: [String: (count: Int32, keyless: Int32)] = [:]
@@ -125,7 +125,7 @@ public actor KafkaProducer {
             count = try await client.partitionCount(of: topic)
             partitionCounts[topic] = (count, .now)
         }
-        // By chance at first, or short-lived producers would all write to the same partition.
+        // Start at a random partition, or short-lived producers would all write to the same one.
         let turn = (turns[topic] ?? .random(in: 0..<count)) % count
         turns[topic] = turn + 1
         return (count, turn)
@@ -144,7 +144,7 @@ public actor KafkaProducer {
                 deliveries = records.mapValues { _ in Delivery(failure: error) }
             }
             if let failure = deliveries.sorted(by: { $0.key < $1.key }).compactMap(\.value.failure).first {
-                // Nobody knows which number that partition expects now. Under a new id they begin at 0; a transaction gets one by its abort.
+                // The partition's next sequence number is now unknown. A new session restarts at 0; a transaction gets one when it aborts.
                 if options.transactionalID == nil { session = nil }
                 transactionState.fail(failure)
             }
@@ -183,7 +183,7 @@ public actor KafkaProducer {
         return begun
     }
 
-    /// A call fails only if one of its own records has.
+    /// Completes the calls. A call fails only if one of its own records failed.
     private static func answer(_ calls: [Call], _ deliveries: [TopicPartition: Delivery]) {
         var offsets = deliveries.mapValues { $0.offsets[...] }
         for call in calls {

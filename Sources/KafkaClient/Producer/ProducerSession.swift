@@ -1,7 +1,7 @@
 import KafkaRecords
 import NIOCore
 
-/// A producer as the cluster knows it. Its records are numbered in each partition, so that a batch which is sent again is written once (KIP-98).
+/// A producer id and epoch, with a sequence number per partition, so that a retried batch is written only once (KIP-98).
 struct ProducerSession: Sendable {
     struct Batch: Sendable {
         var bytes: ByteBuffer
@@ -11,10 +11,10 @@ struct ProducerSession: Sendable {
     let id: Int64
     let epoch: Int16
     let transactionalID: String?
-    /// Of the next record.
+    /// The sequence number of the next record, by partition.
     var sequences: [TopicPartition: Int32] = [:]
 
-    /// - Parameter time: for records without their own, in milliseconds since the epoch.
+    /// - Parameter time: the timestamp for records that have none, in milliseconds since the epoch.
     mutating func batches(
         of records: [ProducerRecord], for partition: TopicPartition, at time: Int64, _ options: ProducerOptions
     ) throws(KafkaClientError) -> [Batch] {
@@ -34,7 +34,7 @@ struct ProducerSession: Sendable {
                     rest.removeFirst()
                 }
                 batches.append(Batch(bytes: try builder.finish(), count: Int(builder.recordCount)))
-                // After the largest number they go on at 0.
+                // Sequence numbers wrap around to 0 after `Int32.max`.
                 header.baseSequence = (header.baseSequence &+ builder.recordCount) & .max
             }
         } catch {

@@ -2,12 +2,12 @@ import KafkaMessages
 import KafkaProtocol
 
 extension KafkaClient {
-    /// Transactional ids of the whole cluster, by name.
+    /// The transactional ids of the cluster, sorted by name.
     ///
     /// - Parameters:
-    ///   - states: only those in one of them; empty: in any.
-    ///   - producers: only those with one of these producer ids; empty: with any.
-    ///   - nodes: only those that one of them coordinates; nil: all.
+    ///   - states: list only ids in one of these states; empty for all.
+    ///   - producers: list only ids with one of these producer ids; empty for all.
+    ///   - nodes: list only ids that one of these nodes coordinates; nil for all.
     public func listTransactions(
         states: [String] = [], producers: [Int64] = [], on nodes: [Int32]? = nil
     ) async throws(KafkaClientError) -> [TransactionSummary] {
@@ -31,7 +31,7 @@ extension KafkaClient {
         }
     }
 
-    /// Those that hold back readers of committed records, or soon will.
+    /// The open transactions, which block read_committed consumers or soon will.
     public func openTransactions(
         of producers: [Int64] = [], on nodes: [Int32]? = nil
     ) async throws(KafkaClientError) -> [TransactionDescription] {
@@ -39,7 +39,7 @@ extension KafkaClient {
         return try await describeTransactions(open.map(\.id)).compactMap { $0 }.filter(\.summary.isOpen)
     }
 
-    /// In the order asked for; nil: nobody has used that id lately.
+    /// Describes transactional ids, in the order of `ids`. An element is nil if the id is unknown or has expired.
     public func describeTransactions(_ ids: [String]) async throws(KafkaClientError) -> [TransactionDescription?] {
         try await retrying { () async throws(KafkaClientError) in
             let coordinators = try await self.findCoordinators(of: ids, .transaction)
@@ -58,7 +58,7 @@ extension KafkaClient {
         }
     }
 
-    /// Aborts what is open under a transactional id, and fences its producer: that must begin anew.
+    /// Aborts the open transaction of a transactional id, and fences its producer, which then has to initialize again.
     public func abortTransaction(of id: String, timeoutMs: Int32) async throws(KafkaClientError) {
         let request = InitProducerIdRequest.with {
             $0.transactionalId = id
@@ -98,7 +98,7 @@ extension KafkaClient {
         }
     }
 
-    /// Aborts a transaction in one partition, without its coordinator: for one that no coordinator knows any more.
+    /// Aborts a hanging transaction, one that no coordinator knows any more, by writing an abort marker directly to one partition.
     public func abort(_ transaction: OldestTransaction, in place: TopicPartition) async throws(KafkaClientError) {
         try await retrying { () async throws(KafkaClientError) in
             let (topic, index) = try await self.leader(of: place.topic, place.partition)

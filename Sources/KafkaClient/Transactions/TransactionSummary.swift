@@ -1,4 +1,4 @@
-/// A transactional id among others.
+/// One entry in a listing of transactional ids.
 public struct TransactionSummary: Sendable {
     public var id: String
     public var producerID: Int64
@@ -7,7 +7,7 @@ public struct TransactionSummary: Sendable {
     /// The node that coordinates it.
     public var coordinator: Int32
 
-    /// Whether there is a transaction without an outcome that everybody has written.
+    /// Whether a transaction is ongoing, or its markers have not all been written yet.
     public var isOpen: Bool { Self.openStates.contains(state) }
 
     static let openStates = ["Ongoing", "PrepareCommit", "PrepareAbort"]
@@ -18,15 +18,15 @@ public struct TransactionDescription: Sendable {
     public var summary: TransactionSummary
     public var producerEpoch: Int16
     public var timeoutMs: Int32
-    /// When the transaction began; nil: there was none yet.
+    /// When the transaction began; nil if there has been none yet.
     public var startedAtMs: Int64?
-    /// With records of it. None once it has ended.
+    /// The partitions in the transaction. Empty once it has ended.
     public var partitions: [TopicPartition]
 }
 
-/// What readers of committed records wait for in a partition.
+/// The oldest open transaction in a partition, which blocks read_committed consumers.
 public struct OldestTransaction: Sendable {
-    /// Of its first record there: nobody of them gets beyond it.
+    /// The offset of the transaction's first record in the partition. No read_committed consumer can read past it.
     public var offset: Int64
     public var producerID: Int64
     public var producerEpoch: Int16
