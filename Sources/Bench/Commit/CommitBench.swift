@@ -2,9 +2,9 @@ public import KafkaClient
 import NIOCore
 import NIOPosix
 
-/// Commits offsets from many clients as fast as the server takes them, and measures.
+/// Benchmarks offset commits from many clients, sent as fast as the server accepts them.
 public struct CommitBench: Sendable {
-    /// What came of it.
+    /// The results of a run.
     public struct Report: Sendable, Codable {
         public var mode = "commit"
         public var committers: Int
@@ -13,7 +13,7 @@ public struct CommitBench: Sendable {
         public var commits: Int
         public var seconds: Double
         public var commitsPerSecond: Double
-        /// From the sending of a commit to its answer, in milliseconds.
+        /// The round-trip time of a commit, in milliseconds.
         public var latencyMs: LatencySummary
         public var failed: Int
         public var retries: Int
@@ -30,7 +30,7 @@ public struct CommitBench: Sendable {
         self.bootstrap = bootstrap
     }
 
-    /// Runs to the end.
+    /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
     public func run() async throws -> Report {

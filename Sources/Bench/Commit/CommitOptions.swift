@@ -1,23 +1,23 @@
 public import KafkaClient
 
-/// What `bench commit` does.
+/// The options of `bench commit`.
 public struct CommitOptions: Sendable {
-    /// Its offsets are committed; made if it is missing.
+    /// The topic whose offsets are committed. It is created if it does not exist.
     public var topic = "bench"
-    /// Of the topic, if it is made.
+    /// The number of partitions, if the topic is created.
     public var partitions: Int32 = 6
-    /// Each has a group and a connection of its own.
+    /// Each committer has its own group and connection.
     public var committers = 32
-    /// Of all committers together.
+    /// The total over all committers.
     public var commits = 200_000
     /// Partitions in each commit.
     public var offsetsPerCommit = 1
     /// Commits in flight, per committer.
     public var depth = 1
-    /// Begins the names of the groups.
+    /// The prefix of the group names.
     public var groupPrefix = "bench-commit"
     public var threads = 1
-    /// A process to measure; must be on this machine.
+    /// The server process to measure. It must run on this machine.
     public var serverPID: Int32?
 
     public var client = ClientOptions()

@@ -1,4 +1,4 @@
-/// What one committer, or all of them, came to.
+/// The results of one committer, or of all of them merged.
 struct CommitResult: Sendable {
     var commits = 0
     var failed = 0

@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// One committer: a group without members, whose offsets grow by one with each commit. Confined to its loop.
+/// One committer. It commits for a group without members, and increments the offsets with each commit. Confined to its event loop.
 final class CommitWorker {
     private static let pause: TimeAmount = .milliseconds(20)
 
@@ -15,7 +15,7 @@ final class CommitWorker {
     private let share: Int
     private var taken = 0
     private var inFlight = 0
-    /// To be sent once more.
+    /// Requests to retry.
     private var again: [OffsetCommitRequest] = []
     private let deadlineAfterLastAnswer: TimeAmount
     private var lastAnswer = NIODeadline.now()
@@ -23,8 +23,8 @@ final class CommitWorker {
     private let done: EventLoopPromise<CommitResult>
     private var isDone = false
 
-    /// - Parameter share: how many commits.
-    /// - Throws: if the server has no version that this client has.
+    /// - Parameter share: the number of commits to send.
+    /// - Throws: if the server and this client have no OffsetCommit version in common.
     init(
         _ options: CommitOptions, group: String, share: Int, pipe: RequestPipe, loop: any EventLoop, done: EventLoopPromise<CommitResult>
     ) throws(KafkaClientError) {
@@ -34,7 +34,7 @@ final class CommitWorker {
         self.pipe = pipe
         self.loop = loop
         self.done = done
-        // From v10 on a topic is named by its id alone.
+        // v10 and later identify topics only by id.
         guard let version = pipe.versions?.highest(OffsetCommitRequest.self, newest: 9) else {
             throw .unsupported(.offsetCommit, at: "\(pipe.address)")
         }

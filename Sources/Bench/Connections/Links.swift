@@ -4,13 +4,13 @@ import KafkaProtocol
 import NIOCore
 import NIOPosix
 
-/// A worker's connections, one to each leader, and what it knows of a topic's leaders. Heals itself: a lost connection is opened again, leaders
-/// are asked for again when one refuses. Confined to its loop.
+/// A worker's connections, one per leader, and its cache of a topic's leaders. It reopens lost connections, and refreshes the metadata
+/// after an error from a leader. Confined to its event loop.
 final class Links {
     private enum Link {
         case opening
         case open(RequestPipe)
-        /// Failed; not tried again before the deadline.
+        /// The connection failed, and is not retried before the deadline.
         case broken(until: NIODeadline)
     }
 
@@ -26,9 +26,9 @@ final class Links {
     private(set) var topicID: KafkaUUID
     private var isRefreshing = false
     private var isStopped = false
-    /// Called when what was impossible may be possible now.
+    /// Called when a connection has opened or the metadata was refreshed, so that the worker can continue.
     var changed: () -> Void = {}
-    /// The last thing that went wrong.
+    /// The most recent error.
     private(set) var lastFailure: KafkaClientError?
 
     init(
@@ -46,7 +46,7 @@ final class Links {
     /// The node that leads a partition, if one is known.
     func leader(of partition: Int32) -> Int32? { leaders[partition] }
 
-    /// The connection to a partition's leader. Nil if there is none at the moment; ``changed`` is called when there may be.
+    /// The connection to a partition's leader; nil if there is none yet. ``changed`` is called when it is worth trying again.
     func pipe(for partition: Int32) -> RequestPipe? {
         guard let leader = leaders[partition], let address = brokers[leader] else {
             refresh()
@@ -55,14 +55,14 @@ final class Links {
         return pipe(to: address)
     }
 
-    /// Asks for the topic's leaders again.
+    /// Schedules a refresh of the topic's metadata.
     func refresh() {
         guard !isRefreshing, !isStopped else { return }
         isRefreshing = true
         loop.assumeIsolated().scheduleTask(in: Self.pause) { self.ask() }
     }
 
-    /// Closes everything.
+    /// Closes all connections.
     func stop() {
         isStopped = true
         for case .open(let pipe) in links.values { pipe.close() }
@@ -107,7 +107,7 @@ final class Links {
     private func ask() {
         isRefreshing = false
         let known = bootstrap + brokers.sorted { $0.key < $1.key }.map(\.value).filter { !bootstrap.contains($0) }
-        // The first that has a connection; each call opens what is missing for the next time.
+        // Use the first node with an open connection. Nodes before it start connecting, ready for the next attempt.
         guard let pipe = known.lazy.compactMap({ self.pipe(to: $0) }).first, let version = pipe.versions?.highest(MetadataRequest.self)
         else { return refresh() }
         let request = MetadataRequest.with {

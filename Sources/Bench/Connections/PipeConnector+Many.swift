@@ -3,9 +3,9 @@ import NIOCore
 import NIOPosix
 
 extension PipeConnector {
-    /// Opens many connections, dealt out over the loops of a group, at most 200 coming about at a time.
+    /// Opens many connections, spread over the event loops of a group, with at most 200 attempts at a time.
     ///
-    /// - Returns: each with its loop, in the order of the addresses.
+    /// - Returns: each connection with its event loop, in the order of the addresses.
     static func connect(
         to addresses: [BrokerAddress], on group: MultiThreadedEventLoopGroup, options: ClientOptions
     ) async throws -> [(loop: any EventLoop, pipe: NIOLoopBound<RequestPipe>)] {

@@ -3,15 +3,15 @@ import KafkaMessages
 import NIOCore
 import NIOPosix
 
-/// Reads a topic from its beginning as fast as the server gives it, and measures.
+/// Benchmarks reading a topic from its beginning, as fast as the server delivers it.
 public struct ConsumeBench: Sendable {
-    /// What came of it.
+    /// The results of a run.
     public struct Report: Sendable, Codable {
         public var mode = "consume"
         public var topic: String
         public var partitions: Int
         public var records: Int
-        /// Of the batches as received, without the answers around them.
+        /// The size of the batches as received, excluding the rest of the responses.
         public var bytes: Int
         public var requests: Int
         public var emptyAnswers: Int
@@ -19,9 +19,9 @@ public struct ConsumeBench: Sendable {
         public var seconds: Double
         public var recordsPerSecond: Double
         public var megabytesPerSecond: Double
-        /// Of each fetch, from its sending to its answer, in milliseconds; the server's waiting for records is in it.
+        /// The round-trip time of a fetch, in milliseconds. It includes the time that the server waits for records.
         public var latencyMs: LatencySummary
-        /// With `--follow`: from a batch's largest timestamp to its arrival, in milliseconds.
+        /// With `--follow`: the time from a batch's largest timestamp to its arrival, in milliseconds.
         public var ageMs: LatencySummary?
         public var retries: Int
         public var damagedBatches: Int
@@ -39,7 +39,7 @@ public struct ConsumeBench: Sendable {
         self.bootstrap = bootstrap
     }
 
-    /// Runs to the end.
+    /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
     public func run() async throws -> Report {

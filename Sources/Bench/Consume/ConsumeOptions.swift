@@ -1,19 +1,19 @@
 public import KafkaClient
 
-/// What `bench consume` does.
+/// The options of `bench consume`.
 public struct ConsumeOptions: Sendable {
     public var topic = "bench"
-    /// Stops after so many; nil: at what was the end of each partition at the start.
+    /// Stop after this many records. If nil, stop at the end offsets that the partitions had when the run started.
     public var records: Int?
-    /// Goes on beyond what was the end at the start; needs ``records``.
+    /// Continue past the initial end offsets. Requires ``records``.
     public var follows = false
-    /// Each is a client of its own, with a share of the partitions and a connection to each leader.
+    /// The number of clients. Each has a share of the partitions and a connection to each leader.
     public var connections = 1
-    /// Fetches in flight, per connection; each for other partitions.
+    /// Fetches in flight per connection, each for different partitions.
     public var depth = 1
-    /// Of one answer.
+    /// The size limit of a response.
     public var fetchBytes: Int32 = 50 << 20
-    /// Of one partition in an answer.
+    /// The size limit of one partition in a response.
     public var partitionBytes: Int32 = 1 << 20
     public var minBytes: Int32 = 1
     /// How long the server may wait for ``minBytes``.
@@ -21,7 +21,7 @@ public struct ConsumeOptions: Sendable {
     /// Checks the checksum of each batch.
     public var verifies = false
     public var threads = 1
-    /// A process to measure; must be on this machine.
+    /// The server process to measure. It must run on this machine.
     public var serverPID: Int32?
 
     public var client = ClientOptions()

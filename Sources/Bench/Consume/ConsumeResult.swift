@@ -1,4 +1,4 @@
-/// What one worker, or all together, did.
+/// The results of one worker, or of all of them merged.
 struct ConsumeResult: Sendable {
     var records = 0
     var bytes = 0
@@ -9,7 +9,7 @@ struct ConsumeResult: Sendable {
     var gaveUp = false
     var firstError: String?
     var latencies = LatencyHistogram()
-    /// From a batch's largest timestamp to its arrival.
+    /// The time from a batch's largest timestamp to its arrival.
     var ages = LatencyHistogram()
 
     mutating func merge(_ other: ConsumeResult) {

@@ -4,14 +4,14 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 
-/// One consuming client: keeps a fetch in flight for each group of its partitions and leader, and counts what comes without looking into the
-/// batches. Confined to its loop; closures, no tasks.
+/// One consuming client. It splits its partitions into `depth` groups, keeps one fetch in flight per group and leader, and counts records
+/// from the batch headers alone. Confined to its event loop; it uses callbacks, not tasks.
 final class ConsumeWorker {
     /// A partition being read.
     struct Lane {
         let partition: Int32
         var offset: Int64
-        /// Where to stop; nil: never.
+        /// The offset to stop at; nil for no limit.
         var end: Int64?
         var isBusy = false
 
@@ -20,7 +20,7 @@ final class ConsumeWorker {
 
     private let options: ConsumeOptions
     private let links: Links
-    /// How many records all workers together may still take; nil: no limit.
+    /// The number of records that all workers together may still read; nil for no limit.
     private let budget: RecordBudget?
     private var lanes: [Lane]
     private var inFlight = 0
@@ -52,7 +52,7 @@ final class ConsumeWorker {
         for group in 0..<min(options.depth, lanes.count) { fetch(group: group) }
     }
 
-    /// Asks each leader for the partitions of a group that are not being asked for.
+    /// Sends each leader a fetch for those partitions of a group that have none in flight.
     private func fetch(group: Int) {
         var byLeader: [Int32: [Int]] = [:]
         for index in stride(from: group, to: lanes.count, by: min(options.depth, lanes.count))
@@ -129,7 +129,7 @@ final class ConsumeWorker {
         if isEmpty { result.emptyAnswers += 1 }
     }
 
-    /// Counts the records of the batches by their headers, and moves on behind them.
+    /// Counts the records from the batch headers, and advances the offset past the batches.
     private func count(_ bytes: ByteBuffer, lane index: Int) {
         let before = lanes[index].offset
         var records = 0
@@ -138,13 +138,13 @@ final class ConsumeWorker {
         do throws(RecordsError) {
             while position < bytes.writerIndex {
                 let header = try RecordBatchHeader(parsing: bytes, at: position)
-                // The last one may be cut.
+                // The last batch may be truncated.
                 guard header.sizeInBytes <= bytes.writerIndex - position else { break }
                 if options.verifies, !header.matchesChecksum(of: bytes, at: position) { result.damagedBatches += 1 }
                 position += header.sizeInBytes
                 guard header.nextOffset > lanes[index].offset else { continue }
                 if !header.isControl {
-                    // Of a batch that we enter in its middle only what lies behind counts.
+                    // If the fetch offset is inside a batch, count only the records from that offset on.
                     let skipped = max(0, lanes[index].offset - header.baseOffset)
                     records += max(0, Int(header.recordCount) - Int(clamping: skipped))
                 }
@@ -152,7 +152,7 @@ final class ConsumeWorker {
                 if options.follows { result.ages.record(nanoseconds: (now - header.maxTimestamp) &* 1_000_000) }
             }
         } catch .incomplete {
-            // The last one may be cut inside of its header.
+            // The last batch may be truncated within its header.
         } catch {
             return stop("partition \(lanes[index].partition) at offset \(lanes[index].offset): \(error.message)")
         }
@@ -181,7 +181,7 @@ final class ConsumeWorker {
         finish()
     }
 
-    /// Gives up when nothing has come for the retry time.
+    /// Gives up if no record has arrived within the retry timeout.
     private func watch() {
         links.loop.assumeIsolated().scheduleTask(in: .milliseconds(500)) {
             guard !self.isDone else { return }

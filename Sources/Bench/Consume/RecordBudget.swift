@@ -1,6 +1,6 @@
 import Synchronization
 
-/// How many records are still wanted, of all workers together.
+/// The number of records that remain to be read, shared by all workers.
 final class RecordBudget: Sendable {
     private let left: Atomic<Int>
 

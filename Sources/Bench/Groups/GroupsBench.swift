@@ -2,37 +2,37 @@ public import KafkaClient
 import NIOCore
 import NIOPosix
 
-/// Many members in many groups at once: how soon they are stable, what their heartbeats take, and what the server holds for them.
+/// Benchmarks many members in many groups: the time until the groups are stable, the heartbeat latency, and the server's resource use.
 public struct GroupsBench: Sendable {
-    /// What came of it.
+    /// The results of a run.
     public struct Report: Sendable, Codable {
         public var mode = "groups"
         public var members: Int
         public var groups: Int
-        /// Until all members had their connections.
+        /// The time until all members were connected.
         public var connectSeconds: Double?
-        /// From the first JoinGroup, all members at once, until every group was whole and stable.
+        /// The time from the first JoinGroup until every group was stable with all its members. All members join at once.
         public var stableSeconds: Double?
-        /// Of each group until then, on average: 1 is the least.
+        /// The average number of generations that a group needed to become stable. The minimum is 1.
         public var generationsPerGroup: Double?
         public var heartbeatIntervalMs: Double
-        /// Of each heartbeat while the groups were stable, from its sending to its answer, in milliseconds. Members' heartbeats are spread over the
+        /// The round-trip time of a heartbeat while the groups were stable, in milliseconds. The members' heartbeats are spread over the
         /// interval.
         public var heartbeatMs: LatencySummary?
-        /// How late this load generator was meanwhile: a part of the heartbeats' latency that is not the server's.
+        /// The load generator's event loop lag during that time. This part of the heartbeat latency is not caused by the server.
         public var generatorLagMs: LatencySummary?
-        /// Over the measured heartbeats; nil without members.
+        /// The average over the measured heartbeats; nil without members.
         public var clientCPUMicrosecondsPerHeartbeat: Double?
         public var offsetGroups: Int
         public var offsets: Int
-        /// Until all were committed.
+        /// The time until all offsets were committed.
         public var fillSeconds: Double?
-        /// Of each ListGroups over all nodes, in milliseconds.
+        /// The duration of one ListGroups across all nodes, in milliseconds.
         public var listMs: LatencySummary?
         public var listedGroups: Int?
-        /// From the first connection until all members were stable and all offsets committed.
+        /// The server's cost from the first connection until all members were stable and all offsets committed.
         public var serverAtStart: ServerCost?
-        /// While heartbeats were measured, for each of them.
+        /// The server's cost while heartbeats were measured. An operation is one heartbeat.
         public var serverAtRest: ServerCost?
     }
 
@@ -44,7 +44,7 @@ public struct GroupsBench: Sendable {
         self.bootstrap = bootstrap
     }
 
-    /// Runs to the end.
+    /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
     public func run() async throws -> Report {
@@ -84,7 +84,7 @@ public struct GroupsBench: Sendable {
         return fleets
     }
 
-    /// Measures heartbeats; those of the start are forgotten.
+    /// Measures heartbeats in the steady state. The samples from the startup are discarded.
     private func rest(_ fleets: Fleets, _ report: inout Report) async throws {
         _ = try await fleets.take()
         let meter = try UseMeter(server: options.serverPID)

@@ -1,33 +1,33 @@
 public import KafkaClient
 
-/// What `bench groups` does.
+/// The options of `bench groups`.
 public struct GroupsOptions: Sendable {
-    /// Of all groups together, each with a connection of its own; 0: none.
+    /// The total over all groups; may be 0. Each member has its own connection.
     public var members = 1000
     public var groups = 100
     public var heartbeatInterval: Duration = .milliseconds(3000)
     public var sessionTimeout: Duration = .seconds(45)
     /// How long heartbeats are measured once all groups are stable.
     public var measured: Duration = .seconds(10)
-    /// Groups without members that get committed offsets first; 0: none.
+    /// The number of groups without members for which offsets are committed first; may be 0.
     public var offsetGroups = 0
-    /// Of all of them together.
+    /// The total number of offsets over those groups.
     public var offsets = 0
-    /// How often ListGroups is timed at the end; 0: not at all.
+    /// How many times ListGroups is timed at the end; may be 0.
     public var lists = 5
-    /// What the members subscribe to and offsets are committed for; made if it is missing and offsets are wanted.
+    /// The topic to subscribe to and commit offsets for. It is created if it does not exist and offsets are to be committed.
     public var topic = "bench"
-    /// Begins the names of the groups.
+    /// The prefix of the group names.
     public var groupPrefix = "bench-groups"
     public var threads = 1
-    /// A process to measure; must be on this machine.
+    /// The server process to measure. It must run on this machine.
     public var serverPID: Int32?
 
     public var client = ClientOptions()
 
     public init() {}
 
-    /// Of each of the groups that get offsets.
+    /// The number of offsets for each of the ``offsetGroups``.
     var offsetsPerGroup: Int { offsetGroups > 0 ? (offsets + offsetGroups - 1) / offsetGroups : 0 }
 
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.

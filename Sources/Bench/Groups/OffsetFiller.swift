@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// Commits offsets for many groups, some at a time. Confined to its loop.
+/// Commits offsets for many groups, with a limited number of requests in flight. Confined to its event loop.
 final class OffsetFiller {
     private static let depth = 32
     private static let pause: TimeAmount = .milliseconds(20)
@@ -19,8 +19,8 @@ final class OffsetFiller {
     private let done: EventLoopPromise<Void>
     private var isDone = false
 
-    /// - Parameter groups: all with the node of `pipe` as their coordinator.
-    /// - Throws: if the server has no version that this client has.
+    /// - Parameter groups: the groups, which must all be coordinated by the node of `pipe`.
+    /// - Throws: if the server and this client have no OffsetCommit version in common.
     init(
         groups: [String], topic: String, perGroup: Int, pipe: RequestPipe, loop: any EventLoop, done: EventLoopPromise<Void>
     ) throws(KafkaClientError) {

@@ -1,6 +1,6 @@
 import NIOPosix
 
-/// Runs a bench on event loops of its own, which end with it.
+/// Runs a benchmark on dedicated event loops, and shuts them down afterwards.
 enum BenchRun {
     static func on<Value: Sendable>(
         threads: Int, _ body: (MultiThreadedEventLoopGroup) async throws -> Value

@@ -1,17 +1,17 @@
-/// Counts durations in buckets that grow with the value: any percentile to within 1.6 %, in constant memory.
+/// A histogram of durations with logarithmic buckets. It gives any percentile to within 1.6 %, in constant memory.
 public struct LatencyHistogram: Sendable {
-    /// Buckets for each doubling of the value.
+    /// Each doubling of the value is divided into 2^`stepBits` buckets.
     private static let stepBits = 6
     private static let steps = 1 << stepBits
 
     private var buckets = [UInt64](repeating: 0, count: (64 - stepBits + 1) * steps)
     public private(set) var count: UInt64 = 0
-    /// The longest, exactly; 0 if there is none.
+    /// The exact maximum; 0 if the histogram is empty.
     public private(set) var maxNanoseconds: UInt64 = 0
 
     public init() {}
 
-    /// Adds a duration. Negative ones, which a clock that was set back can make, count as 0.
+    /// Records a duration. A negative one, which can occur when a clock is set back, counts as 0.
     public mutating func record(nanoseconds: Int64) {
         let value = UInt64(max(0, nanoseconds))
         buckets[Self.bucket(of: value)] += 1
@@ -19,14 +19,14 @@ public struct LatencyHistogram: Sendable {
         maxNanoseconds = max(maxNanoseconds, value)
     }
 
-    /// Adds all of another's.
+    /// Adds the samples of another histogram.
     public mutating func merge(_ other: LatencyHistogram) {
         for index in buckets.indices { buckets[index] += other.buckets[index] }
         count += other.count
         maxNanoseconds = max(maxNanoseconds, other.maxNanoseconds)
     }
 
-    /// The value that the given share (0...1) of all do not exceed, up to the width of a bucket above it; 0 if there is none.
+    /// The percentile for `share` (0...1), rounded up to the end of its bucket; 0 if the histogram is empty.
     public func percentile(_ share: Double) -> UInt64 {
         guard count > 0 else { return 0 }
         let wanted = max(1, UInt64((share * Double(count)).rounded(.up)))
@@ -41,7 +41,7 @@ public struct LatencyHistogram: Sendable {
     private static func bucket(of value: UInt64) -> Int {
         guard value >= UInt64(steps) else { return Int(value) }
         let shift = 63 - stepBits - value.leadingZeroBitCount
-        // The leading bit of the shifted value is always set: it stands for the bucket's row.
+        // The shift selects the row. The leading bit of the shifted value is always set, so subtract it to get the column.
         return (shift + 1) * steps + Int(value >> UInt64(shift)) - steps
     }
 

@@ -18,7 +18,7 @@ public struct LatencySummary: Sendable, Codable, Hashable {
     }
 }
 
-/// A figure with as many digits as it deserves.
+/// Rounds to a number of decimal places.
 func rounded(_ value: Double, _ digits: Int) -> Double {
     var scale = 1.0
     for _ in 0..<digits { scale *= 10 }

@@ -1,7 +1,7 @@
 import NIOCore
 
-/// How late an event loop of this load generator is: a timer every few milliseconds, and how long after its time it ran. What a measured latency
-/// has of it is not the server's. Confined to its loop.
+/// Measures the lag of one of the load generator's event loops, as the delay of a timer that fires every few milliseconds. This part of a
+/// measured latency is not caused by the server. Confined to its event loop.
 final class LoopLag {
     private static let interval: TimeAmount = .milliseconds(5)
 
@@ -15,7 +15,7 @@ final class LoopLag {
 
     func stop() { isStopped = true }
 
-    /// Forgets what was measured so far, and gives it.
+    /// Returns the samples so far, and resets them.
     func take() -> LatencyHistogram {
         defer { latencies = LatencyHistogram() }
         return latencies

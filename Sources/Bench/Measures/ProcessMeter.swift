@@ -1,13 +1,13 @@
 import Glibc
 
-/// What a process of this machine has used, from `/proc`.
+/// Reads the resource use of a local process from `/proc`.
 public struct ProcessMeter: Sendable {
     public struct Sample: Sendable {
-        /// Processor time of all its threads, in user code.
+        /// The CPU time of all threads in user mode.
         public var userSeconds: Double
-        /// The same in the kernel.
+        /// The CPU time of all threads in kernel mode.
         public var systemSeconds: Double
-        /// Anonymous memory resident now, in bytes; the page cache and mapped files are not in it.
+        /// Resident anonymous memory in bytes. It excludes the page cache and mapped files.
         public var anonymousBytes: Int64
 
         public var cpuSeconds: Double { userSeconds + systemSeconds }
@@ -27,7 +27,7 @@ public struct ProcessMeter: Sendable {
 
     public func sample() throws(Unreadable) -> Sample {
         let stat = try read("/proc/\(pid)/stat")
-        // The second field is the program's name in parentheses, and may hold anything.
+        // The second field is the program's name in parentheses, and may contain any character.
         let fields = stat[(stat.lastIndex(of: ")") ?? stat.startIndex)...].split(separator: " ")
         // utime and stime are fields 14 and 15; the parenthesis ends field 2.
         guard fields.count > 13, let user = Double(fields[12]), let system = Double(fields[13]) else {

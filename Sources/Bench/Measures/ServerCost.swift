@@ -1,10 +1,10 @@
-/// What a server process used while operations of one kind went through it.
+/// The CPU time and memory that a server process used for a number of operations of one kind.
 public struct ServerCost: Sendable, Codable, Hashable {
     public var pid: Int32
     public var cpuSeconds: Double
     public var cpuSecondsUser: Double
     public var cpuSecondsSystem: Double
-    /// Nil: no operations were counted.
+    /// Nil if no operations were counted.
     public var cpuMicrosecondsPerOperation: Double?
     /// Anonymous resident memory before and after, in mebibytes.
     public var rssAnonMiBBefore: Double

@@ -1,4 +1,4 @@
-/// What a server process used while records went through it.
+/// The CPU time and memory that a server process used for a number of records.
 public struct ServerUse: Sendable, Codable, Hashable {
     public var pid: Int32
     public var cpuSeconds: Double

@@ -1,7 +1,7 @@
-/// A server's answers beside a bare append and sync on its disk.
+/// Compares a server's latency with a plain append and sync on the same disk.
 public struct SyncComparison: Sendable, Codable {
     public var latencyMs: LatencySummary
-    /// The server's latency over the probe's.
+    /// The server's latency divided by the probe's.
     public var ratioP50: Double
     public var ratioP99: Double
 

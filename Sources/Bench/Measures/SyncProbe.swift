@@ -1,7 +1,7 @@
 import Glibc
 
-/// The least a durable append can cost on a disk: bytes at the end of a file, then `fdatasync`. Run beside a server it says how much of an answer's
-/// time was the disk's.
+/// Measures the minimum cost of a durable append: a write at the end of a file, then `fdatasync`. Run on a server's disk, it shows how much
+/// of the server's latency is due to the disk.
 public final class SyncProbe {
     public struct Failure: Error, Sendable, CustomStringConvertible {
         public let description: String
@@ -12,9 +12,9 @@ public final class SyncProbe {
     private let bytes: [UInt8]
     public private(set) var latencies = LatencyHistogram()
 
-    /// Makes a file in a directory; it is removed with this object.
+    /// Creates a file in `directory`. The file is deleted when the probe is released.
     ///
-    /// - Parameter byteCount: of each append.
+    /// - Parameter byteCount: the size of each append.
     public init(directory: String, byteCount: Int) throws(Failure) {
         path = "\(directory)/martlet-bench-probe-\(getpid())"
         bytes = [UInt8](repeating: 0x61, count: max(1, byteCount))
@@ -29,7 +29,7 @@ public final class SyncProbe {
         unlink(path)
     }
 
-    /// Appends and syncs once, and notes how long it took.
+    /// Appends and syncs once, and records the duration.
     public func run() throws(Failure) {
         let start = Self.now()
         guard write(descriptor, bytes, bytes.count) == bytes.count, fdatasync(descriptor) == 0 else {

@@ -2,7 +2,7 @@ import KafkaClient
 import NIOCore
 import NIOPosix
 
-/// All groups of a bench that live on one loop. Confined to it.
+/// The groups of a benchmark that run on one event loop. Confined to that loop.
 final class Fleet {
     let loop: any EventLoop
     let meter = HeartbeatMeter()
@@ -11,7 +11,7 @@ final class Fleet {
     private var members = 0
     private var unstable = 0
     private var waiting: EventLoopPromise<Void>?
-    /// The first thing that went wrong.
+    /// The first error.
     private(set) var failure: KafkaClientError?
 
     init(loop: any EventLoop) {
@@ -20,12 +20,12 @@ final class Fleet {
         lag.start()
     }
 
-    /// Makes a group of members that have not joined yet, one for each connection.
+    /// Creates a group with one member per connection. The members do not join yet.
     func add(_ name: String, _ settings: MemberSettings, _ pipes: [NIOLoopBound<RequestPipe>]) throws(KafkaClientError) {
         let group = MemberGroup(name: name, settings: settings, meter: meter)
         for pipe in pipes {
             members += 1
-            // Multiples of the golden ratio lie evenly, however many there are.
+            // Multiples of the golden ratio are evenly spread modulo 1, for any number of members.
             let phase = Double(members) * 0.618_033_988_749_895
             try group.add(pipe.value, phase: phase - phase.rounded(.down), loop: loop)
         }
@@ -34,9 +34,9 @@ final class Fleet {
         groups.append(group)
     }
 
-    /// Lets all members join at once.
+    /// Makes all members join at once.
     ///
-    /// - Returns: succeeds when each group has been whole and stable.
+    /// - Returns: a future that succeeds once each group has been stable with all its members.
     func start() -> EventLoopFuture<Void> {
         let promise = loop.makePromise(of: Void.self)
         if let failure {
@@ -56,7 +56,7 @@ final class Fleet {
         return promise.futureResult
     }
 
-    /// Lets all members leave, and ends their connections.
+    /// Makes all members leave, and closes their connections.
     func stop() -> EventLoopFuture<Void> {
         lag.stop()
         let promise = loop.makePromise(of: Void.self)
@@ -79,7 +79,7 @@ final class Fleet {
         if unstable == 0 { waiting.take()?.succeed() }
     }
 
-    /// A bench without all its members measures something else: the first failure ends it.
+    /// The first failure ends the benchmark, because the results would be misleading with members missing.
     private func fail(_ error: KafkaClientError) {
         guard failure == nil else { return }
         failure = error

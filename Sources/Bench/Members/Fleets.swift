@@ -2,15 +2,15 @@ import KafkaClient
 import NIOCore
 import NIOPosix
 
-/// The fleets of a bench, one on each loop, for `async` callers.
+/// The fleets of a benchmark, one per event loop, for `async` callers.
 struct Fleets: Sendable {
     private let fleets: [NIOLoopBound<Fleet>]
 
-    /// Connects all members, in groups, one group on one loop; none joins yet.
+    /// Connects all members, without joining. The members of a group share an event loop.
     ///
     /// - Parameters:
-    ///   - groups: their names, each with its number of members.
-    ///   - loops: only these.
+    ///   - groups: the name and the number of members of each group.
+    ///   - loops: the event loops to use.
     static func connect(
         _ groups: [(name: String, members: Int)], settings: MemberSettings, bootstrap: [BrokerAddress], options: ClientOptions,
         loops: [any EventLoop]
@@ -32,7 +32,7 @@ struct Fleets: Sendable {
         return Fleets(fleets: fleets)
     }
 
-    /// Lets all members join at once; returns when every group has been whole and stable.
+    /// Makes all members join at once, and returns once every group has been stable with all its members.
     func start() async throws {
         let all = fleets.map { fleet in fleet.eventLoop.flatSubmit { fleet.value.start() } }
         for future in all { try await future.get() }
@@ -43,9 +43,9 @@ struct Fleets: Sendable {
         for future in all { try await future.get() }
     }
 
-    /// What was measured since it was last taken.
+    /// Returns the samples since the last call.
     ///
-    /// - Throws: what went wrong with a member meanwhile.
+    /// - Throws: the first error of any member.
     func take() async throws -> (heartbeats: LatencyHistogram, lag: LatencyHistogram) {
         var (heartbeats, lag) = (LatencyHistogram(), LatencyHistogram())
         for fleet in fleets {
@@ -59,7 +59,7 @@ struct Fleets: Sendable {
         return (heartbeats, lag)
     }
 
-    /// Generations of all groups together so far.
+    /// The total number of generations of all groups so far.
     func generations() async throws -> Int {
         var sum = 0
         for fleet in fleets {
@@ -68,7 +68,7 @@ struct Fleets: Sendable {
         return sum
     }
 
-    /// Runs on each loop with its fleet.
+    /// Runs `body` on each event loop, with that loop's fleet.
     func onEach<Value: Sendable>(_ body: @escaping @Sendable (Fleet) -> EventLoopFuture<Value>) async throws -> [Value] {
         let all = fleets.map { fleet in fleet.eventLoop.flatSubmit { body(fleet.value) } }
         var values: [Value] = []

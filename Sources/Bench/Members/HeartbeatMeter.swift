@@ -1,10 +1,10 @@
-/// What the heartbeats of many members came to. Confined to its loop.
+/// Collects the heartbeat latencies of many members. Confined to its event loop.
 final class HeartbeatMeter {
     private(set) var latencies = LatencyHistogram()
 
     func record(nanoseconds: Int64) { latencies.record(nanoseconds: nanoseconds) }
 
-    /// Forgets what was measured so far, and gives it.
+    /// Returns the samples so far, and resets them.
     func take() -> LatencyHistogram {
         defer { latencies = LatencyHistogram() }
         return latencies

@@ -3,8 +3,8 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// A member of a group by the classic protocol, with a connection of its own: joins, syncs, sends heartbeats, and joins again when it is told
-/// to. Confined to its loop.
+/// A group member that uses the classic protocol on its own connection. It joins, syncs, sends heartbeats, and rejoins when the coordinator
+/// requires it. Confined to its event loop.
 final class Member {
     private static let pause: TimeAmount = .milliseconds(20)
 
@@ -23,9 +23,9 @@ final class Member {
     private let pipe: RequestPipe
     private let loop: any EventLoop
     private let versions: Versions
-    /// Tells its subscription from the others'.
+    /// A number that distinguishes this member's subscription from the others.
     private var subscription: Int
-    /// When in the interval its heartbeats go, 0 to 1: members that sync together must not send as one for ever.
+    /// The offset of its heartbeats within the interval, from 0 to 1. It keeps members that sync together from sending in lockstep.
     private let phase: Double
     private(set) var state = State.idle
     private var id = ""
@@ -34,7 +34,7 @@ final class Member {
     private var isBeating = false
     private var timer: Scheduled<Void>?
 
-    /// - Throws: if the server has no version that this client has.
+    /// - Throws: if the server and this client have no version of a group API in common.
     init(of group: MemberGroup, number: Int, phase: Double, pipe: RequestPipe, loop: any EventLoop) throws(KafkaClientError) {
         self.group = group
         self.pipe = pipe
@@ -48,9 +48,9 @@ final class Member {
 
     // MARK: Join and sync
 
-    /// Joins, or joins again.
+    /// Joins or rejoins the group.
     ///
-    /// - Parameter changed: with another subscription, which makes a rebalance.
+    /// - Parameter changed: join with a different subscription, which triggers a rebalance.
     func join(changed: Bool = false) {
         timer?.cancel()
         timer = nil
@@ -134,7 +134,7 @@ final class Member {
             case .none:
                 state = .stable
                 group.course.lastSyncAnswered = .now()
-                // As if the last had been a part of the interval ago.
+                // Backdate the last heartbeat by this member's phase.
                 lastHeartbeat = .now() - .nanoseconds(Int64(Double(group.settings.heartbeatInterval.nanoseconds) * phase))
                 armHeartbeat()
                 group.hasSynced(self, generation: generation)
@@ -150,7 +150,7 @@ final class Member {
 
     // MARK: Heartbeats
 
-    /// Sends a heartbeat now, whatever the interval says; none if one is under way.
+    /// Sends a heartbeat now, regardless of the interval, unless one is in flight.
     func heartbeat() {
         guard state == .stable, !isBeating else { return }
         timer?.cancel()
@@ -173,7 +173,7 @@ final class Member {
         case .failure(let error): if state != .left { group.failed(error) }
         case .success(let response):
             group.meter.record(nanoseconds: nanoseconds)
-            // What was asked before this member joined again, or left, says nothing.
+            // Ignore the response if the member has begun to rejoin, or has left, since it sent the heartbeat.
             guard state == .stable else { return }
             switch response.errorCode {
             case .none: armHeartbeat()
@@ -197,9 +197,9 @@ final class Member {
         }
     }
 
-    // MARK: The end
+    // MARK: Leaving
 
-    /// Leaves the group; may join again later.
+    /// Leaves the group. The member may join again later.
     func leave(_ done: @escaping () -> Void = {}) {
         timer?.cancel()
         timer = nil
@@ -218,7 +218,7 @@ final class Member {
         }
     }
 
-    /// Ends the connection.
+    /// Closes the connection.
     func close() {
         timer?.cancel()
         timer = nil

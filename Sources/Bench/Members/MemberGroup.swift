@@ -1,25 +1,26 @@
 import KafkaClient
 import NIOCore
 
-/// A group whose members all live on one loop: knows when it is stable, and how it came there. Confined to that loop.
+/// A group whose members all run on one event loop. It tracks when the group is stable, and the timing of each rebalance. Confined to that
+/// loop.
 final class MemberGroup {
     let name: String
     let settings: MemberSettings
     let meter: HeartbeatMeter
     private(set) var members: [Member] = []
-    /// How many members a generation must have to be whole.
+    /// The number of members that must sync in one generation for the group to count as stable.
     var expected = 0
-    /// The newest that a member has synced in.
+    /// The newest generation in which a member has synced.
     private(set) var generation: Int32 = -1
     private var synced: Set<ObjectIdentifier> = []
-    /// Generations seen.
+    /// The number of generations seen.
     private(set) var generations = 0
     var course = RebalanceCourse()
     /// Called each time a member has synced.
     var memberSynced: (Member) -> Void = { _ in }
     /// Called each time all expected members have synced in one generation.
     var becameStable: (RebalanceCourse) -> Void = { _ in }
-    /// Called with the first thing that went wrong for good.
+    /// Called when a member has a fatal error.
     var failed: (KafkaClientError) -> Void = { _ in }
 
     init(name: String, settings: MemberSettings, meter: HeartbeatMeter) {
@@ -32,7 +33,7 @@ final class MemberGroup {
 
     /// Adds a member that has not joined yet.
     ///
-    /// - Parameter phase: when in the interval its heartbeats go, 0 to 1.
+    /// - Parameter phase: the offset of its heartbeats within the interval, from 0 to 1.
     func add(_ pipe: RequestPipe, phase: Double, loop: any EventLoop) throws(KafkaClientError) {
         members.append(try Member(of: self, number: members.count, phase: phase, pipe: pipe, loop: loop))
     }
@@ -49,6 +50,6 @@ final class MemberGroup {
         if synced.count == expected { becameStable(course) }
     }
 
-    /// A member joins anew: what was stable is so no more.
+    /// Notes that a member is rejoining or leaving, so it no longer counts as synced.
     func isRejoining(_ member: Member) { synced.remove(ObjectIdentifier(member)) }
 }

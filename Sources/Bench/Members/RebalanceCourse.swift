@@ -1,20 +1,20 @@
 import NIOCore
 
-/// When what happened in a rebalance, as its members saw it.
+/// The times of the steps of a rebalance, as its members saw them.
 struct RebalanceCourse {
-    /// What made it.
+    /// When the rebalance was triggered.
     var begun = NIODeadline.now()
     var lastJoinSent = NIODeadline.now()
     var lastJoinAnswered = NIODeadline.now()
     var lastSyncSent = NIODeadline.now()
     var lastSyncAnswered = NIODeadline.now()
 
-    /// What the coordinator and the way to it took, without the time in which it waited for members: from the last JoinGroup to its answers,
-    /// and from the last SyncGroup to its answers.
+    /// The time spent in the coordinator and the network, excluding the wait for members: from the last JoinGroup request to the last
+    /// response, plus the same for SyncGroup.
     var coordinator: TimeAmount {
         max(.zero, lastJoinAnswered - lastJoinSent) + max(.zero, lastSyncAnswered - lastSyncSent)
     }
 
-    /// From what made it to the last answer.
+    /// The time from the trigger to the last SyncGroup response.
     var total: TimeAmount { lastSyncAnswered - begun }
 }

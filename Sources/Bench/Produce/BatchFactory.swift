@@ -1,22 +1,22 @@
 import KafkaRecords
 import NIOCore
 
-/// Makes the batches that are sent: each once, then copied and stamped, so that the generator's own work is small beside the server's. Only with keys each
-/// is made anew.
+/// Builds the batches to send. Each size is built once, then copied and stamped, so that the load generator does little work compared with
+/// the server. Batches with keys are built every time.
 struct BatchFactory {
-    /// Batches of other sizes are made anew once so many sizes are kept. Only a rate makes many.
+    /// The maximum number of batch sizes to cache. Other sizes are built every time. Only a rate limit produces many sizes.
     private static let keptMax = 64
 
     private let values: [[UInt8]]
     private let codec: CompressionCodec
-    /// How many different keys a partition has, one after the other; 0: records without keys.
+    /// The number of distinct keys per partition, used in rotation; 0 for records without keys.
     private let keys: Int
     private let isTransactional: Bool
     private var kept: [Int: ByteBuffer] = [:]
     /// Records in a full batch.
     let recordsMax: Int
 
-    /// Whether a batch that was sent may be sent again.
+    /// Whether the bytes of a sent batch can be reused for a later one.
     var isRepeatable: Bool { keys == 0 }
 
     init(recordBytes: Int, batchBytes: Int, batchRecords: Int, codec: CompressionCodec, keys: Int = 0, isTransactional: Bool = false)
@@ -36,8 +36,8 @@ struct BatchFactory {
         recordsMax = count
     }
 
-    /// A batch of its own memory.
-    /// - Parameter firstKey: the number of its first record's key.
+    /// Returns a batch in a buffer that is not shared.
+    /// - Parameter firstKey: the key number of the first record.
     mutating func batch(records: Int, firstKey: Int = 0) throws(RecordsError) -> ByteBuffer {
         if let made = kept[records] { return ByteBuffer(bytes: made.readableBytesView) }
         var options = RecordBatchBuilder.Options()
@@ -67,7 +67,7 @@ struct BatchFactory {
         if let failure { throw failure }
     }
 
-    /// Values of words and numbers, which compress about as well as logs do. The same in every run.
+    /// Generates values of words and numbers, which compress about as well as logs do. They are the same in every run.
     private static func values(byteCount: Int) -> [[UInt8]] {
         let words = [
             "order", "payment", "client", "status", "accepted", "region", "europe", "amount", "session", "device", "retry", "latency",
@@ -77,7 +77,7 @@ struct BatchFactory {
             state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
             return state >> 33
         }
-        // As many as give each compressor new ones within its window, but few megabytes.
+        // Enough values that none repeats within a compressor's window, but only a few megabytes in total.
         let count = max(1, min(1000, (4 << 20) / max(1, byteCount)))
         return (0..<count).map { _ in
             var value: [UInt8] = []

@@ -1,11 +1,11 @@
 import KafkaRecords
 import NIOCore
 
-/// Writes what differs between two sends of a batch into it where it lies, and its checksum anew.
+/// Overwrites in place the header fields that differ between two sends of a batch, and recomputes the checksum.
 enum BatchStamp {
     /// - Parameters:
-    ///   - batch: one batch from its reader index on, with no other owner (else all of it is copied).
-    ///   - timestamp: of all its records, in milliseconds since the epoch.
+    ///   - batch: one batch, starting at the reader index. If the buffer is shared, all of it is copied.
+    ///   - timestamp: the timestamp of all its records, in milliseconds since the epoch.
     static func write(
         into batch: inout ByteBuffer, timestamp: Int64, producerID: Int64 = -1, producerEpoch: Int16 = -1, baseSequence: Int32 = -1
     ) {

@@ -1,25 +1,25 @@
-/// Says when how many records are due.
+/// Decides when to send records, and how many.
 struct Pacer {
     enum Step: Equatable {
-        /// Send so many; the first was due then.
+        /// Send this many records. `due` is when the first of them was due.
         case send(records: Int, due: Int64)
-        /// Nothing before that time.
+        /// Nothing is to be sent before this time.
         case wait(until: Int64)
-        /// All have been sent.
+        /// All records have been sent.
         case done
     }
 
     private let start: Int64
     private let total: Int
     private let batchRecords: Int
-    /// Records a nanosecond; nil: all are due at once.
+    /// Records per nanosecond; nil if all records are due at once.
     private let rate: Double?
     private let linger: Int64
     private(set) var taken = 0
 
     /// - Parameters:
-    ///   - start: nanoseconds, as all times here.
-    ///   - rate: records a second; nil for no limit.
+    ///   - start: the start time. All times are in nanoseconds.
+    ///   - rate: records per second; nil for no limit.
     init(start: Int64, total: Int, batchRecords: Int, rate: Double?, linger: Int64) {
         self.start = start
         self.total = total
@@ -28,7 +28,7 @@ struct Pacer {
         self.linger = linger
     }
 
-    /// What to do at a time. A step that says to send is taken.
+    /// Returns the next step. The records of a `send` step count as sent.
     mutating func next(at now: Int64) -> Step {
         guard taken < total else { return .done }
         let left = total - taken

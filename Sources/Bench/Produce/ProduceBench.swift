@@ -4,26 +4,26 @@ import KafkaRecords
 import NIOCore
 import NIOPosix
 
-/// Sends records to a topic as fast as the server takes them, or at a rate, and measures.
+/// Benchmarks producing to a topic, as fast as the server accepts records or at a fixed rate.
 public struct ProduceBench: Sendable {
-    /// What came of it.
+    /// The results of a run.
     public struct Report: Sendable, Codable {
         public var mode = "produce"
         public var topic: String
         public var partitions: Int
         public var records: Int
-        /// Of the batches as sent, without the requests around them.
+        /// The size of the batches as sent, excluding the rest of the requests.
         public var bytes: Int
         public var requests: Int
         public var recordsPerRequest: Double
         public var seconds: Double
         public var recordsPerSecond: Double
         public var megabytesPerSecond: Double
-        /// From the sending of a batch (with a rate: from when its first record was due) to its answer, in milliseconds.
+        /// The time from sending a batch to its response, in milliseconds. With a rate, it starts when the batch's first record was due.
         public var latencyMs: LatencySummary
         public var failedRecords: Int
         public var retries: Int
-        /// Nil: none were asked for.
+        /// Nil if transactions were not requested.
         public var transactions: Int?
         public var firstError: String?
         public var clientCPUSecondsPerMillionRecords: Double
@@ -39,7 +39,7 @@ public struct ProduceBench: Sendable {
         self.bootstrap = bootstrap
     }
 
-    /// Runs to the end.
+    /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``, ``SyncProbe/Failure``.
     public func run() async throws -> Report {
@@ -105,7 +105,7 @@ public struct ProduceBench: Sendable {
             probe: probe)
     }
 
-    /// Nil: batches without numbers.
+    /// Initializes one producer. Returns nil if it is neither idempotent nor transactional.
     private func producer(_ number: Int, _ client: KafkaClient) async throws -> (ProducerNumber, TransactionalID?)? {
         guard options.transactionLength == nil else {
             let transactions = try await TransactionalID("\(options.topic)-\(number)", client)
@@ -124,7 +124,7 @@ public struct ProduceBench: Sendable {
         }
     }
 
-    /// A full batch is what the server has to write; the probe writes as much.
+    /// The size of a full batch, so that the probe writes as much as the server does.
     private func probeBytes(_ factory: BatchFactory) throws -> Int {
         var factory = factory
         return try factory.batch(records: factory.recordsMax).readableBytes
@@ -132,7 +132,7 @@ public struct ProduceBench: Sendable {
 }
 
 extension KafkaClient {
-    /// A number for a producer of its own (KIP-98).
+    /// Requests a new producer id for an idempotent producer (KIP-98).
     func newProducerID() async throws(KafkaClientError) -> ProducerNumber {
         try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(InitProducerIdRequest.with { $0.transactionalId = nil }, to: .any)

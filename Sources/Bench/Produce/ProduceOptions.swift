@@ -1,43 +1,43 @@
 public import KafkaClient
 public import KafkaRecords
 
-/// What `bench produce` does.
+/// The options of `bench produce`.
 public struct ProduceOptions: Sendable {
     public var topic = "bench"
-    /// Of the topic, if it is made; of those written to.
+    /// The number of partitions to write to, and to create if the topic does not exist.
     public var partitions: Int32 = 6
     public var replicationFactor: Int16?
     public var records = 1_000_000
     /// Bytes of each record's value.
     public var recordBytes = 100
-    /// How many different keys each client has in each partition; 0: no keys.
+    /// The number of distinct keys per client and partition; 0 for no keys.
     public var keys = 0
-    /// A batch is sent when one more record would pass this many bytes, ...
+    /// A batch is sent when one more record would exceed this many bytes, ...
     public var batchBytes = 1_000_000
     /// ... or when it has this many records, ...
     public var batchRecords = 10_000
-    /// ... or when its first record has waited this long. Matters only with a rate: without one there is always another record.
+    /// ... or when its first record has waited this long. This matters only with a rate: otherwise another record is always ready.
     public var linger: Duration = .milliseconds(5)
     /// -1 (all), 0 or 1.
     public var acks: Int16 = -1
     public var codec: CompressionCodec = .none
-    /// Each is a client of its own, with a connection to each leader.
+    /// The number of clients. Each has a connection to each leader.
     public var connections = 1
     /// Requests in flight, per connection.
     public var depth = 5
-    /// Numbered batches (KIP-98): at most five in flight per partition.
+    /// Send batches with sequence numbers (KIP-98), at most five in flight per partition.
     public var isIdempotent = false
-    /// Each client writes transactions of this length; nil: none.
+    /// The duration of each client's transactions; nil for no transactions.
     public var transactionLength: Duration?
-    /// Records a second, all connections together; nil: as fast as the server takes them.
+    /// Records per second over all connections; nil for no limit.
     public var rate: Double?
-    /// Batches have sequence numbers.
+    /// Whether batches have sequence numbers.
     var isNumbered: Bool { isIdempotent || transactionLength != nil }
     /// Threads of the load generator.
     public var threads = 1
-    /// A process to measure; must be on this machine.
+    /// The server process to measure. It must run on this machine.
     public var serverPID: Int32?
-    /// Where to append and sync between any two requests, to compare. Only for one connection with depth 1.
+    /// A directory in which to append and sync between requests, for comparison. Requires one connection with depth 1.
     public var probeDirectory: String?
 
     public var client = ClientOptions()

@@ -1,10 +1,10 @@
-/// What one worker, or all together, did.
+/// The results of one worker, or of all of them merged.
 struct ProduceResult: Sendable {
     var records = 0
     var bytes = 0
     var requests = 0
     var failedRecords = 0
-    /// That were committed.
+    /// The number of committed transactions.
     var transactions = 0
     /// Requests sent again after a retriable error.
     var retries = 0

@@ -4,10 +4,10 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 
-/// One producing client: keeps `depth` requests of one batch each in flight until its share of the records is acknowledged. Confined to its loop;
-/// closures, no tasks.
+/// One producing client. It keeps `depth` requests of one batch each in flight until its share of the records is acknowledged. Confined to
+/// its event loop; it uses callbacks, not tasks.
 final class ProduceWorker {
-    /// A batch on its way.
+    /// A batch that has not been acknowledged yet.
     private final class Batch {
         let lane: Int
         let records: Int
@@ -22,22 +22,22 @@ final class ProduceWorker {
         }
     }
 
-    /// A partition written to.
+    /// The state of one target partition.
     private struct Lane {
         let partition: Int32
         var nextSequence: Int32 = 0
         var nextKey = 0
         var inFlight = 0
-        /// Batches to be sent again, in the order of their sequence numbers; nothing new is sent before them.
+        /// Batches to retry, in sequence order. No new batch is sent before them.
         var again: [Batch] = []
     }
 
     private let options: ProduceOptions
     private let links: Links
     private var producer: ProducerNumber
-    /// Nil: it writes no transactions.
+    /// Nil if the worker does not use transactions.
     private let transactions: TransactionalID?
-    /// When the open transaction is to end; nil: none is open.
+    /// When to commit the open transaction; nil if none is open.
     private var transactionEnd: Int64?
     private var isCommitting = false
     private let probe: SyncProbe?
@@ -47,9 +47,9 @@ final class ProduceWorker {
     private var nextLane = 0
     private var inFlight = 0
     private var waiting: Scheduled<Void>?
-    /// Sent batches whose memory can be used again, by their number of records.
+    /// Reusable buffers of acknowledged batches, by record count.
     private var spare: [Int: [ByteBuffer]] = [:]
-    /// Records that were taken from the pacer, but found no partition that takes them now.
+    /// Records that the pacer has released, but that no partition can accept yet.
     private var held: (records: Int, due: Int64)?
     private let deadlineAfterLastAnswer: Duration
     private var lastAnswer: NIODeadline
@@ -57,7 +57,7 @@ final class ProduceWorker {
     private let done: EventLoopPromise<ProduceResult>
     private var isDone = false
 
-    /// - Parameter share: how many records.
+    /// - Parameter share: the number of records to send.
     init(
         _ options: ProduceOptions, share: Int, rate: Double?, partitions: [Int32], links: Links, factory: BatchFactory,
         producer: ProducerNumber?, transactions: TransactionalID?, probe: SyncProbe?, done: EventLoopPromise<ProduceResult>
@@ -85,7 +85,7 @@ final class ProduceWorker {
 
     private static func now() -> Int64 { Int64(clamping: NIODeadline.now().uptimeNanoseconds) }
 
-    /// Sends as much as may be in flight.
+    /// Sends batches up to the in-flight limit.
     private func pump() {
         guard !isDone, !isCommitting else { return }
         while inFlight < options.depth {
@@ -118,7 +118,7 @@ final class ProduceWorker {
         }
     }
 
-    /// The next partition that takes a new batch.
+    /// The next partition that can accept a new batch.
     private func freeLane() -> Int? {
         for step in 0..<lanes.count {
             let lane = (nextLane + step) % lanes.count
@@ -133,7 +133,7 @@ final class ProduceWorker {
     private func resend() -> Bool {
         for lane in lanes.indices {
             guard let batch = lanes[lane].again.first else { continue }
-            // The first that failed must be the first to go: numbered batches are refused in any other order.
+            // Wait for the batches in flight, so that the earliest failed batch is retried first: the server rejects any other order.
             if options.isNumbered, lanes[lane].inFlight > 0 { continue }
             guard let pipe = links.pipe(for: lanes[lane].partition) else { continue }
             lanes[lane].again.removeFirst()
@@ -226,7 +226,7 @@ final class ProduceWorker {
         result.latencies.record(nanoseconds: Self.now() - batch.due)
         result.records += batch.records
         result.bytes += batch.bytes.readableBytes
-        // Out of the batch, so that the next stamp finds memory with one owner.
+        // Take the buffer out of the batch, so that it is uniquely owned and the next stamp does not copy it.
         let bytes = batch.bytes
         batch.bytes = ByteBuffer()
         if factory.isRepeatable { spare[batch.records, default: []].append(bytes) }
@@ -250,12 +250,12 @@ final class ProduceWorker {
         result.firstError = result.firstError ?? why
     }
 
-    /// Gives up when nothing was acknowledged for the retry time: a server that is gone must not keep the bench for ever.
+    /// Gives up if nothing was acknowledged within the retry timeout, so that a dead server cannot hang the benchmark.
     private func watch() {
         links.loop.assumeIsolated().scheduleTask(in: .milliseconds(500)) {
             guard !self.isDone else { return }
             let idle = NIODeadline.now() - self.lastAnswer
-            // With a rate there may be nothing to send for long.
+            // With a rate, there may be nothing to send for a long time.
             let owes = self.inFlight > 0 || self.held != nil || self.lanes.contains { !$0.again.isEmpty }
             if owes, idle > TimeAmount(self.deadlineAfterLastAnswer) {
                 self.result.firstError = self.links.lastFailure?.description ?? self.result.firstError ?? "no responses"
@@ -291,7 +291,7 @@ final class ProduceWorker {
             lastAnswer = .now()
             pump()
         case .failure(let error):
-            // What was acknowledged since the last commit is lost, and nobody knows how much that is.
+            // The records since the last commit are lost. Their number is not tracked, so count all records as failed.
             fail(result.records, "\(error)")
             finish()
         }

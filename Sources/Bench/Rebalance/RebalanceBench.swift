@@ -2,13 +2,13 @@ public import KafkaClient
 import NIOCore
 import NIOPosix
 
-/// One group that rebalances again and again: what the coordinator takes for it.
+/// Benchmarks the coordinator's latency with one group that rebalances repeatedly.
 public struct RebalanceBench: Sendable {
     public struct Kind: Sendable, Codable {
-        /// The last JoinGroup until its answers, and the last SyncGroup until its answers, in milliseconds: without the time in which the
-        /// coordinator waited for members.
+        /// The time from the last JoinGroup request to the last response, plus the same for SyncGroup, in milliseconds. It excludes the
+        /// time that the coordinator waited for members.
         public var coordinatorMs: LatencySummary
-        /// From the JoinGroup or LeaveGroup that made it to the last member's assignment, in milliseconds.
+        /// The time from the triggering JoinGroup or LeaveGroup until the last member had its assignment, in milliseconds.
         public var totalMs: LatencySummary
 
         init(_ kind: RebalanceDriver.Kind) {
@@ -17,20 +17,20 @@ public struct RebalanceBench: Sendable {
         }
     }
 
-    /// What came of it.
+    /// The results of a run.
     public struct Report: Sendable, Codable {
         public var mode = "rebalance"
         public var members: Int
         public var rounds: Int
-        /// Nil: members looked for news all the time.
+        /// Nil if members sent heartbeats continuously during each rebalance.
         public var heartbeatIntervalMs: Double?
-        /// The last member joined.
+        /// The rebalances in which the last member joined.
         public var join: Kind
-        /// It left.
+        /// The rebalances in which the last member left.
         public var leave: Kind
         public var seconds: Double
         public var clientCPUSeconds: Double
-        /// For each rebalance.
+        /// The server's cost. An operation is one rebalance.
         public var server: ServerCost?
     }
 
@@ -42,7 +42,7 @@ public struct RebalanceBench: Sendable {
         self.bootstrap = bootstrap
     }
 
-    /// Runs to the end.
+    /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
     public func run() async throws -> Report {

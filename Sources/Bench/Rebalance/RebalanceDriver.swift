@@ -1,9 +1,9 @@
 import KafkaClient
 import NIOCore
 
-/// Makes one group rebalance again and again: its last member leaves, then joins again. Confined to its loop.
+/// Makes one group rebalance repeatedly: its last member leaves, then rejoins. Confined to its event loop.
 final class RebalanceDriver {
-    /// What the rebalances of one kind came to.
+    /// The latencies of one kind of rebalance.
     struct Kind: Sendable {
         var coordinator = LatencyHistogram()
         var total = LatencyHistogram()
@@ -19,20 +19,20 @@ final class RebalanceDriver {
         var leave = Kind()
     }
 
-    /// How often members look for news while a rebalance runs, if the bench tells them to.
+    /// The heartbeat interval during a rebalance, if `looks` is set.
     private static let look: TimeAmount = .milliseconds(2)
 
     private let group: MemberGroup
     private let loop: any EventLoop
     private let pause: TimeAmount
-    /// Whether members are to look for news all the time.
+    /// Whether members send heartbeats continuously during a rebalance, so that they notice it immediately.
     private let looks: Bool
     private var roundsLeft: Int
     private var outcome = Outcome()
     private var isRebalancing = false
     private let done: EventLoopPromise<Outcome>
 
-    /// - Parameter group: stable, with all its members.
+    /// - Parameter group: a group that is stable with all its members.
     init(
         _ group: MemberGroup, rounds: Int, pause: TimeAmount, looks: Bool, loop: any EventLoop, done: EventLoopPromise<Outcome>
     ) {
@@ -44,7 +44,7 @@ final class RebalanceDriver {
         roundsLeft = rounds
     }
 
-    /// The first rebalance comes as late after the members have joined as all others after the one before.
+    /// Starts the first rebalance after the same pause that separates the later ones.
     func start() { loop.assumeIsolated().scheduleTask(in: pause) { self.leave() } }
 
     private func leave() {

@@ -1,20 +1,20 @@
 public import KafkaClient
 
-/// What `bench rebalance` does.
+/// The options of `bench rebalance`.
 public struct RebalanceOptions: Sendable {
-    /// Of the group; the last of them leaves and joins again.
+    /// The size of the group. Its last member leaves and rejoins.
     public var members = 3
-    /// Each is a join and a leave.
+    /// A round is one leave and one join.
     public var rounds = 50
-    /// Nil: members look for news every few milliseconds while a rebalance runs, so that only the coordinator's time is seen; else they learn of
-    /// it by heartbeats at this interval, as clients do.
+    /// The interval of the heartbeats by which members learn of a rebalance, as real clients do. If nil, they send one every few
+    /// milliseconds during a rebalance, so that only the coordinator's time is measured.
     public var heartbeatInterval: Duration?
     /// The wait between two rebalances.
     public var pause: Duration = .milliseconds(50)
     public var topic = "bench"
     /// The group's name; must not be in use.
     public var group = "bench-rebalance"
-    /// A process to measure; must be on this machine.
+    /// The server process to measure. It must run on this machine.
     public var serverPID: Int32?
 
     public var client = ClientOptions()

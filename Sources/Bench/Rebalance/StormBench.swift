@@ -2,12 +2,12 @@ public import KafkaClient
 import NIOCore
 import NIOPosix
 
-/// A large group that rebalances without a pause, and what its neighbours' heartbeats feel of it.
+/// Benchmarks how a large group that rebalances continuously affects the heartbeats of other groups, its neighbours.
 public struct StormBench: Sendable {
     public struct Phase: Sendable, Codable {
-        /// Of the neighbours' heartbeats, in milliseconds.
+        /// The latency of the neighbours' heartbeats, in milliseconds.
         public var heartbeatMs: LatencySummary
-        /// How late the neighbours' thread of this load generator was: a part of it that is not the server's.
+        /// The lag of the event loop that runs the neighbours. This part of their latency is not caused by the server.
         public var generatorLagMs: LatencySummary
 
         init(_ taken: (heartbeats: LatencyHistogram, lag: LatencyHistogram)) {
@@ -16,23 +16,23 @@ public struct StormBench: Sendable {
         }
     }
 
-    /// What came of it.
+    /// The results of a run.
     public struct Report: Sendable, Codable {
         public var mode = "storm"
         public var stormMembers: Int
         public var neighbours: Int
         public var heartbeatIntervalMs: Double
-        /// The large group is stable.
+        /// Measured while the large group is stable.
         public var peace: Phase
-        /// It rebalances.
+        /// Measured while the large group rebalances.
         public var storm: Phase
-        /// By how much the storm moves the neighbours' p99.
+        /// The increase in the neighbours' p99 latency during the storm.
         public var movedP99Ms: Double
         public var rebalances: UInt64
-        /// Of each of them, from the first member's joining to the last one's assignment, in milliseconds.
+        /// The duration of a rebalance, from the first member's join to the last member's assignment, in milliseconds.
         public var rebalanceMs: LatencySummary
         public var clientCPUSeconds: Double
-        /// Over the storm, for each rebalance.
+        /// The server's cost during the storm. An operation is one rebalance.
         public var server: ServerCost?
     }
 
@@ -44,12 +44,12 @@ public struct StormBench: Sendable {
         self.bootstrap = bootstrap
     }
 
-    /// Runs to the end.
+    /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
     public func run() async throws -> Report {
         try options.validate()
-        // One thread for the storm, so that it does not stand before the neighbours' heartbeats here already.
+        // The storm gets its own thread, so that it does not delay the neighbours' heartbeats inside the load generator.
         return try await BenchRun.on(threads: 2) { group in try await run(loops: Array(group.makeIterator())) }
     }
 
@@ -81,7 +81,7 @@ public struct StormBench: Sendable {
         }
         try await Task.sleep(for: options.measured)
         let storm = Phase(try await neighbours.take())
-        // Also says if one of the large group has failed.
+        // Throws if a member of the large group has failed.
         _ = try await large.take()
         let rebalances = try await drivers[0].eventLoop.flatSubmit {
             let ended = drivers[0].eventLoop.makePromise(of: LatencyHistogram.self)

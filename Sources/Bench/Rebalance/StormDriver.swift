@@ -1,8 +1,9 @@
 import KafkaClient
 import NIOCore
 
-/// Makes a group rebalance without a pause: as soon as it is stable one member joins again with another subscription. The others hear of it as clients
-/// do, by the heartbeat that each has sent since: the server holds it open, so they come as fast as the server calls them. Confined to its loop.
+/// Makes a group rebalance continuously: as soon as it is stable, one member rejoins with a different subscription. The others learn of it
+/// as real clients do, from the heartbeat that each sent after syncing. The server holds that heartbeat open, so they rejoin as soon as it
+/// responds. Confined to its event loop.
 final class StormDriver {
     private let group: MemberGroup
     private var isOver = false
@@ -21,7 +22,7 @@ final class StormDriver {
         again()
     }
 
-    /// Lets the rebalance that runs be the last.
+    /// Stops after the current rebalance.
     func stop(_ promise: EventLoopPromise<LatencyHistogram>) {
         ended = promise
         isOver = true

@@ -1,20 +1,21 @@
 public import KafkaClient
 
-/// What `bench rebalance --storm-members` does.
+/// The options of `bench rebalance --storm-members`.
 public struct StormOptions: Sendable {
-    /// Of the one group that rebalances without a pause.
+    /// The size of the group that rebalances continuously.
     public var members = 1000
-    /// What its members say they are: one whose heartbeats Martlet holds open. Others hear of a rebalance at their next heartbeat, every 3 s.
+    /// The client software that its members report. Martlet holds the heartbeats of this client open. Other clients learn of a rebalance at
+    /// their next heartbeat, every 3 s.
     public var software = (name: "librdkafka", version: "2.6.0")
-    /// Of the groups beside it, together; three in each.
+    /// The total number of members in the other groups, which have three each.
     public var neighbours = 30
     public var heartbeatInterval: Duration = .milliseconds(100)
-    /// How long the neighbours are measured, first in peace and then in the storm.
+    /// How long the neighbours are measured, first without the storm and then during it.
     public var measured: Duration = .seconds(10)
     public var topic = "bench"
-    /// Begins the names of the groups.
+    /// The prefix of the group names.
     public var groupPrefix = "bench-storm"
-    /// A process to measure; must be on this machine.
+    /// The server process to measure. It must run on this machine.
     public var serverPID: Int32?
 
     public var client = ClientOptions()

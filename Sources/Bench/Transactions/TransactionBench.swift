@@ -2,9 +2,9 @@ public import KafkaClient
 import NIOCore
 import NIOPosix
 
-/// Writes transactions as applications do that read, change and write: records in many partitions, an offset of a group, the commit. And measures.
+/// Benchmarks consume-transform-produce transactions: records to many partitions, a group offset, then the commit.
 public struct TransactionBench: Sendable {
-    /// What came of it.
+    /// The results of a run.
     public struct Report: Sendable, Codable {
         public var mode = "transactions"
         public var producers: Int
@@ -12,9 +12,9 @@ public struct TransactionBench: Sendable {
         public var transactions: Int
         public var seconds: Double
         public var transactionsPerSecond: Double
-        /// From the first record to the answer to the commit, in milliseconds.
+        /// The time from the first record to the commit's response, in milliseconds.
         public var latencyMs: LatencySummary
-        /// Requests that were sent again.
+        /// The number of retried requests.
         public var retries: Int
         public var clientCPUMicrosecondsPerTransaction: Double
         public var server: ServerCost?
@@ -29,7 +29,7 @@ public struct TransactionBench: Sendable {
         self.bootstrap = bootstrap
     }
 
-    /// Runs to the end.
+    /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``, ``SyncProbe/Failure``.
     public func run() async throws -> Report {
@@ -67,7 +67,7 @@ public struct TransactionBench: Sendable {
     }
 }
 
-/// What a producer has measured.
+/// The results of one producer, or of all of them merged.
 struct TransactionResult: Sendable {
     var latencies = LatencyHistogram()
     var retries = 0

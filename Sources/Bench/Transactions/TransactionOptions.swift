@@ -1,26 +1,26 @@
 public import KafkaClient
 
-/// What `bench transactions` does.
+/// The options of `bench transactions`.
 public struct TransactionOptions: Sendable {
-    /// Gets the records; made if it is missing.
+    /// The topic to write to. It is created if it does not exist.
     public var topic = "bench"
-    /// Of the topic, if it is made; each transaction writes to all of them.
+    /// The number of partitions, if the topic is created. Each transaction writes to all partitions.
     public var partitions: Int32 = 6
-    /// Each has a transactional id, a group and connections of its own.
+    /// Each producer has its own transactional id, group and connections.
     public var producers = 1
-    /// Of all producers together.
+    /// The total over all producers.
     public var transactions = 1000
-    /// In each transaction, spread over the partitions.
+    /// Records per transaction, spread over the partitions.
     public var records = 100
     public var recordBytes = 100
-    /// Each transaction also commits an offset of a consumer group.
+    /// Whether each transaction also commits a consumer group offset.
     public var commitsOffsets = true
-    /// Begins the transactional ids.
+    /// The prefix of the transactional ids.
     public var prefix = "bench-transactions"
     public var threads = 1
-    /// Beside each transaction as many bytes are appended and synced here; nil: not.
+    /// A directory in which to append and sync one partition's share of the bytes before each transaction, for comparison; nil for none.
     public var probeDirectory: String?
-    /// A process to measure; must be on this machine.
+    /// The server process to measure. It must run on this machine.
     public var serverPID: Int32?
 
     public var client = ClientOptions()

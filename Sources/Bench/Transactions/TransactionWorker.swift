@@ -38,7 +38,7 @@ struct TransactionWorker: Sendable {
         for number in 0..<count {
             try probe?.run()
             let start = NIODeadline.now()
-            // As Java's client does: the records are still on their way when the offsets go.
+            // Send the offsets while the records are still in flight, as the Java client does.
             let current = producer
             async let offsets = options.commitsOffsets ? commitOffset(Int64(number), current) : 0
             result.retries += try await write(current, partitions, &sequence)
@@ -52,7 +52,7 @@ struct TransactionWorker: Sendable {
         return result
     }
 
-    /// - Returns: how many requests were sent again.
+    /// - Returns: the number of retried requests.
     private func write(_ producer: ProducerNumber, _ partitions: Int, _ sequence: inout Int32) async throws -> Int {
         let each = max(1, options.records / partitions)
         var batch = RecordBatchBuilder.Options()
@@ -75,7 +75,7 @@ struct TransactionWorker: Sendable {
                     ]
                 }
                 tasks.addTask {
-                    // From v13 on topics have ids instead of names.
+                    // v13 and later identify topics by id instead of by name.
                     try await transactions.insist {
                         try await connection.send(request, newest: 12)
                     } code: { response in
@@ -87,7 +87,7 @@ struct TransactionWorker: Sendable {
         }
     }
 
-    /// - Returns: how many requests were sent again.
+    /// - Returns: the number of retried requests.
     private func commitOffset(_ offset: Int64, _ producer: ProducerNumber) async throws -> Int {
         let request = TxnOffsetCommitRequest.with {
             ($0.transactionalId, $0.groupId, $0.producerId, $0.producerEpoch) = (

@@ -3,18 +3,18 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// Who writes a transaction.
+/// A producer id and epoch.
 struct ProducerNumber: Sendable, Equatable {
     var id: Int64
     var epoch: Int16
 }
 
-/// A transactional id and the way to its coordinator.
+/// A transactional id and the connection to its coordinator.
 struct TransactionalID: Sendable {
     let name: String
     private let coordinator: KafkaConnection
 
-    /// How long it goes on asking when it is told to come again.
+    /// How long a request is retried after retriable errors.
     private static let patience: TimeAmount = .seconds(30)
     private static let pause: Duration = .milliseconds(5)
 
@@ -38,7 +38,8 @@ struct TransactionalID: Sendable {
     }
 
     /// Commits the open transaction.
-    /// - Returns: who writes the next one: a server that knows transactions of version 2 gives each another epoch, and sequence numbers begin anew.
+    /// - Returns: the producer id and epoch for the next transaction. With transaction version 2 the server bumps the epoch for each
+    ///   transaction, and sequence numbers restart.
     func commit(_ producer: ProducerNumber) async throws -> (next: ProducerNumber, retries: Int) {
         let request = EndTxnRequest.with {
             ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.committed) = (name, producer.id, producer.epoch, true)
@@ -51,7 +52,7 @@ struct TransactionalID: Sendable {
         return (answer.producerId >= 0 ? ProducerNumber(id: answer.producerId, epoch: answer.producerEpoch) : producer, retries)
     }
 
-    /// Sends a request until it is carried out.
+    /// Sends a request, and retries it after retriable error codes for up to `patience`.
     func insist<Response: Sendable>(
         _ send: () async throws -> Response, code: (Response) -> ErrorCode
     ) async throws -> (answer: Response, retries: Int) {
