@@ -1,14 +1,14 @@
 import Foundation
 import KafkaRecords
 
-/// A record for a page: copied out of its batch, and cut if it is long.
+/// A record on a page of results. It is copied out of its batch, and long fields are truncated.
 public struct BrowsedRecord: Sendable, Encodable {
     struct Bytes: Encodable {
-        /// Of all of them, also of those that were cut off.
+        /// The full size, before truncation.
         var size: Int
         var base64: Data
 
-        /// - Parameter room: how many may be kept; less by those that were.
+        /// - Parameter room: how many bytes may be kept. It is reduced by the number kept.
         init(_ buffer: UnsafeRawBufferPointer, room: inout Int) {
             size = buffer.count
             base64 = Data(buffer.prefix(room))
@@ -21,7 +21,7 @@ public struct BrowsedRecord: Sendable, Encodable {
         var value: Bytes?
     }
 
-    /// Further ones are only counted.
+    /// Headers beyond this number are counted, but not returned.
     private static let headersMax = 100
 
     var partition: Int32
@@ -34,7 +34,7 @@ public struct BrowsedRecord: Sendable, Encodable {
     /// Whether it was written in a transaction, which may be open or aborted.
     var isTransactional: Bool
 
-    /// - Parameter bytesMax: of the key, of the value, and of all headers together.
+    /// - Parameter bytesMax: the size limit for the key, for the value, and for all headers together.
     init(_ record: RecordView, partition: Int32, isTransactional: Bool, bytesMax: Int) throws {
         (self.partition, self.isTransactional) = (partition, isTransactional)
         (offset, timestamp, headerCount) = (record.offset, record.timestamp, record.headerCount)

@@ -2,35 +2,35 @@ public import KafkaClient
 import KafkaMessages
 import KafkaProtocol
 
-/// Many groups with their lag, found by a few large requests. A node that does not answer hides only its own.
+/// Lists groups with their lag, using a few large requests. If a node does not respond, only its own groups are missing.
 public struct GroupCensus: Sendable {
     public struct Group: Sendable, Encodable {
         public var name: String
         public var state: String
         public var coordinator: Int32
-        /// Those that it has committed offsets of; nil: they were not told.
+        /// The topics for which the group has committed offsets; nil if its offsets could not be fetched.
         public var topics: [String]?
-        /// Records that are there and not read; nil if nothing is committed, or the end of one of its partitions is not known.
+        /// The number of retained records that the group has not consumed; nil if nothing is committed, or an end offset is unknown.
         public var lag: Int64?
-        /// Nil: they were not counted.
+        /// Nil if the members were not counted.
         public var members: Int?
     }
 
-    /// Groups in one OffsetFetch: the core that answers it is soon free for others again.
+    /// Groups per OffsetFetch request. The limit keeps one request from occupying a core of the node for long.
     private static let batch = 500
 
     public private(set) var groups: [Group] = []
     /// How many groups are in each state.
     public private(set) var states: [String: Int] = [:]
-    /// Committed offsets of all groups together.
+    /// The total number of committed offsets of all groups.
     public private(set) var offsetCount = 0
-    /// Why something is missing.
+    /// Messages that explain why data is missing.
     public private(set) var problems: Set<String> = []
 
-    /// All groups that the client may see, by name.
+    /// Lists all groups that the client may see, sorted by name.
     public init(_ client: KafkaClient) async throws(KafkaClientError) {
         let view = try await client.cluster()
-        // Nobody lists the groups that have no coordinator, and nobody reports an error for them.
+        // Groups without a coordinator appear in no listing, and no node returns an error for them.
         if view.controller == nil { problems.insert("groups may be missing: a majority of the nodes must be running to coordinate them") }
         for node in view.brokers.map(\.id) {
             do throws(KafkaClientError) {
@@ -46,11 +46,11 @@ public struct GroupCensus: Sendable {
         await measureLags(client)
     }
 
-    /// Some groups of an earlier census as they are now, in the same order, with their members counted.
+    /// Refreshes some groups of an earlier census, in the same order, and counts their members.
     public init(again earlier: [Group], _ client: KafkaClient) async {
         groups = earlier.map { Group(name: $0.name, state: $0.state, coordinator: $0.coordinator) }
         await measureLags(client)
-        // Who may describe the cluster is told the names also of groups that they may not describe.
+        // A user with Describe on the cluster can also list groups that it may not describe. Skip those.
         let allowed = groups.indices.filter { groups[$0].topics != nil }
         do throws(KafkaClientError) {
             for (index, described) in zip(allowed, try await client.describeGroups(allowed.map { groups[$0].name })) {
@@ -63,8 +63,8 @@ public struct GroupCensus: Sendable {
     }
 
     /// - Parameters:
-    ///   - text: a part of the name, in any case.
-    ///   - byLag: the largest lag first, instead of by name.
+    ///   - text: a substring of the name, case-insensitive.
+    ///   - byLag: sort by descending lag instead of by name.
     public func matching(_ text: String?, state: String?, topic: String?, byLag: Bool) -> [Group] {
         let wanted = text.map { Needle($0) }
         var found = groups.indices.filter { index in
@@ -82,7 +82,7 @@ public struct GroupCensus: Sendable {
     private typealias Committed = [OffsetFetchResponse.OffsetFetchResponseTopics]
 
     private mutating func measureLags(_ client: KafkaClient) async {
-        // Offsets first: an end that is read later is never before them.
+        // Read the committed offsets first, so that the end offsets, which are read later, are never lower.
         let committed = await committed(client)
         let extents = await extents(of: Set(committed.lazy.flatMap { $0 ?? [] }.map(\.name)).sorted(), client)
         for case (let index, let topics?) in committed.enumerated() {
@@ -101,7 +101,7 @@ public struct GroupCensus: Sendable {
         }
     }
 
-    /// For each of the groups; nil where it is not told.
+    /// The committed offsets of each group; nil where they could not be fetched.
     private mutating func committed(_ client: KafkaClient) async -> [Committed?] {
         var committed = [Committed?](repeating: nil, count: groups.count)
         for (node, indices) in Dictionary(grouping: groups.indices, by: { groups[$0].coordinator }).sorted(by: { $0.key < $1.key }) {
@@ -110,7 +110,7 @@ public struct GroupCensus: Sendable {
                     let asked = indices[first...].prefix(Self.batch)
                     var request = OffsetFetchRequest()
                     request.groups = asked.map { index in .with { ($0.groupId, $0.topics) = (groups[index].name, nil) } }
-                    // Later versions have ids in place of the names of topics.
+                    // Later versions identify topics by id instead of by name.
                     for (index, answer) in zip(asked, try await client.send(request, to: .node(node), newest: 9).groups) {
                         if answer.errorCode.isNone {
                             committed[index] = answer.topics

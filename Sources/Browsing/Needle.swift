@@ -1,9 +1,9 @@
-/// Text that is looked for in names and records. Letters of ASCII match in either case.
+/// A search string for names and records. ASCII letters match case-insensitively.
 ///
-/// The search is that of Knuth, Morris and Pratt: its time does not depend on what somebody looks for.
+/// It uses the Knuth-Morris-Pratt algorithm, so the search takes linear time whatever a user searches for.
 public struct Needle: Sendable {
     private let bytes: [UInt8]
-    /// For each length of a match, how much of it still counts when the next byte differs.
+    /// The failure function: for each match length, the length that still matches when the next byte differs.
     private var fallback = [0, 0]
 
     public init(_ text: String) {

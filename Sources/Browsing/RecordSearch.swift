@@ -2,47 +2,48 @@ public import KafkaClient
 import KafkaRecords
 import NIOCore
 
-/// Reads one page of a topic's records, forwards or backwards, from several partitions in the order of their times.
+/// Reads one page of a topic's records, forwards or backwards, merging several partitions by timestamp.
 public struct RecordSearch: Sendable {
     public struct Page: Sendable, Encodable {
         public var records: [BrowsedRecord] = []
-        /// Where the next page begins, for each partition that was asked for; nil: there is no more.
+        /// The offset at which the next page begins, for each requested partition; nil on the last page.
         public var next: [Int64]?
-        /// Records that were looked at.
+        /// The number of records examined.
         public var searched = 0
     }
 
-    /// What was read of one partition.
+    /// The matches found in one partition.
     private struct Stretch {
-        /// In the order of the search.
+        /// In search order.
         var records: [BrowsedRecord] = []
-        /// Up to here, or down to here, nothing else was found.
+        /// The offset that the search has reached, upwards or downwards.
         var edge: Int64
     }
 
-    /// What may still be read of one partition, and what was.
+    /// The remaining read budget of one partition, and the number of records examined.
     private struct Effort {
         var bytesLeft: Int
         var searched = 0
     }
 
-    /// Bytes that are read for a page, of all partitions together; but at least a batch of each. Then the page ends with what was found.
+    /// The read budget of a page over all partitions. At least one batch of each is read. When the budget is spent, the page ends with the
+    /// matches found so far.
     private static let pageBytesMax = 32 << 20
-    /// What each key, value and header's name counts beside its bytes: many empty ones take time, too.
+    /// The fixed cost that each key, value and header name adds to its size, because many empty fields take time too.
     private static let fieldBytesMin = 32
     private static let fetchBytes: Int32 = 128 << 10
-    /// How often a fetch is sent that a quota leaves without records. Then the page fails.
+    /// How many times a fetch is sent while throttling leaves the response empty. After that the page fails.
     private static let attemptsMax = 5
-    /// Bytes that a batch may become when it is decompressed; a larger one fails the page.
+    /// The maximum size of a decompressed batch in bytes. A larger batch fails the page.
     private static let batchBytesMax = 32 << 20
 
-    /// Newest first.
+    /// Whether the newest records come first.
     public var isBackwards = true
-    /// Only records that have it in key, value or a header.
+    /// If set, only records that contain it in the key, the value or a header are returned.
     public var needle: Needle?
-    /// Records of a page.
+    /// The maximum number of records per page.
     public var count = 50
-    /// Longer keys and values are cut.
+    /// Longer keys and values are truncated.
     public var shownBytesMax = 8 << 10
     private let topic: String
     private let client: KafkaClient
@@ -52,7 +53,7 @@ public struct RecordSearch: Sendable {
         self.client = client
     }
 
-    /// - Parameter ranges: the offsets that are left to be searched in each partition.
+    /// - Parameter ranges: the offsets that remain to be searched in each partition.
     public func page(of ranges: [(partition: Int32, offsets: Range<Int64>)]) async throws -> Page {
         var page = Page()
         var found: [(offsets: [Int64], edge: Int64)] = []
@@ -72,7 +73,7 @@ public struct RecordSearch: Sendable {
         return page
     }
 
-    /// No sort: each partition keeps the order of its offsets whatever its times say, so that the next page can go on from one offset.
+    /// Merges by timestamp without sorting. Each partition stays in offset order, so that the next page can resume from a single offset.
     private func merged(_ one: [BrowsedRecord], _ other: [BrowsedRecord]) -> [BrowsedRecord] {
         var (one, other, all) = (one[...], other[...], [BrowsedRecord]())
         while let a = one.first, let b = other.first {
@@ -82,7 +83,7 @@ public struct RecordSearch: Sendable {
         return Array((all + one + other).prefix(count))
     }
 
-    // Both directions keep one record more than a page has: it says where the next page begins.
+    // Both directions keep one record more than fits on a page. It marks where the next page begins.
 
     private func read(_ offsets: Range<Int64>, _ partition: Int32, _ effort: inout Effort) async throws -> Stretch {
         var stretch = Stretch(edge: offsets.lowerBound)
@@ -96,7 +97,8 @@ public struct RecordSearch: Sendable {
         return stretch
     }
 
-    /// A log is read only forwards. So this reads windows that begin ever earlier, and grow since compaction may have left few records in them.
+    /// A log can only be read forwards, so this reads successively earlier windows. The windows grow, because compaction may have left few
+    /// records in them.
     private func readBack(_ offsets: Range<Int64>, _ partition: Int32, _ effort: inout Effort) async throws -> Stretch {
         var stretch = Stretch(edge: offsets.upperBound)
         var span: Int64 = 1
@@ -106,7 +108,7 @@ public struct RecordSearch: Sendable {
             var batches: ArraySlice<RecordBatch> = []
             let before = effort
             while position < stretch.edge {
-                // Half a window would leave a gap before what was found already.
+                // Discard a partly read window: it would leave a gap before the records already found.
                 guard effort.bytesLeft > 0 else {
                     effort.searched = before.searched
                     return stretch
@@ -127,25 +129,26 @@ public struct RecordSearch: Sendable {
     private func fetch(_ partition: Int32, from offset: Int64, _ effort: inout Effort) async throws -> ArraySlice<RecordBatch> {
         for _ in 0..<Self.attemptsMax {
             try Task.checkCancellation()
-            // A fetch that may wait comes back empty while its records are on their way from the archive. One that may not is answered with them.
+            // Do not wait: a fetch with a wait returns empty while its records are being downloaded from tiered storage. A fetch without
+            // one returns them.
             let answers = try await client.fetch(topic, from: [partition: offset], wait: .zero, bytesMax: Self.fetchBytes)
             if let fetched = try answers[partition]?.get() {
                 return try RecordBatch.all(in: fetched.bytes).drop { $0.header.nextOffset <= offset }
             }
-            // The viewer is beyond a quota, and the node reads the next request after a rest. At that pace a whole page could take minutes.
+            // The user is throttled, so the node delays the next request. End the page early, because a full one could take minutes.
             effort.bytesLeft = 0
         }
         throw KafkaClientError.refused(.throttlingQuotaExceeded, about: "partition \(partition) of \(topic)", detail: nil)
     }
 
-    /// In the order of the search.
+    /// The matching records of a batch, in search order.
     private func matches(in batch: RecordBatch, _ offsets: Range<Int64>, _ partition: Int32, _ effort: inout Effort) throws
         -> [BrowsedRecord]
     {
         guard batch.hasValidChecksum else {
             throw KafkaClientError.invalid("the batch at offset \(batch.header.baseOffset) of partition \(partition) fails its checksum")
         }
-        // Only what may be shown is copied: a small batch can have millions of records or headers.
+        // Copy only the records that may be shown: a small batch can contain millions of records or headers.
         var found = CircularBuffer<BrowsedRecord>()
         var bytes = 0
         func visit(_ record: RecordView) throws {

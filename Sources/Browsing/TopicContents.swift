@@ -1,10 +1,10 @@
 public import KafkaClient
 
-/// What the partitions of many topics hold. Each leader is asked once; one that does not answer hides only its own.
+/// The offsets and sizes of the partitions of many topics. Each leader is queried once, and a failure omits only its partitions.
 public struct TopicContents: Sendable {
-    /// By topic and index.
+    /// By topic name and partition index.
     public private(set) var partitions: [String: [Int32: PartitionContents]] = [:]
-    /// Why some are missing.
+    /// Messages that explain why partitions are missing.
     public private(set) var problems: [String] = []
 
     public init(of topics: [ClusterView.Topic], _ client: KafkaClient) async {
