@@ -1,16 +1,16 @@
-/// What comes before every request.
+/// The header of every request.
 ///
-/// - v1: client id.
-/// - v2: a tagged section at the end; the client id keeps its old form, so that the API key, version and client can be read before the
-///   header's version is known.
+/// - v1 adds the client id.
+/// - v2 adds tagged fields at the end. The client id keeps its non-compact encoding, so that the API key, version and client id can be read
+///   before the header's version is known.
 public struct RequestHeader: WireMessage {
     public static let versions: ClosedRange<Int16> = 0...2
     public static let firstFlexibleVersion: Int16 = 2
 
-    /// The API's number, known here (``apiKey``) or not.
+    /// The raw API key, which may be unknown to this program. See ``apiKey``.
     public var requestApiKey: Int16 = 0
     public var requestApiVersion: Int16 = 0
-    /// Chosen by the client, and given back in the response.
+    /// Chosen by the client, and echoed in the response.
     public var correlationId: Int32 = 0
     public var clientId: String?
 
@@ -23,10 +23,10 @@ public struct RequestHeader: WireMessage {
         self.clientId = clientId
     }
 
-    /// The API, if it is known here.
+    /// The API; nil if the key is unknown.
     public var apiKey: ApiKey? { ApiKey(rawValue: requestApiKey) }
 
-    /// Reads the header in the version that its API and version ask for; the reader is left at the body.
+    /// Reads the header, deriving its version from the API key and API version. Leaves the reader at the start of the body.
     ///
     /// - Throws: ``ProtocolError/unknownApiKey(_:)`` if the API is unknown: then neither the rest of the header nor the body can be read.
     public static func read(from reader: inout WireReader) throws(ProtocolError) -> RequestHeader {

@@ -1,9 +1,9 @@
-/// What comes before every response. v1 has a tagged section.
+/// The header of every response. v1 adds tagged fields.
 public struct ResponseHeader: WireMessage {
     public static let versions: ClosedRange<Int16> = 0...1
     public static let firstFlexibleVersion: Int16 = 1
 
-    /// That of the request.
+    /// The correlation id of the request.
     public var correlationId: Int32 = 0
 
     public init() {}

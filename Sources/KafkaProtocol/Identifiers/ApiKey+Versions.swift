@@ -1,7 +1,7 @@
 extension ApiKey {
-    /// The first version with compact forms and tagged sections (KIP-482), in requests and answers alike; `Int16.max` if there is none yet.
+    /// The first version with compact encodings and tagged fields (KIP-482), for both requests and responses; `Int16.max` if there is none.
     ///
-    /// It stands here and not in the schemas alone because the header's form follows from it before the message is known to be valid.
+    /// This repeats the schemas, because the header's version depends on it and is needed before the message is validated.
     public var firstFlexibleVersion: Int16 {
         switch self {
         case .saslHandshake, .offsetDelete: Int16.max
@@ -29,13 +29,13 @@ extension ApiKey {
         }
     }
 
-    /// The version of the request header that comes before a request of this API and version: 2 from the first flexible version, else 1.
+    /// The request header version for this API and version: 2 for flexible versions, otherwise 1.
     public func requestHeaderVersion(_ version: Int16) -> Int16 {
         version >= firstFlexibleVersion ? 2 : 1
     }
 
-    /// The version of the response header. ApiVersions always answers with version 0, so that a client that asked with a version unknown to
-    /// the server can still read the answer (KIP-511).
+    /// The response header version. ApiVersions always uses version 0, so that a client can read the response even if the server does not
+    /// support the version of its request (KIP-511).
     public func responseHeaderVersion(_ version: Int16) -> Int16 {
         self != .apiVersions && version >= firstFlexibleVersion ? 1 : 0
     }

@@ -1,4 +1,4 @@
-/// The APIs that clients call, by their numbers on the wire. The numbers that brokers and controllers use among themselves are left out.
+/// The client-facing APIs, by API key. Kafka's inter-broker and controller APIs are omitted.
 public enum ApiKey: Int16, CaseIterable, Hashable, Sendable {
     case produce = 0
     case fetch = 1

@@ -1,2 +1,2 @@
-/// A code can be the failure of a `Result`: what a handler will answer with.
+/// Lets a handler use the error code of its response as the failure of a `Result`.
 extension ErrorCode: Error {}

@@ -1,11 +1,11 @@
 extension ErrorCode: CustomStringConvertible {
-    /// The name Kafka's documents use, for instance `NOT_COORDINATOR`; `ERROR_n` for a number unknown here.
+    /// The name in Kafka's documentation, for example `NOT_COORDINATOR`; `ERROR_n` for an unknown code.
     public var name: String { entry?.name ?? "ERROR_\(rawValue)" }
 
-    /// What it means, in a few words.
+    /// A short description.
     public var message: String { entry?.message ?? "error \(rawValue)" }
 
-    /// Whether clients may send the same request again and hope for another answer (Kafka's `RetriableException`).
+    /// Whether a retry of the same request may succeed (Kafka's `RetriableException`).
     public var retriable: Bool { entry?.retriable ?? false }
 
     public var description: String { name }
@@ -31,7 +31,7 @@ extension ErrorCode: CustomStringConvertible {
             self.message = message
         }
 
-        /// In the order of the codes, from -1 on.
+        /// Ordered by code, starting at -1.
         static let table: [Entry] = [
             Entry("UNKNOWN_SERVER_ERROR", "the server hit an unexpected error"),
             Entry("NONE", "no error"),

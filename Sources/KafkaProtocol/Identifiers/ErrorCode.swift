@@ -1,4 +1,4 @@
-/// An error number as the protocol carries it. Any number can arrive; those named are Kafka's.
+/// A Kafka protocol error code. It can hold any value from the wire; the named constants are the codes that Kafka defines.
 public struct ErrorCode: RawRepresentable, Hashable, Sendable {
     public var rawValue: Int16
 
@@ -10,15 +10,15 @@ public struct ErrorCode: RawRepresentable, Hashable, Sendable {
 }
 
 extension ErrorCode {
-    /// The server met an error it did not expect.
+    /// The server hit an unexpected error.
     public static let unknownServerError = ErrorCode(rawValue: -1)
     /// No error.
     public static let none = ErrorCode(rawValue: 0)
     /// The offset is outside the partition's log.
     public static let offsetOutOfRange = ErrorCode(rawValue: 1)
-    /// A record fails its checksum, its size, or its form. A client may retry.
+    /// A record has a wrong checksum, an invalid size or an invalid format. A client may retry.
     public static let corruptMessage = ErrorCode(rawValue: 2)
-    /// No such topic or partition here. A client may retry.
+    /// This server does not host the topic or partition. A client may retry.
     public static let unknownTopicOrPartition = ErrorCode(rawValue: 3)
     /// The fetch size is invalid.
     public static let invalidFetchSize = ErrorCode(rawValue: 4)
@@ -26,7 +26,7 @@ extension ErrorCode {
     public static let leaderNotAvailable = ErrorCode(rawValue: 5)
     /// This node is not the partition's leader, or holds no replica of it. A client may retry.
     public static let notLeaderOrFollower = ErrorCode(rawValue: 6)
-    /// The request was not finished in its time. A client may retry.
+    /// The request timed out. A client may retry.
     public static let requestTimedOut = ErrorCode(rawValue: 7)
     /// The broker is not available.
     public static let brokerNotAvailable = ErrorCode(rawValue: 8)
@@ -38,7 +38,7 @@ extension ErrorCode {
     public static let staleControllerEpoch = ErrorCode(rawValue: 11)
     /// The metadata of a committed offset is above the limit.
     public static let offsetMetadataTooLarge = ErrorCode(rawValue: 12)
-    /// The connection broke before an answer came. A client may retry.
+    /// The connection closed before a response arrived. A client may retry.
     public static let networkException = ErrorCode(rawValue: 13)
     /// The coordinator is still loading. A client may retry.
     public static let coordinatorLoadInProgress = ErrorCode(rawValue: 14)
@@ -52,13 +52,13 @@ extension ErrorCode {
     public static let recordListTooLarge = ErrorCode(rawValue: 18)
     /// Too few replicas are in sync; nothing was written. A client may retry.
     public static let notEnoughReplicas = ErrorCode(rawValue: 19)
-    /// Too few replicas are in sync; the records were written on some. A client may retry.
+    /// Too few replicas are in sync; the records were written to some replicas. A client may retry.
     public static let notEnoughReplicasAfterAppend = ErrorCode(rawValue: 20)
     /// Acks must be -1, 0 or 1.
     public static let invalidRequiredAcks = ErrorCode(rawValue: 21)
-    /// The group's generation is another one.
+    /// The generation id is not the group's current generation.
     public static let illegalGeneration = ErrorCode(rawValue: 22)
-    /// The member's protocols do not fit those of its group.
+    /// The member's protocols are incompatible with those of its group.
     public static let inconsistentGroupProtocol = ErrorCode(rawValue: 23)
     /// The group's id is invalid.
     public static let invalidGroupId = ErrorCode(rawValue: 24)
@@ -80,11 +80,11 @@ extension ErrorCode {
     public static let invalidTimestamp = ErrorCode(rawValue: 32)
     /// The SASL mechanism is not offered.
     public static let unsupportedSaslMechanism = ErrorCode(rawValue: 33)
-    /// This request does not fit the state of authentication.
+    /// The request is not valid in the current SASL state.
     public static let illegalSaslState = ErrorCode(rawValue: 34)
-    /// The version of the API is not served.
+    /// The API version is not supported.
     public static let unsupportedVersion = ErrorCode(rawValue: 35)
-    /// There is a topic of that name.
+    /// A topic with that name already exists.
     public static let topicAlreadyExists = ErrorCode(rawValue: 36)
     /// The number of partitions is invalid.
     public static let invalidPartitions = ErrorCode(rawValue: 37)
@@ -96,13 +96,13 @@ extension ErrorCode {
     public static let invalidConfig = ErrorCode(rawValue: 40)
     /// This node is not the controller. A client may retry.
     public static let notController = ErrorCode(rawValue: 41)
-    /// The request contradicts itself or the protocol.
+    /// The request is inconsistent or violates the protocol.
     public static let invalidRequest = ErrorCode(rawValue: 42)
     /// The records' format on disk does not allow this.
     public static let unsupportedForMessageFormat = ErrorCode(rawValue: 43)
-    /// The request is against a policy.
+    /// The request violates a policy.
     public static let policyViolation = ErrorCode(rawValue: 44)
-    /// The producer's sequence number does not follow its last.
+    /// The producer's sequence number is out of order.
     public static let outOfOrderSequenceNumber = ErrorCode(rawValue: 45)
     /// The producer's sequence number was seen before.
     public static let duplicateSequenceNumber = ErrorCode(rawValue: 46)
@@ -114,13 +114,13 @@ extension ErrorCode {
     public static let invalidProducerIdMapping = ErrorCode(rawValue: 49)
     /// The transaction timeout is above the limit.
     public static let invalidTransactionTimeout = ErrorCode(rawValue: 50)
-    /// The producer's last transaction is still being finished. A client may retry.
+    /// The producer's previous transaction is still completing. A client may retry.
     public static let concurrentTransactions = ErrorCode(rawValue: 51)
     /// Another transaction coordinator has taken over.
     public static let transactionCoordinatorFenced = ErrorCode(rawValue: 52)
     /// Not authorised for the transactional id.
     public static let transactionalIdAuthorizationFailed = ErrorCode(rawValue: 53)
-    /// Security is not switched on.
+    /// Security features are disabled.
     public static let securityDisabled = ErrorCode(rawValue: 54)
     /// Not tried, since another part of the request failed.
     public static let operationNotAttempted = ErrorCode(rawValue: 55)
@@ -130,17 +130,17 @@ extension ErrorCode {
     public static let logDirNotFound = ErrorCode(rawValue: 57)
     /// Authentication failed.
     public static let saslAuthenticationFailed = ErrorCode(rawValue: 58)
-    /// Nothing is known of the producer id.
+    /// The producer id is unknown.
     public static let unknownProducerId = ErrorCode(rawValue: 59)
     /// The partition is being reassigned.
     public static let reassignmentInProgress = ErrorCode(rawValue: 60)
-    /// Delegation tokens are not switched on.
+    /// Delegation tokens are disabled.
     public static let delegationTokenAuthDisabled = ErrorCode(rawValue: 61)
     /// There is no such delegation token.
     public static let delegationTokenNotFound = ErrorCode(rawValue: 62)
     /// The principal is neither the token's owner nor a renewer.
     public static let delegationTokenOwnerMismatch = ErrorCode(rawValue: 63)
-    /// Delegation tokens are not handled over this kind of connection.
+    /// Delegation token requests are not allowed on this kind of connection.
     public static let delegationTokenRequestNotAllowed = ErrorCode(rawValue: 64)
     /// Not authorised for the delegation token.
     public static let delegationTokenAuthorizationFailed = ErrorCode(rawValue: 65)
@@ -154,17 +154,17 @@ extension ErrorCode {
     public static let groupIdNotFound = ErrorCode(rawValue: 69)
     /// There is no such fetch session. A client may retry.
     public static let fetchSessionIdNotFound = ErrorCode(rawValue: 70)
-    /// The fetch session is at another epoch. A client may retry.
+    /// The fetch session epoch is invalid. A client may retry.
     public static let invalidFetchSessionEpoch = ErrorCode(rawValue: 71)
-    /// The leader has no listener like the one asked. A client may retry.
+    /// The leader has no listener that matches the one used for the request. A client may retry.
     public static let listenerNotFound = ErrorCode(rawValue: 72)
-    /// Topics cannot be deleted here.
+    /// Topic deletion is disabled.
     public static let topicDeletionDisabled = ErrorCode(rawValue: 73)
     /// The leader epoch in the request is older than the broker's. A client may retry.
     public static let fencedLeaderEpoch = ErrorCode(rawValue: 74)
     /// The leader epoch in the request is newer than the broker's. A client may retry.
     public static let unknownLeaderEpoch = ErrorCode(rawValue: 75)
-    /// The client's version cannot read this compression.
+    /// The client's version does not support this compression type.
     public static let unsupportedCompressionType = ErrorCode(rawValue: 76)
     /// The broker's epoch is out of date.
     public static let staleBrokerEpoch = ErrorCode(rawValue: 77)
@@ -178,27 +178,27 @@ extension ErrorCode {
     public static let groupMaxSizeReached = ErrorCode(rawValue: 81)
     /// Another member has taken over the static instance id.
     public static let fencedInstanceId = ErrorCode(rawValue: 82)
-    /// No replica that may lead is available. A client may retry.
+    /// No eligible leader is available. A client may retry.
     public static let eligibleLeadersNotAvailable = ErrorCode(rawValue: 83)
-    /// The partition has the leader it should have. A client may retry.
+    /// The partition already has the right leader. A client may retry.
     public static let electionNotNeeded = ErrorCode(rawValue: 84)
     /// No reassignment is running.
     public static let noReassignmentInProgress = ErrorCode(rawValue: 85)
     /// The group is subscribed to the topic.
     public static let groupSubscribedToTopic = ErrorCode(rawValue: 86)
-    /// A record does not fit its topic's rules.
+    /// A record failed validation for its topic.
     public static let invalidRecord = ErrorCode(rawValue: 87)
-    /// A transaction with offsets of this partition is open. A client may retry.
+    /// An open transaction has pending offsets for this partition. A client may retry.
     public static let unstableOffsetCommit = ErrorCode(rawValue: 88)
-    /// A quota is used up. A client may retry.
+    /// A quota is exceeded. A client may retry.
     public static let throttlingQuotaExceeded = ErrorCode(rawValue: 89)
     /// A newer producer with the same transactional id has taken over.
     public static let producerFenced = ErrorCode(rawValue: 90)
     /// There is no such resource.
     public static let resourceNotFound = ErrorCode(rawValue: 91)
-    /// The request names a resource twice, or it exists.
+    /// The request names a resource twice, or the resource already exists.
     public static let duplicateResource = ErrorCode(rawValue: 92)
-    /// The credential does not meet the rules.
+    /// The credential does not meet the requirements.
     public static let unacceptableCredential = ErrorCode(rawValue: 93)
     /// The sets of voters differ.
     public static let inconsistentVoterSet = ErrorCode(rawValue: 94)
@@ -212,9 +212,9 @@ extension ErrorCode {
     public static let snapshotNotFound = ErrorCode(rawValue: 98)
     /// The position is outside the snapshot.
     public static let positionOutOfRange = ErrorCode(rawValue: 99)
-    /// There is no topic of that id here. A client may retry.
+    /// This server has no topic with that id. A client may retry.
     public static let unknownTopicId = ErrorCode(rawValue: 100)
-    /// A broker of that id is registered.
+    /// A broker with that id is already registered.
     public static let duplicateBrokerRegistration = ErrorCode(rawValue: 101)
     /// No broker of that id is registered.
     public static let brokerIdNotRegistered = ErrorCode(rawValue: 102)
@@ -224,9 +224,9 @@ extension ErrorCode {
     public static let inconsistentClusterId = ErrorCode(rawValue: 104)
     /// There is no such transactional id.
     public static let transactionalIdNotFound = ErrorCode(rawValue: 105)
-    /// The fetch session was begun with another use of topic ids. A client may retry.
+    /// The fetch session uses topic ids inconsistently. A client may retry.
     public static let fetchSessionTopicIdError = ErrorCode(rawValue: 106)
-    /// The replica may not be in sync.
+    /// The replica is not eligible to be in sync.
     public static let ineligibleReplica = ErrorCode(rawValue: 107)
     /// The partition has a new leader.
     public static let newLeaderElected = ErrorCode(rawValue: 108)
@@ -238,7 +238,7 @@ extension ErrorCode {
     public static let unreleasedInstanceId = ErrorCode(rawValue: 111)
     /// The assignor is not supported.
     public static let unsupportedAssignor = ErrorCode(rawValue: 112)
-    /// The member's epoch is out of date: ask for the new one.
+    /// The member's epoch is out of date: retry with the new epoch.
     public static let staleMemberEpoch = ErrorCode(rawValue: 113)
     /// The request was sent to the wrong kind of endpoint.
     public static let mismatchedEndpointType = ErrorCode(rawValue: 114)
@@ -258,11 +258,11 @@ extension ErrorCode {
     public static let invalidRecordState = ErrorCode(rawValue: 121)
     /// There is no such share session. A client may retry.
     public static let shareSessionNotFound = ErrorCode(rawValue: 122)
-    /// The share session is at another epoch. A client may retry.
+    /// The share session epoch is invalid. A client may retry.
     public static let invalidShareSessionEpoch = ErrorCode(rawValue: 123)
     /// The share coordinator's state has a newer epoch.
     public static let fencedStateEpoch = ErrorCode(rawValue: 124)
-    /// The voter's key does not fit.
+    /// The voter key does not match.
     public static let invalidVoterKey = ErrorCode(rawValue: 125)
     /// The voter is in the set already.
     public static let duplicateVoter = ErrorCode(rawValue: 126)
@@ -270,7 +270,7 @@ extension ErrorCode {
     public static let voterNotFound = ErrorCode(rawValue: 127)
     /// The regular expression is invalid.
     public static let invalidRegularExpression = ErrorCode(rawValue: 128)
-    /// The client must begin again from its bootstrap servers.
+    /// The client must reconnect through its bootstrap servers.
     public static let rebootstrapRequired = ErrorCode(rawValue: 129)
     /// The topology is invalid.
     public static let streamsInvalidTopology = ErrorCode(rawValue: 130)

@@ -1,6 +1,6 @@
-/// A UUID as Kafka uses them: topic ids, directory ids, incarnation ids.
+/// A UUID as Kafka uses it for topic ids, directory ids and incarnation ids.
 ///
-/// Ordered by its bytes, which keeps the order of the binary form; the text form sorts differently.
+/// UUIDs compare by their bytes. The text form sorts differently.
 public struct KafkaUUID: Hashable, Comparable, Sendable {
     /// Bytes 0...7, big-endian.
     public var high: UInt64
@@ -12,37 +12,37 @@ public struct KafkaUUID: Hashable, Comparable, Sendable {
         self.low = low
     }
 
-    /// All zero: "none".
+    /// The zero UUID, which means "no id".
     public static let zero = KafkaUUID(high: 0, low: 0)
 
     public var isZero: Bool { high == 0 && low == 0 }
 
-    /// Whether Kafka keeps it for itself and it must not name a topic: zero, and one (the metadata log; also a lost directory).
+    /// Whether Kafka reserves this value, so that it cannot be a topic id: zero, and one (the metadata log; also a lost directory).
     public var isReserved: Bool { high == 0 && low <= 1 }
 
-    /// A random id that may name a topic (RFC 9562 version 4): not reserved, and with a text form that does not begin with `-`, since that
+    /// A random UUID (RFC 9562 version 4) that is valid as a topic id. It is not reserved, and its text form does not begin with `-`, which
     /// would look like an option on a command line.
     public static func random(using generator: inout some RandomNumberGenerator) -> KafkaUUID {
         while true {
             let high = (generator.next() & 0xFFFF_FFFF_FFFF_0FFF) | 0x0000_0000_0000_4000
             let low = (generator.next() & 0x3FFF_FFFF_FFFF_FFFF) | 0x8000_0000_0000_0000
-            // The first sextet decides the first character; 62 is `-`.
+            // The first six bits determine the first character; 62 is `-`.
             if high >> 58 != 62 { return KafkaUUID(high: high, low: low) }
         }
     }
 
-    /// A random id that tells when it was made (RFC 9562 version 7). It may name a topic.
-    /// - Parameter milliseconds: since 1970.
+    /// A random UUID that contains its creation time (RFC 9562 version 7). It is valid as a topic id.
+    /// - Parameter milliseconds: the creation time, since the Unix epoch.
     public static func timed(_ milliseconds: Int64, using generator: inout some RandomNumberGenerator) -> KafkaUUID {
         let time = UInt64(min(max(0, milliseconds), timeMax))
         let high = time << 16 | 0x7000 | generator.next() & 0x0FFF
         return KafkaUUID(high: high, low: (generator.next() & 0x3FFF_FFFF_FFFF_FFFF) | 0x8000_0000_0000_0000)
     }
 
-    /// In the year 9999. The first character of an id's text is `-` only beyond it.
+    /// The end of the year 9999. Up to this time, the text form cannot begin with `-`.
     private static let timeMax: Int64 = 253_402_300_799_999
 
-    /// When it was made, in milliseconds since 1970; nil: it does not tell.
+    /// The creation time in milliseconds since the Unix epoch; nil if this is not a version 7 UUID.
     public var milliseconds: Int64? { high >> 12 & 0xF == 7 && low >> 62 == 2 ? Int64(high >> 16) : nil }
 
     public static func < (a: KafkaUUID, b: KafkaUUID) -> Bool { (a.high, a.low) < (b.high, b.low) }
@@ -55,13 +55,13 @@ extension KafkaUUID: LosslessStringConvertible {
     public var description: String {
         String(unsafeUninitializedCapacity: 22) { text in
             for index in 0..<21 { text[index] = Self.alphabet[Int(sextet(index))] }
-            // 128 bits are 21 sextets and two bits; those lead the last character.
+            // 128 bits are 21 sextets plus two bits, which become the high bits of the last character.
             text[21] = Self.alphabet[Int(low & 0x3) << 4]
             return 22
         }
     }
 
-    /// Reads the form of ``description``; padding is accepted, anything else is not.
+    /// Parses the format of ``description``, with or without padding. Returns nil for anything else.
     public init?(_ text: String) {
         var characters = Array(text.utf8)
         if characters.count == 24, characters.suffix(2) == [0x3D, 0x3D] { characters.removeLast(2) }

@@ -1,7 +1,7 @@
-/// A name that clients choose, told apart from others by its bytes.
+/// A client-chosen name that is compared by its UTF-8 bytes.
 ///
-/// Swift's `String` takes for equal what Unicode says is written the same ("é" as one scalar or as two). To Kafka and its clients these are two names,
-/// of two groups or members.
+/// Swift's `String` treats canonically equivalent Unicode as equal ("é" as one scalar or as two). To Kafka and its clients these are
+/// different names, which identify different groups or members.
 public struct Name: Hashable, Sendable {
     public let text: String
 
@@ -19,12 +19,12 @@ public struct Name: Hashable, Sendable {
 }
 
 extension Name: Comparable {
-    /// In order of bytes, which is that of code points.
+    /// Orders by UTF-8 bytes, which is the same as by code points.
     public static func < (one: Name, other: Name) -> Bool { one.text.utf8.lexicographicallyPrecedes(other.text.utf8) }
 }
 
 extension String {
-    /// Whether it is the same name: `==` is true of more.
+    /// Compares the UTF-8 bytes. Unlike `==`, it distinguishes canonically equivalent strings.
     @inlinable
     public func hasSameBytes(as other: String) -> Bool {
         let isSame = utf8.withContiguousStorageIfAvailable { bytes in

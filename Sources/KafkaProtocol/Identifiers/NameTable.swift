@@ -1,4 +1,4 @@
-/// Values by names that clients choose (``Name``).
+/// A dictionary whose keys are client-chosen names, compared by their bytes (``Name``).
 public struct NameTable<Value> {
     @usableFromInline var values: [Name: Value]
 
@@ -20,22 +20,22 @@ public struct NameTable<Value> {
         _modify { yield &values[Name(name), default: value()] }
     }
 
-    /// In no order: for sums and searches alone.
+    /// The values in unspecified order. Use it only where the order does not matter, such as for sums and searches.
     @inlinable
     public var unordered: some Collection<Value> { values.values }
 
-    /// In order of names.
+    /// The entries, sorted by name.
     public var inOrder: [(name: String, value: Value)] {
         values.sorted { $0.key < $1.key }.map { ($0.key.text, $0.value) }
     }
 
-    /// In order.
+    /// The names, sorted.
     public var names: [String] { values.keys.sorted().map(\.text) }
 
     public mutating func reserveCapacity(_ count: Int) { values.reserveCapacity(count) }
 }
 
-/// In no order.
+/// Iterates in unspecified order.
 extension NameTable: Sequence {
     public func makeIterator() -> AnyIterator<(name: String, value: Value)> {
         var rest = values.makeIterator()

@@ -1,6 +1,6 @@
 public import NIOCore
 
-/// A message type as tests and tools see it: by name, without its Swift type.
+/// A type-erased message type, which lets tests and tools handle messages by name.
 public struct MessageCodec: Sendable {
     /// The message's name as Kafka writes it, for instance `ProduceRequest`.
     public let name: String
@@ -16,12 +16,12 @@ public struct MessageCodec: Sendable {
         self.read = { (bytes, version) throws(ProtocolError) in try Message.decode(bytes, version: version) }
     }
 
-    /// Reads a message that fills `bytes`.
+    /// Decodes a message that spans all of `bytes`.
     public func decode(_ bytes: ByteBuffer, version: Int16) throws(ProtocolError) -> any WireMessage {
         try read(bytes, version)
     }
 
-    /// Reads a message that fills `bytes` and writes it again.
+    /// Decodes a message that spans all of `bytes`, and encodes it again.
     public func decodeAndEncode(_ bytes: ByteBuffer, version: Int16) throws(ProtocolError) -> WireOutput {
         try read(bytes, version).encode(version: version)
     }

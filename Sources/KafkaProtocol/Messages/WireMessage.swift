@@ -2,16 +2,17 @@ public import NIOCore
 
 /// A part of a message: a struct with defaults for all its fields.
 public protocol WireStruct: Sendable {
-    /// All fields at their defaults.
+    /// Sets all fields to their defaults.
     init()
-    /// - Parameter version: the version of the message; fields it does not have keep their defaults.
+    /// - Parameter version: the version of the message. Fields that it lacks keep their defaults.
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError)
-    /// - Parameter version: the version of the message; fields it does not have are skipped. A null that it does not have is written as empty.
+    /// - Parameter version: the version of the message. Fields that it lacks are skipped. A nil field that is not nullable in this version
+    ///   is written as empty.
     func write(to writer: inout WireWriter, version: Int16)
 }
 
 extension WireStruct {
-    /// The defaults, changed by `change`: `Topic.with { $0.name = name }`.
+    /// Creates a value with the defaults, and applies `change` to it: `Topic.with { $0.name = name }`.
     @inlinable
     public static func with<Failure: Error>(_ change: (inout Self) throws(Failure) -> Void) throws(Failure) -> Self {
         var value = Self()
@@ -20,11 +21,11 @@ extension WireStruct {
     }
 }
 
-/// A whole message, one type for all its versions.
+/// A top-level message. One type covers all its versions.
 public protocol WireMessage: WireStruct {
     /// The versions this type reads and writes.
     static var versions: ClosedRange<Int16> { get }
-    /// The first version with compact forms and tagged sections (KIP-482); `Int16.max` if there is none.
+    /// The first version with compact encodings and tagged fields (KIP-482); `Int16.max` if there is none.
     static var firstFlexibleVersion: Int16 { get }
 }
 
@@ -39,15 +40,16 @@ public protocol ResponseMessage: WireMessage {
     static var apiKey: ApiKey { get }
 }
 
-/// A response that can tell its client to rest.
+/// A response that carries a throttle time.
 public protocol ThrottledResponse: ResponseMessage {
     var throttleTimeMs: Int32 { get set }
 }
 
 extension WireMessage {
-    /// Reads a message that fills `bytes`.
+    /// Decodes a message that spans all of `bytes`.
     ///
-    /// - Throws: ``ProtocolError/unsupportedVersion(_:)``, ``ProtocolError/trailingBytes(_:)`` if `bytes` holds more, and all the others.
+    /// - Throws: ``ProtocolError/unsupportedVersion(_:)``, ``ProtocolError/trailingBytes(_:)`` if bytes remain, or any other decoding
+    ///   error.
     public static func decode(_ bytes: ByteBuffer, version: Int16) throws(ProtocolError) -> Self {
         guard versions.contains(version) else { throw .unsupportedVersion(version) }
         return try WireReader.open(bytes) { reader throws(ProtocolError) in
@@ -57,15 +59,15 @@ extension WireMessage {
         }
     }
 
-    /// Reads a message that `bytes` begin with; what stands behind it is ignored.
+    /// Decodes a message from the start of `bytes`, and ignores trailing bytes.
     ///
-    /// Requests are read so, as Kafka does: librdkafka (2.16) asks for all topics in a Metadata request that is three bytes too long.
-    /// - Throws: as ``decode(_:version:)``, but for trailing bytes.
+    /// Requests are decoded this way, as in Kafka: librdkafka 2.16 sends three extra bytes in a Metadata request for all topics.
+    /// - Throws: the same errors as ``decode(_:version:)``, except for trailing bytes.
     public static func decode(prefixOf bytes: ByteBuffer, version: Int16) throws(ProtocolError) -> Self {
         try decode(prefixOf: bytes, version: version, limits: DecodingLimits())
     }
 
-    /// The same within limits.
+    /// Like ``decode(prefixOf:version:)``, but enforces `limits`.
     public static func decode(prefixOf bytes: ByteBuffer, version: Int16, limits: DecodingLimits) throws(ProtocolError) -> Self {
         guard versions.contains(version) else { throw .unsupportedVersion(version) }
         return try WireReader.open(bytes) { reader throws(ProtocolError) in
@@ -84,9 +86,9 @@ extension WireMessage {
 }
 
 extension ResponseMessage {
-    /// The whole frame of a response: length, header, body.
+    /// Encodes the complete response frame: length, header and body.
     ///
-    /// - Parameter writer: must be empty; it is left empty, with its memory kept.
+    /// - Parameter writer: must be empty. It is empty again afterwards, and keeps its memory.
     @inlinable
     public func frame(correlationId: Int32, version: Int16, with writer: inout WireWriter) throws(ProtocolError) -> WireOutput {
         guard Self.versions.contains(version) else { throw .unsupportedVersion(version) }
@@ -99,9 +101,9 @@ extension ResponseMessage {
 }
 
 extension RequestMessage {
-    /// The whole frame of a request: length, header, body.
+    /// Encodes the complete request frame: length, header and body.
     ///
-    /// - Parameter writer: must be empty; it is left empty, with its memory kept.
+    /// - Parameter writer: must be empty. It is empty again afterwards, and keeps its memory.
     @inlinable
     public func frame(
         correlationId: Int32, clientId: String?, version: Int16, with writer: inout WireWriter

@@ -1,26 +1,26 @@
 public import NIOCore
 
-/// Cuts a byte stream into frames: a 4-byte big-endian length, then that many bytes.
+/// Splits a byte stream into frames. Each is a 4-byte big-endian length followed by that many bytes.
 ///
-/// A frame complete within one read is a slice of it, without a copy. One that is not gets a buffer of its own, and further reads are
-/// copied into it. The length is checked before anything is allocated.
+/// A frame that fits within one read is a slice of that read, without a copy. A longer frame gets its own buffer, into which further reads
+/// are copied. The length is checked before anything is allocated.
 public struct FrameSplitter {
     public enum Step {
         case frame(ByteBuffer)
-        /// Everything received so far is used up.
+        /// All received bytes have been consumed.
         case needsBytes
-        /// A length that no frame can have. The stream cannot be read any further.
+        /// The length prefix is out of range. The stream cannot be read any further.
         case invalidLength(Int32)
     }
 
-    /// The read being cut. Empty when it is used up, so that an idle connection pins no read buffer.
+    /// The read that is being split. It is released once consumed, so that an idle connection does not retain a read buffer.
     private var current = ByteBuffer()
-    /// Reads received while the connection was not cutting, oldest first.
+    /// Reads that arrived before `current` was consumed, oldest first.
     private var waiting: [ByteBuffer] = []
-    /// The part of a length prefix that the last read ended in.
+    /// The first bytes of a length prefix that is split across reads.
     private var prefix: UInt32 = 0
     private var prefixBytes: UInt8 = 0
-    /// The frame that the last read ended in.
+    /// An incomplete frame that is split across reads.
     private var partial: ByteBuffer?
     private var partialLength = 0
 
@@ -28,7 +28,7 @@ public struct FrameSplitter {
     public var bytesBegun: Int { partialLength }
     /// Bytes received of the incomplete frame.
     public var bytesReceived: Int { partial?.readableBytes ?? 0 }
-    /// Whether the stream stands within a frame.
+    /// Whether part of a frame, or of its length prefix, has been received.
     public var isMidFrame: Bool { partial != nil || prefixBytes > 0 }
 
     public init() {}
@@ -38,8 +38,7 @@ public struct FrameSplitter {
         if current.readableBytes == 0 { current = bytes } else { waiting.append(bytes) }
     }
 
-    /// - Parameter trustsLength: whether an incomplete frame gets a buffer of its announced length at once. If not, the buffer grows with
-    ///   the bytes received.
+    /// - Parameter trustsLength: whether to allocate an incomplete frame's announced length up front, or to grow as bytes arrive.
     public mutating func next(frameBytesMax: Int, trustsLength: Bool = true) -> Step {
         while true {
             guard current.readableBytes > 0 else {
@@ -58,21 +57,21 @@ public struct FrameSplitter {
         }
     }
 
-    /// Forgets everything.
+    /// Discards all buffered bytes.
     public mutating func clear() { self = FrameSplitter() }
 
-    /// Goes on to the next read.
+    /// Moves on to the next read. Returns false if there is none.
     private mutating func advance() -> Bool {
         guard !waiting.isEmpty else {
             current = ByteBuffer()
             return false
         }
-        // Few at most: reading stops while reads wait.
+        // The queue is short, because the connection stops reading while reads are queued.
         current = waiting.removeFirst()
         return true
     }
 
-    /// Takes the length prefix, whole or byte by byte; nil when this read ends within it.
+    /// Reads the length prefix, at once or byte by byte. Returns nil if the current read ends within it.
     private mutating func readLength() -> Int32? {
         if prefixBytes == 0, let length = current.readInteger(as: Int32.self) { return length }
         while prefixBytes < 4 {
@@ -86,12 +85,12 @@ public struct FrameSplitter {
         return length
     }
 
-    /// Copies into the frame begun what this read has of it; the frame once it is complete.
+    /// Copies bytes from the current read into the incomplete frame. Returns the frame once it is complete.
     private mutating func fillPartial() -> ByteBuffer? {
         guard var frame = partial.take() else { return nil }
         var part = current.readSlice(length: min(current.readableBytes, partialLength - frame.readableBytes)) ?? ByteBuffer()
         if frame.writableBytes < part.readableBytes {
-            // In large steps, so that an ordinary frame is moved once at most.
+            // Grow in large steps, so that a frame of ordinary size is moved at most once.
             frame.reserveCapacity(min(partialLength, 4 * (frame.readableBytes + part.readableBytes)))
         }
         frame.writeBuffer(&part)

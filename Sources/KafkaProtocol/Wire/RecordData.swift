@@ -1,12 +1,12 @@
 public import NIOCore
 
-/// Bytes of a file to be sent without passing through memory (`sendfile`). The host that made one casts it back.
+/// A range of a file, to be sent without copying it into memory (`sendfile`). The host that created it downcasts it to its own type.
 public protocol FileRegion: Sendable {
     /// Bytes in the region.
     var count: Int { get }
 }
 
-/// A part of an answer on its way to the socket.
+/// One part of an encoded response: bytes in memory, or a file region.
 public enum WirePiece: Sendable {
     case bytes(ByteBuffer)
     case file(any FileRegion)
@@ -22,9 +22,9 @@ public enum WirePiece: Sendable {
 
 /// The value of a `records` field: record batches, which pass through untouched.
 public enum RecordData: Sendable {
-    /// One piece of memory; always this form when decoded.
+    /// A single buffer. Decoding always produces this case.
     case bytes(ByteBuffer)
-    /// Memory and file regions, one after another.
+    /// A sequence of buffers and file regions.
     case pieces([WirePiece])
 
     public init(_ bytes: ByteBuffer) { self = .bytes(bytes) }
@@ -32,7 +32,7 @@ public enum RecordData: Sendable {
     /// No batches at all.
     public static let empty = RecordData.bytes(ByteBuffer())
 
-    /// Bytes in all.
+    /// The total size in bytes.
     public var count: Int {
         switch self {
         case .bytes(let bytes): bytes.readableBytes
@@ -40,7 +40,7 @@ public enum RecordData: Sendable {
         }
     }
 
-    /// The bytes if they are in memory as one piece.
+    /// The data as a buffer; nil unless it is a single piece in memory.
     public var buffer: ByteBuffer? {
         switch self {
         case .bytes(let bytes): return bytes

@@ -1,8 +1,8 @@
 extension String {
-    /// A text from bytes that must be UTF-8; nil if they are not.
+    /// Creates a string from UTF-8 bytes. Returns nil if they are invalid.
     ///
-    /// Nearly all texts of the protocol are ASCII: those are seen to be valid eight bytes at a time, which is several times as quick as the
-    /// library's check of any encoding.
+    /// Nearly all strings in the protocol are ASCII. Those are validated eight bytes at a time, which is several times faster than the
+    /// standard library's generic validation.
     public init?(strictUTF8 bytes: UnsafeRawBufferPointer) {
         if Self.isASCII(bytes) {
             self = String(unsafeUninitializedCapacity: bytes.count) { target in

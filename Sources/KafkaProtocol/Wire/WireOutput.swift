@@ -4,7 +4,7 @@ public import NIOCore
 public struct WireOutput: Sendable {
     /// In order of sending; none is empty.
     public let pieces: [WirePiece]
-    /// Bytes of all pieces.
+    /// The total size in bytes.
     public let count: Int
 
     init(pieces: [WirePiece], count: Int) {
@@ -12,12 +12,12 @@ public struct WireOutput: Sendable {
         self.count = count
     }
 
-    /// Those that are in memory, and not in files.
+    /// The size of the pieces that are in memory, excluding file regions.
     public var bytesInMemory: Int {
         pieces.reduce(0) { sum, piece in if case .bytes(let bytes) = piece { sum + bytes.readableBytes } else { sum } }
     }
 
-    /// All bytes as one buffer, copied together unless they are one piece already; nil if a file region is among them.
+    /// All bytes as one buffer, copied unless there is only one piece; nil if any piece is a file region.
     public func joined() -> ByteBuffer? {
         if pieces.count == 1, case .bytes(let only) = pieces[0] { return only }
         var all = ByteBufferAllocator().buffer(capacity: count)

@@ -1,18 +1,18 @@
 extension WireReader {
-    /// The count of an array that may not be null.
+    /// Reads the element count of a non-nullable array.
     ///
     /// - Parameters:
-    ///   - wireBytes: the fewest bytes one element takes on the wire, at least 1. The rest of the frame must hold `count` of them.
-    ///   - memoryBytes: the bytes one element takes in memory, charged to the frame's limit.
+    ///   - wireBytes: the minimum encoded size of an element, at least 1. The rest of the frame must be large enough for all elements.
+    ///   - memoryBytes: the size of an element in memory, which is charged to the frame's limit.
     /// - Returns: a count for which memory may be reserved.
     public mutating func arrayCount(_ flexible: Bool, wireBytes: Int, memoryBytes: Int) throws(ProtocolError) -> Int {
         guard let count = try nullableArrayCount(flexible, wireBytes: wireBytes, memoryBytes: memoryBytes) else { throw .unexpectedNull }
         return count
     }
 
-    /// The count of an array, nil for null. See ``arrayCount(_:wireBytes:memoryBytes:)``.
+    /// Reads the element count of an array; nil for null. See ``arrayCount(_:wireBytes:memoryBytes:)``.
     ///
-    /// - Parameter nullable: whether this version has a null; if not, one is an error.
+    /// - Parameter nullable: whether the field is nullable in this version. If not, a null is an error.
     public mutating func nullableArrayCount(
         _ flexible: Bool, nullable: Bool = true, wireBytes: Int, memoryBytes: Int
     ) throws(ProtocolError) -> Int? {

@@ -1,14 +1,14 @@
 public import NIOCore
 
-// Lengths come in two forms. The old: a signed 16-bit (strings) or 32-bit (bytes) number, -1 for null. The compact of flexible versions: an
-// unsigned varint of the length plus one, 0 for null (KIP-482).
+// Lengths have two encodings. Non-flexible versions use a signed integer of 16 bits (strings) or 32 bits (bytes), with -1 for null.
+// Flexible versions use the compact encoding: an unsigned varint of the length plus one, with 0 for null (KIP-482).
 extension WireReader {
     public mutating func string(_ flexible: Bool) throws(ProtocolError) -> String {
         guard let length = try stringLength(flexible) else { throw .unexpectedNull }
         return try utf8(length)
     }
 
-    /// - Parameter nullable: whether this version has a null; if not, one is an error.
+    /// - Parameter nullable: whether the field is nullable in this version. If not, a null is an error.
     public mutating func nullableString(_ flexible: Bool, nullable: Bool = true) throws(ProtocolError) -> String? {
         guard let length = try stringLength(flexible) else {
             if !nullable { throw .unexpectedNull }
@@ -22,7 +22,7 @@ extension WireReader {
         return try slice(length)
     }
 
-    /// - Parameter nullable: whether this version has a null; if not, one is an error.
+    /// - Parameter nullable: whether the field is nullable in this version. If not, a null is an error.
     public mutating func nullableBytes(_ flexible: Bool, nullable: Bool = true) throws(ProtocolError) -> ByteBuffer? {
         guard let length = try bytesLength(flexible) else {
             if !nullable { throw .unexpectedNull }
@@ -36,7 +36,7 @@ extension WireReader {
         .bytes(try bytes(flexible))
     }
 
-    /// - Parameter nullable: whether this version has a null; if not, one is an error.
+    /// - Parameter nullable: whether the field is nullable in this version. If not, a null is an error.
     public mutating func nullableRecords(_ flexible: Bool, nullable: Bool = true) throws(ProtocolError) -> RecordData? {
         guard let bytes = try nullableBytes(flexible, nullable: nullable) else { return nil }
         return .bytes(bytes)
@@ -45,11 +45,11 @@ extension WireReader {
     /// The next `length` bytes, sharing the frame's memory.
     public mutating func slice(_ length: Int) throws(ProtocolError) -> ByteBuffer {
         let start = try take(length)
-        // `take` has checked the range, so the slice is there.
+        // `take` has checked the range, so slicing cannot fail.
         return Self.cut(frame, at: start, length: length)
     }
 
-    /// A function of its own so that the frame is lent to it and not retained around the call.
+    /// A separate function, so that the frame is borrowed rather than retained around the call.
     @inline(never)
     private static func cut(_ frame: borrowing ByteBuffer, at start: Int, length: Int) -> ByteBuffer {
         frame.getSlice(at: frame.readerIndex + start, length: length) ?? ByteBuffer()

@@ -49,7 +49,7 @@ extension WireReader {
         ErrorCode(rawValue: try int16())
     }
 
-    /// An unsigned number of up to 32 bits, seven a byte, the lowest first (KIP-482).
+    /// An unsigned integer of up to 32 bits, encoded as seven bits per byte, least significant first (KIP-482).
     @inlinable
     public mutating func unsignedVarint() throws(ProtocolError) -> UInt32 {
         let first = base.load(fromByteOffset: try take(1), as: UInt8.self)

@@ -2,14 +2,14 @@
 public struct OpenTag {
     /// The field's number within its struct.
     public let number: UInt32
-    /// Where the surrounding bytes end.
+    /// The reader's `end` before the tag was opened.
     let outerEnd: Int
 }
 
 extension WireReader {
-    /// The leading byte of a nullable struct: whether the struct follows.
+    /// Reads the leading byte of a nullable struct, and returns whether the struct follows.
     ///
-    /// - Parameter nullable: whether this version has a null. If not there is no such byte either, and the answer is true.
+    /// - Parameter nullable: whether the struct is nullable in this version. If not, there is no leading byte, and the result is true.
     public mutating func isPresent(nullable: Bool = true) throws(ProtocolError) -> Bool {
         if !nullable { return true }
         switch try int8() {
@@ -22,13 +22,13 @@ extension WireReader {
     /// The number of fields in the tagged section that ends a struct (KIP-482).
     public mutating func tagCount() throws(ProtocolError) -> UInt32 {
         let count = try unsignedVarint()
-        // Each takes two bytes at least: its number and its size.
+        // Each field takes at least two bytes: its tag and its size.
         if Int(count) > bytesLeft / 2 { throw .tooManyElements(Int(count)) }
         try countElements(Int(count))
         return count
     }
 
-    /// Opens the next tagged field; until ``closeTag(_:)`` nothing beyond it can be read.
+    /// Opens the next tagged field. Reads are limited to that field until ``closeTag(_:)``.
     public mutating func openTag() throws(ProtocolError) -> OpenTag {
         let number = try unsignedVarint()
         let size = Int(try unsignedVarint())
@@ -43,16 +43,16 @@ extension WireReader {
         position = end
     }
 
-    /// Closes the open tagged field, which must have been read whole.
+    /// Closes the open tagged field, which must have been read completely.
     public mutating func closeTag(_ tag: OpenTag) throws(ProtocolError) {
         guard position == end else { throw .tagSizeMismatch }
         end = tag.outerEnd
     }
 
-    /// Reads a tagged section in which no field is known, and drops it.
+    /// Skips a tagged section that has no known fields.
     @inlinable
     public mutating func skipTags() throws(ProtocolError) {
-        // Nearly always empty.
+        // Fast path: the section is nearly always empty.
         if position < end, base.load(fromByteOffset: position, as: UInt8.self) == 0 {
             position += 1
         } else {

@@ -2,21 +2,21 @@ public import NIOCore
 
 /// A checked cursor over the bytes of one frame.
 ///
-/// Opened once per frame by ``open(_:arrayBytesMax:_:)``; every read checks the bytes left and throws ``ProtocolError``, whatever the bytes
-/// are: nothing traps, and nothing is allocated for more than the frame can hold. Integers are big-endian. Byte fields come back as slices
-/// that share the frame's memory: what is kept long should be copied out, since a slice holds its whole frame.
+/// ``open(_:arrayBytesMax:_:)`` creates one per frame. Every read checks the remaining bytes and throws ``ProtocolError``: no input causes
+/// a trap, or an allocation for more than the frame can contain. Integers are big-endian. Byte fields are returned as slices that retain
+/// the whole frame, so copy any that are kept for long.
 public struct WireReader: ~Copyable {
     /// The frame's first readable byte. Valid only inside ``open(_:arrayBytesMax:_:)``.
     @usableFromInline let base: UnsafeRawPointer
     /// The offset of the next byte to read.
     @usableFromInline var position: Int
-    /// The offset behind the last byte that may be read: the frame's end, or the end of the tagged field being read.
+    /// The offset after the last readable byte: the end of the frame, or of the open tagged field.
     @usableFromInline var end: Int
     /// The frame, to slice byte fields from.
     let frame: ByteBuffer
-    /// Bytes of memory that arrays may still take.
+    /// The remaining memory budget for decoded arrays, in bytes.
     var arrayBytesLeft: Int
-    /// None unless the caller sets them before it reads.
+    /// There are no limits unless the caller sets them before reading.
     public var limits = DecodingLimits()
     /// Elements of the arrays and tagged sections so far.
     private var elements = 0
@@ -30,23 +30,23 @@ public struct WireReader: ~Copyable {
         self.arrayBytesLeft = arrayBytesMax
     }
 
-    /// Memory that the arrays of one frame may take unless the caller says otherwise: 16 MiB and eight times the frame, at most 256 MiB.
+    /// The default memory budget for the arrays of one frame: 16 MiB plus eight times the frame's size, at most 256 MiB.
     ///
-    /// An element may be one byte on the wire and hundreds in memory; this keeps a frame of such elements from taking the node's memory.
+    /// An element may take one byte on the wire and hundreds in memory. The budget keeps a frame of such elements from exhausting memory.
     public static func arrayBytesMaxDefault(frameBytes: Int) -> Int {
         frameBytes >= 30 << 20 ? 256 << 20 : (16 << 20) + 8 * frameBytes
     }
 
     /// Reads the readable bytes of `frame` with `body`.
     ///
-    /// - Parameter arrayBytesMax: memory that decoded arrays may take, in bytes; over it ``ProtocolError/tooMuchMemory`` is thrown.
+    /// - Parameter arrayBytesMax: the memory budget for decoded arrays, in bytes. Exceeding it throws ``ProtocolError/tooMuchMemory``.
     @inlinable
     public static func open<Value>(
         _ frame: ByteBuffer, arrayBytesMax: Int? = nil, _ body: (inout WireReader) throws(ProtocolError) -> Value
     ) throws(ProtocolError) -> Value {
         let limit = arrayBytesMax ?? arrayBytesMaxDefault(frameBytes: frame.readableBytes)
         let result = frame.withUnsafeReadableBytes { bytes -> Result<Value, ProtocolError> in
-            // An empty buffer may have no address; nothing is ever read from the stand-in, since the frame's end is its beginning.
+            // An empty buffer may have no address. The placeholder is never dereferenced, because the frame has no bytes to read.
             let base = bytes.baseAddress ?? UnsafeRawPointer(bitPattern: 16)!
             var reader = WireReader(base: base, frame: frame, arrayBytesMax: limit)
             do throws(ProtocolError) {

@@ -1,12 +1,12 @@
 extension WireWriter {
-    /// The count that leads an array.
+    /// Writes the element count that precedes an array.
     public mutating func arrayCount(_ count: Int, _ flexible: Bool) {
         if flexible { return compactLength(count) }
         guard let short = Int32(exactly: count) else { return fail() }
         int32(short)
     }
 
-    /// An array that is null.
+    /// Writes a null array.
     public mutating func nullArray(_ flexible: Bool) {
         if flexible { unsignedVarint(0) } else { int32(-1) }
     }

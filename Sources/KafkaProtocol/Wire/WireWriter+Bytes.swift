@@ -1,7 +1,7 @@
 public import NIOCore
 
 extension WireWriter {
-    /// A string in the compact form of flexible versions, or in the old one, which carries at most 32,767 bytes.
+    /// Writes a string in the compact encoding of flexible versions, or in the older one, which allows at most 32,767 bytes.
     public mutating func string(_ value: String, _ flexible: Bool) {
         let length = value.utf8.count
         if length > DecodingLimits.kafkaStringBytesMax, shortensStrings { return string(Self.shortened(value), flexible) }
@@ -14,11 +14,11 @@ extension WireWriter {
         let at = reserve(length)
         let target = UnsafeMutableRawBufferPointer(start: base + at, count: length)
         let copied: Void? = value.utf8.withContiguousStorageIfAvailable { target.copyMemory(from: UnsafeRawBufferPointer($0)) }
-        // Only strings bridged from elsewhere are not contiguous.
+        // Only bridged strings are not contiguous.
         if copied == nil { target.copyBytes(from: value.utf8) }
     }
 
-    /// Cuts between two Unicode scalars, and ends with an ellipsis.
+    /// Truncates at a Unicode scalar boundary, and appends an ellipsis.
     @inline(never)
     private static func shortened(_ value: String) -> String {
         let (bytes, ellipsis) = (value.utf8, "...")
@@ -61,13 +61,13 @@ extension WireWriter {
         if flexible { unsignedVarint(0) } else { int32(-1) }
     }
 
-    /// Bytes without a length, copied.
+    /// Copies bytes without a length prefix.
     public mutating func raw(_ value: ByteBuffer) {
         let at = reserve(value.readableBytes)
         value.withUnsafeReadableBytes { UnsafeMutableRawBufferPointer(start: base + at, count: $0.count).copyMemory(from: $0) }
     }
 
-    /// Bytes without a length: few are copied, many become a piece of their own.
+    /// Appends bytes without a length prefix. A small buffer is copied, and a large one becomes a separate piece.
     private mutating func append(_ value: ByteBuffer) {
         if value.readableBytes <= Self.copiedBytesMax { raw(value) } else { insert(.bytes(value)) }
     }
@@ -79,7 +79,7 @@ extension WireWriter {
     }
 
     mutating func compactLength(_ length: Int) {
-        // Kafka's classes hold lengths in 32 signed bits.
+        // Kafka stores lengths as signed 32-bit integers.
         guard length < Int(Int32.max) else { return fail() }
         unsignedVarint(UInt32(length + 1))
     }

@@ -1,8 +1,8 @@
 /// A tagged field being written.
 public struct TagMark {
-    /// Where its own bytes begin.
+    /// The offset of the field's contents in the writer's buffer.
     let offset: Int
-    /// All bytes written before it.
+    /// The writer's `byteCount` at the start of the contents.
     let byteCount: Int
 }
 
@@ -33,7 +33,7 @@ extension WireWriter {
     /// Ends a tagged field: writes its size in front of it.
     public mutating func endTag(_ mark: TagMark) {
         guard let size = UInt32(exactly: byteCount - mark.byteCount) else { return fail() }
-        // One byte was left for the size; a larger one moves the contents up.
+        // One byte was reserved for the size. If the size needs more, shift the contents.
         var extra = 0
         var rest = size >> 7
         while rest > 0 {

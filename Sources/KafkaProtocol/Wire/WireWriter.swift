@@ -1,34 +1,34 @@
 import NIOCore
 
-/// Writes messages into memory of its own, and ends as ``WireOutput``.
+/// Encodes messages into its own buffer, and returns them as ``WireOutput``.
 ///
-/// Reusable: ``take()`` and ``takeFrame()`` hand out what was written and leave the writer empty with its memory kept. Writing does not
-/// throw; a value that its form cannot carry marks the output as broken, and taking it throws.
+/// It is reusable: ``take()`` and ``takeFrame()`` return the output and leave the writer empty, keeping its memory. Writes do not throw. A
+/// value that cannot be encoded marks the output as failed, and taking the output then throws.
 public struct WireWriter: ~Copyable {
-    /// A stretch of foreign bytes among our own.
+    /// A piece that is referenced from the output instead of being copied into the buffer.
     struct Insertion {
-        /// How many of our own bytes come before it.
+        /// The offset in the writer's buffer at which the piece belongs.
         var offset: Int
         var piece: WirePiece
     }
 
-    /// Record data up to this many bytes is copied into the writer; larger becomes a piece of its own.
+    /// Record data up to this size is copied into the writer. Larger data becomes a separate piece.
     public static let copiedBytesMax = 4096
 
     @usableFromInline var base: UnsafeMutableRawPointer
     @usableFromInline var capacity: Int
-    /// Own bytes written.
+    /// The bytes in the writer's buffer, excluding insertions.
     @usableFromInline var count = 0
     var insertions: [Insertion] = []
     var insertedBytes = 0
     var failed = false
-    /// Whether a string above ``DecodingLimits/kafkaStringBytesMax`` is cut to that length. Kafka's Java client rejects a whole response
-    /// that has a longer one.
+    /// Whether strings longer than ``DecodingLimits/kafkaStringBytesMax`` are truncated to that length. Kafka's Java client rejects an
+    /// entire response that contains a longer one.
     public var shortensStrings = false
-    /// The first error written since ``beginFrame()``, also when the frame has been taken: what metrics say that an answer came to.
+    /// The first error code written since ``beginFrame()``, kept after the frame is taken. Metrics report it as the response's result.
     public internal(set) var firstError = ErrorCode.none
 
-    /// - Parameter capacity: bytes to have room for at first; it grows as needed.
+    /// - Parameter capacity: the initial size of the buffer in bytes. It grows as needed.
     public init(capacity: Int = 1024) {
         self.capacity = max(capacity, 64)
         self.base = UnsafeMutableRawPointer.allocate(byteCount: self.capacity, alignment: 16)
@@ -39,9 +39,9 @@ public struct WireWriter: ~Copyable {
     /// Bytes written, those of inserted pieces included.
     public var byteCount: Int { count + insertedBytes }
 
-    /// Takes what was written, without a length prefix.
+    /// Returns the output without a length prefix, and resets the writer.
     ///
-    /// - Throws: ``ProtocolError/unwritable`` if a value did not fit its form; what was written is dropped.
+    /// - Throws: ``ProtocolError/unwritable`` if a value could not be encoded. The output is then discarded.
     public mutating func take() throws(ProtocolError) -> WireOutput {
         defer { reset() }
         if failed { throw .unwritable }
@@ -54,7 +54,7 @@ public struct WireWriter: ~Copyable {
         var pieces: [WirePiece] = []
         pieces.reserveCapacity(2 * insertions.count + 1)
         for insertion in insertions {
-            // The offsets ascend and end at `count`, so every slice is there.
+            // The offsets ascend and do not exceed `count`, so slicing cannot fail.
             let length = insertion.offset - own.readerIndex
             if length > 0, let part = own.readSlice(length: length) { pieces.append(.bytes(part)) }
             pieces.append(insertion.piece)
@@ -63,15 +63,15 @@ public struct WireWriter: ~Copyable {
         return WireOutput(pieces: pieces, count: total)
     }
 
-    /// Starts a frame: leaves room for its length. Must be the first thing written.
+    /// Starts a frame by reserving space for its length. Must be called before any other write.
     public mutating func beginFrame() {
         firstError = .none
         int32(0)
     }
 
-    /// Ends the frame begun with ``beginFrame()``: sets its length, and takes it.
+    /// Ends the frame started with ``beginFrame()``: fills in its length, and returns the output.
     ///
-    /// - Throws: ``ProtocolError/unwritable`` if a value did not fit its form, or the frame is above 2 GiB.
+    /// - Throws: ``ProtocolError/unwritable`` if a value could not be encoded, or the frame exceeds 2 GiB.
     public mutating func takeFrame() throws(ProtocolError) -> WireOutput {
         if let length = Int32(exactly: byteCount - 4), length >= 0 {
             base.storeBytes(of: length.bigEndian, as: Int32.self)
@@ -81,14 +81,14 @@ public struct WireWriter: ~Copyable {
         return try take()
     }
 
-    /// Forgets what was written, and a failure.
+    /// Discards the output, and clears any failure.
     public mutating func reset() {
         count = 0
         insertions.removeAll(keepingCapacity: true)
         insertedBytes = 0
         failed = false
         if capacity > 1 << 20 {
-            // One large answer should not keep its memory for ever.
+            // Do not retain the memory of one large response forever.
             base.deallocate()
             capacity = 1024
             base = UnsafeMutableRawPointer.allocate(byteCount: capacity, alignment: 16)
@@ -122,7 +122,7 @@ public struct WireWriter: ~Copyable {
         insertedBytes += bytes
     }
 
-    /// What is being written cannot be: taking the output throws ``ProtocolError/unwritable``.
+    /// Marks the output as failed, so that taking it throws ``ProtocolError/unwritable``.
     public mutating func fail() {
         failed = true
     }
