@@ -20,7 +20,7 @@ public struct HealthFacts: Sendable {
         public var id: NodeID
         public var state: State
         public var contact: Contact
-        /// What the node says about itself; nil if it was not asked, or did not say.
+        /// The node's own status report; nil if it was not requested or not returned.
         public var report: NodeReport?
         /// How its registered security settings differ from the cluster's. These come from the metadata, so any node can report them.
         public var securityProblems: [NodeReport.Problem] = []
@@ -57,7 +57,7 @@ public struct HealthFacts: Sendable {
     public var now: WallTime
     /// The registered nodes, in order of id.
     public var nodes: [Node] = []
-    /// False if the server may be another one than Martlet, whose partitions need no majority.
+    /// False if the server may not be Martlet, in which case its partitions need no majority.
     public var isMartlet = true
     public var hasController = true
     /// The nodes that should vote in the metadata group and in every coordinator shard; empty if unknown.
@@ -71,7 +71,7 @@ public struct HealthFacts: Sendable {
 
     public init(now: WallTime) { self.now = now }
 
-    /// Nodes that do not respond as themselves, and with which no other node has contact.
+    /// Nodes that do not respond at their own address, and with which no other node has contact.
     var downNodes: Set<NodeID> {
         let heard = Set(nodes.flatMap { $0.report?.peers ?? [] })
         let hasWitness = nodes.contains { $0.report?.peers != nil }

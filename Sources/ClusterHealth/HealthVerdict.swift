@@ -1,6 +1,6 @@
 import Environment
 
-/// The judgement of a cluster's health. `martlet cluster status`, `martlet doctor`, the console and the metrics all show this one.
+/// The assessment of a cluster's health. `martlet cluster status`, `martlet doctor`, the console and the metrics all use it.
 ///
 /// It is a pure function of the facts. docs/health.md describes each problem.
 public struct HealthVerdict: Sendable, Equatable {
@@ -12,7 +12,7 @@ public struct HealthVerdict: Sendable, Equatable {
         problems = NodeRules(facts: facts, down: down).problems + ReplicationRules(facts, down: down).problems
     }
 
-    /// Whether "all is well": the cluster would survive the loss of any one node as configured, and nothing is stuck.
+    /// Whether the cluster is healthy: it would survive the loss of any one node as configured, and nothing is stuck.
     public var isWell: Bool { problems.isEmpty }
 
     /// Whether there are only warnings, so that a script may go on to stop the next node.

@@ -1,8 +1,8 @@
 public import Environment
 
-/// What a node says about itself. A node of an older release leaves some of it empty.
+/// The status that a node reports about itself. A node of an older release leaves some of it empty.
 public struct NodeReport: Sendable {
-    /// A problem that the node has put into words. The verdict adds the node's id, and passes on kinds that it does not know.
+    /// A problem as the node describes it. The verdict adds the node's id, and passes unknown kinds through.
     public struct Problem: Sendable, Equatable {
         public var kind: HealthProblem.Kind
         public var text: String
@@ -54,7 +54,7 @@ public struct NodeReport: Sendable {
         }
     }
 
-    /// The other nodes with which it has contact; nil if it does not say.
+    /// The other nodes with which it has contact; nil if not reported.
     public var peers: [NodeID]?
     /// The time since its last contact with the controller.
     public var metadataAge: Duration?

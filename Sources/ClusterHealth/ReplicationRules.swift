@@ -16,7 +16,7 @@ struct ReplicationRules {
     /// By leaving node: the partitions that already have a replica on every remaining node.
     private var withoutTarget: [NodeID: PartitionList] = [:]
 
-    /// Goes through the partitions once, because every scrape of the metrics pays for it.
+    /// Makes a single pass over the partitions, because this runs on every scrape of the metrics.
     init(_ facts: HealthFacts, down: Set<NodeID>) {
         self.facts = facts
         let registered = facts.nodes.map(\.id)
@@ -80,7 +80,7 @@ struct ReplicationRules {
         ]
     }
 
-    /// A single node and a replication factor of 1 are configured not to survive a loss. Two replicas look redundant, but are not.
+    /// A single node or a replication factor of 1 is a deliberate choice without redundancy. Two replicas look redundant, but are not.
     private var voters: [HealthProblem] {
         var problems: [HealthProblem] = []
         let voters = facts.metadataVoters
