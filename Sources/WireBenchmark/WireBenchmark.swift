@@ -3,10 +3,10 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// `wire-benchmark`: what reading a Produce request and writing its response cost, in nanoseconds, on one thread.
+/// `wire-benchmark` measures the nanoseconds that one thread needs to decode a Produce request and to encode its response.
 ///
-/// The request has 5 topics of 10 partitions with a record batch of 100 bytes each. Build it with `-c release`; it prints the best of several
-/// rounds, since everything that disturbs a round makes it slower.
+/// The request has 5 topics of 10 partitions, each with a record batch of 100 bytes. Build it with `-c release`. It prints the best of
+/// several rounds, because any interference only makes a round slower.
 @main
 struct WireBenchmark {
     static let version: Int16 = 9
@@ -81,11 +81,11 @@ struct WireBenchmark {
             for _ in 0..<perRound { sum &+= try body() }
             best = min(best, cpuNanoseconds() - start)
         }
-        // The sum is printed so that nothing of the work can be left out.
+        // Print the sum, so that the optimizer cannot remove the work.
         print("\(name): \(best / UInt64(perRound)) ns (\(sum))")
     }
 
-    /// Processor time, not wall time: others may share the machine.
+    /// Uses CPU time rather than wall time, because other processes may share the machine.
     private static func cpuNanoseconds() -> UInt64 {
         var time = timespec()
         clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
