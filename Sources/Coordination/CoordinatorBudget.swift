@@ -1,7 +1,8 @@
 import KafkaProtocol
 import Synchronization
 
-/// The memory of all coordinator shards that a node leads. They share one limit, so a busy shard can use what the others do not. Any thread.
+/// The memory of all coordinator shards that a node leads. They share one limit, so a busy shard can use what the others do not. Any
+/// thread.
 ///
 /// Shards check and add in two steps. Each core can therefore exceed the limit by one request.
 public final class CoordinatorBudget: Sendable {

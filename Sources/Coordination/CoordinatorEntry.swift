@@ -2,7 +2,7 @@ public import NIOCore
 
 /// A log entry of a coordinator shard: its format, then the records of one decision, one after another to the end.
 public enum CoordinatorEntry {
-    /// Below the data directory: a directory for each shard's checkpoint.
+    /// The subdirectory of the data directory that holds one directory for each shard's checkpoint.
     public static let directory = "coordinators"
 
     @usableFromInline static var format: UInt8 { 1 }
@@ -13,9 +13,9 @@ public enum CoordinatorEntry {
         for record in records { record.encode(into: &writer) }
     }
 
-    /// Gives each record to `body`, in order.
-    /// - Returns: the newest feature level that any of them came with.
-    /// - Throws: when it is damaged or was written by a newer Martlet. Records before the damage were given then.
+    /// Passes each record to `body`, in order.
+    /// - Returns: the highest feature level that any of the records requires.
+    /// - Throws: if the entry is damaged or was written by a newer Martlet. `body` has then already received the records before the damage.
     @inlinable
     @discardableResult
     public static func read<Record: CoordinatorRecord>(

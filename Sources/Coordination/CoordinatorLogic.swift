@@ -1,9 +1,10 @@
 public import Environment
 
-/// What decides for a shard while this node leads it: synchronous, without clock, disk or network. Confined to the core that owns the shard.
+/// The coordinator logic of a shard, active while this node leads the shard. It is synchronous and uses no clock, disk or network. Confined
+/// to the core that owns the shard.
 ///
-/// It keeps the *pending* image (all that was proposed) and what only a leader knows (parked requests, deadlines). An operation reads both, and
-/// logs records by ``Decision/log(_:)`` right after replaying them on the pending image.
+/// It keeps the *pending* image, which includes all proposed records, and the leader-only state (parked requests, deadlines). An operation
+/// reads both. It replays each new record on the pending image and then passes it to ``Decision/log(_:)``.
 public protocol CoordinatorLogic: AnyObject {
     associatedtype Image: CoordinatorImage
     /// What a decision may ask the host to do outside the shard. An ``EffectPerformer`` does it.
@@ -12,17 +13,17 @@ public protocol CoordinatorLogic: AnyObject {
     /// The image once everything proposed is committed. Only records change it.
     var image: Image { get }
 
-    /// This node leads from now on: it may serve. What the image holds gets full timeouts.
+    /// Called when this node becomes the leader and may serve requests. Sets up the timeouts for everything in the image.
     func lead(_ image: Image, at now: Instant, in cluster: any ClusterContext)
 
-    /// This node no longer leads, or what it decided could not be proposed: answers every parked request with `error` and forgets all that was
-    /// not logged.
+    /// Called when this node loses leadership, or a decision could not be proposed. Fails every parked request with `error` and drops all
+    /// state that was not logged.
     func resign(_ error: CoordinatorError)
 
-    /// When ``timePassed(topics:_:)`` wants to be called at the latest; nil: never. Cheap: asked every turn.
+    /// The latest time at which ``timePassed(topics:_:)`` must be called; nil if there is no deadline. Must be cheap: it is read often.
     var nextDeadline: Instant? { get }
 
-    /// Decides what time decides: sessions, rebalance timeouts, expiry. Bounded work; what is left over shows in ``nextDeadline``.
+    /// Handles session timeouts, rebalance timeouts and expiry. The work per call is bounded, and ``nextDeadline`` reflects what remains.
     func timePassed(topics: any TopicView, _ decision: inout Decision<Image.Record, Effect>)
 }
 
@@ -49,13 +50,13 @@ public protocol EffectPerformer<Logic> {
 public enum CoordinatorError: Error, Hashable, Sendable {
     /// Another node leads the shard (nil: none is known). Nothing was done.
     case notCoordinator(leader: NodeID?)
-    /// Leadership was lost before the outcome was known: what was asked may have been done.
+    /// Leadership was lost before the result was known. The request may or may not have taken effect.
     case outcomeUnknown
-    /// The disk is below its reserve, or too much waits to be committed. Nothing was done; it may be tried again.
+    /// Free disk space is below the reserve, or too much is waiting to be committed. Nothing was done, and the request may be retried.
     case overloaded
-    /// This node is closing.
+    /// This node is shutting down.
     case stopping
 }
 
-/// Gets a request's answer, exactly once, when everything that the answer has seen is committed.
+/// Receives a request's response exactly once, after all state that the response is based on is committed.
 public typealias Reply<Value> = (Result<Value, CoordinatorError>) -> Void

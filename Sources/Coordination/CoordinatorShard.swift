@@ -4,23 +4,23 @@ public import NIOCore
 public import Raft
 public import Replication
 
-/// Hosts a ``CoordinatorLogic``: one coordinator shard as a state machine of its Raft group. Confined to the core that owns the group.
+/// Hosts a ``CoordinatorLogic``: one coordinator shard as the state machine of its Raft group. Confined to the core that owns the group.
 ///
-/// While this node leads, operations are decided on the logic's pending image. The records of a decision are proposed as one entry; when it comes
-/// back committed they are replayed, as they were decided, on ``image``, and whoever saw them is answered. Elsewhere entries are decoded and replayed: a
-/// follower has nothing to load when it is elected.
+/// On the leader, operations run against the logic's pending image, and the records of a decision are proposed as one entry. Once the entry
+/// is committed, its records are replayed on ``image`` without decoding, and the responses that depend on them are sent. Followers decode
+/// and replay each entry, so they have nothing to load when they are elected.
 ///
-/// Inlinable, since its logic is of another room: unspecialised, the logic's types would be looked up at run time with every request. Who hosts it
-/// for a logic wraps it in a machine that is not generic.
+/// The type is inlinable because its logic is in another module. Without specialization, each request would look up the logic's types at
+/// run time. The code that hosts a shard wraps it in a non-generic state machine.
 public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     public typealias Record = Logic.Image.Record
     public typealias ShardDecision = Decision<Record, Logic.Effect>
 
     public let group: RaftGroupID
     public let logic: Logic
-    /// Set once, right after the replica was added to its core; the replica owns this.
+    /// Set once, right after the replica is added to its core. The replica owns this shard.
     public unowned var replica: Replica!
-    /// All that is committed.
+    /// The committed image.
     @inlinable public var image: Logic.Image { committed }
     @usableFromInline var committed: Logic.Image
     @usableFromInline let environment: any NodeEnvironment
@@ -28,25 +28,25 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @usableFromInline let performer: any EffectPerformer<Logic>
     @usableFromInline let mutant: Mutant?
     @usableFromInline var leadership: Leadership?
-    /// The last entry in ``image`` that was replayed here.
+    /// The index of the last entry applied to ``image``.
     @usableFromInline var replayed = LogIndex.zero
-    /// What the last entry took, so that the next needs no growing.
+    /// The size of the last entry, so that the next entry's buffer rarely has to grow.
     @usableFromInline var writerCapacity = 256
     @usableFromInline var isStopping = false
-    /// Told when the shard wants to be called at another time. Set by who calls it.
+    /// Flagged when the shard's next deadline changes. Set by the caller of ``timePassed(at:)``.
     public var deadlines = DeadlineChanges()
-    /// Answers of large decisions that may leave.
+    /// Responses of large decisions that are ready to be sent.
     @usableFromInline var leaving = PacedAnswers() { didSet { deadlines.areThere = true } }
-    /// The logic's deadline, at hand: it is asked every turn, and changes only with a decision or a role.
+    /// Caches the logic's deadline, which is read every turn but changes only with a decision or a role change.
     @usableFromInline var deadline: Instant? { didSet { deadlines.areThere = true } }
 
     @usableFromInline
     struct Leadership {
         @usableFromInline let term: Term
         @usableFromInline var lastProposed: LogIndex
-        /// What is in the log and not yet committed, oldest first.
+        /// Entries that are proposed and not yet committed, oldest first.
         @usableFromInline var proposed = Deque<(index: LogIndex, records: [Record])>()
-        /// Answers and the entry each waits for, in order of entries.
+        /// Responses and the entry that each waits for, in log order.
         @usableFromInline var waiting = Deque<(index: LogIndex, answer: DecisionAnswer, isOneOfMany: Bool)>()
 
         @inlinable
@@ -56,7 +56,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         }
     }
 
-    /// - Parameter image: of the newest checkpoint; what was committed since is replayed.
+    /// - Parameter image: the image from the newest checkpoint. Entries committed since then are replayed.
     @inlinable
     public init(
         group: RaftGroupID, logic: Logic, image: Logic.Image = Logic.Image(), cluster: any ClusterContext,
@@ -73,7 +73,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable public var isLeading: Bool { leadership != nil }
 
-    /// The node is closing: answers every parked request, and takes no more. What is proposed already is answered when it is committed.
+    /// Called on shutdown. Fails all parked requests and rejects new ones. Decisions that are already proposed respond once they commit.
     @inlinable
     public func stop() {
         isStopping = true
@@ -81,16 +81,16 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         deadline = nil
     }
 
-    /// Decisions that are not yet committed.
+    /// The number of proposed decisions that are not yet committed.
     @inlinable public var proposedCount: Int { leadership?.proposed.count ?? 0 }
 
     // MARK: - Operations
 
-    /// Lets the logic decide on an operation.
+    /// Runs an operation on the logic.
     /// - Parameters:
-    ///   - bytes: about how much it will log, for the limits that are asked before it decides.
-    ///   - onFullDisk: also when the disk is below its reserve: for what is small or gives space back.
-    ///   - reply: for failures before the decision. The operation has its own way to it for all that comes after.
+    ///   - bytes: an estimate of what the operation will log, to check the log's limits beforehand.
+    ///   - onFullDisk: run even if free disk space is below the reserve. For operations that are small or free space.
+    ///   - reply: receives a rejection before the operation runs. After that, the operation itself must respond.
     @inlinable
     public func perform<Value>(
         bytes: Int = 0, onFullDisk: Bool, reply: Reply<Value>, _ operation: (Logic, inout ShardDecision) -> Void
@@ -125,7 +125,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         operation(logic, &decision)
         carryOut(decision)
         deadline = logic.nextDeadline
-        // Nothing else may bring a turn in time.
+        // The deadline moved earlier, and nothing else may wake the core in time.
         if let next = deadline, before.map({ next < $0 }) ?? true { replica.wakeCore() }
     }
 
@@ -161,7 +161,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// The feature level of a decision made now.
     @inlinable var featureLevel: Int16 { mutant == .openTransactionHidden ? min(9, replica.featureLevel) : replica.featureLevel }
 
-    /// The newest entry that a decision made now has seen.
+    /// The newest entry that a decision made now depends on.
     @inlinable var seen: LogIndex { leadership?.lastProposed ?? .zero }
 
     @inlinable
@@ -169,7 +169,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         var writer = EntryWriter(capacity: writerCapacity, featureLevel: decision.featureLevel)
         CoordinatorEntry.write(decision.records, into: &writer)
         writerCapacity = min(max(256, writer.buffer.readableBytes), 4096)
-        // Whether there is space was asked before the decision; now that it is made, the reserve may be used.
+        // Disk space was checked before the decision. The pending image has changed now, so the entry may use the reserve.
         let index = try replica.propose(writer.buffer, onFullDisk: true)
         leadership?.proposed.append((index, decision.records))
         leadership?.lastProposed = index
@@ -179,7 +179,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     func hold(_ answers: [DecisionAnswer], until index: LogIndex) {
         guard index > replayed, mutant != .answerBeforeQuorum else { return give(answers) }
         guard var place = leadership?.waiting.endIndex else { return answers.forEach { $0(.outcomeUnknown) } }
-        // Only what waited for leadership to be confirmed can come behind later ones.
+        // Keep the queue sorted. Only responses that waited for a leadership confirmation can arrive out of order.
         while place > 0, let before = leadership?.waiting[place - 1], before.index > index { place -= 1 }
         let isMany = answers.count > PacedAnswers.togetherMax
         leadership?.waiting.insert(contentsOf: answers.map { (index, $0, isMany) }, at: place)
@@ -196,7 +196,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         if !answers.isEmpty { replica.wakeCore() }
     }
 
-    /// The log did not take what was decided: it is forgotten, with all that only the logic knew.
+    /// Rolls back a decision that could not be proposed. Rebuilds the pending image and drops all leader-only state.
     @inlinable
     func takeBack(_ decision: ShardDecision, _ error: CoordinatorError) {
         var pending = image
@@ -209,13 +209,13 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     // MARK: - Time
 
-    /// When ``timePassed(at:)`` wants to be called at the latest; nil: never. Asked every turn.
+    /// The latest time at which ``timePassed(at:)`` must be called; nil if there is no deadline. Read every turn.
     @inlinable public var nextDeadline: Instant? { leadership == nil || isStopping ? nil : deadline }
 
-    /// How long a deadline waits while the log takes nothing.
+    /// How long a due deadline is postponed while the log rejects proposals.
     @inlinable static var refusedRetry: Duration { .milliseconds(100) }
 
-    /// - Returns: when it wants to be called again; nil: never.
+    /// - Returns: when to call this again; nil if there is no deadline.
     @inlinable
     public func timePassed(at now: Instant) -> Instant? {
         if leaving.due != nil { for answer in leaving.take(at: now) { answer() } }
@@ -232,7 +232,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         logic.timePassed(topics: cluster, &decision)
         carryOut(decision)
         deadline = logic.nextDeadline
-        // What is left over has its turn after others have had theirs.
+        // Remaining work continues in the next turn, so that other work on the core is not starved.
         return nextDeadline.map { max($0, now) }
     }
 
@@ -260,7 +260,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         return entries.count
     }
 
-    /// The records of an entry that was decided here, in this term.
+    /// Removes and returns the records of an entry that this node proposed in the current term; nil for any other entry.
     @inlinable
     func own(_ entry: LogEntry) -> [Record]? {
         guard let first = leadership?.proposed.first, first.index == entry.index, leadership?.term == entry.term else { return nil }
@@ -269,9 +269,9 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable
     func answer(through last: LogEntry) {
-        // Of another term's entries nothing is known to those who wait: they hear so when the role changes.
+        // An entry of another term says nothing about the waiting responses. They fail when the role changes.
         guard leadership?.term == last.term else { return }
-        // A group that has many to answer is answered in slices; its neighbours, who ask one thing each, do not wait behind it.
+        // Pace the responses of large decisions. Those of small decisions are sent at once, so they do not queue behind a large group.
         var many: [DecisionAnswer] = []
         while let first = leadership?.waiting.first, first.index <= last.index {
             leadership?.waiting.removeFirst()
@@ -347,7 +347,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         }
     }
 
-    /// What the newest checkpoint of a shard has; nil: there is none.
+    /// Reads the shard's newest checkpoint; nil if there is none.
     @inlinable
     public static func readCheckpoint(
         of group: RaftGroupID, from disk: any Disk
@@ -364,11 +364,11 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable static var magic: UInt64 { 0x4D41_5254_4C45_5443 }  // "MARTLETC"
 
-    /// Where a shard's checkpoint lies.
+    /// The directory of a shard's checkpoint.
     @inlinable
     public static func directory(of group: RaftGroupID) -> String { "\(CoordinatorEntry.directory)/\(group)" }
 
-    /// The shard stands on other nodes now. Its checkpoint stays: should it come back, it goes on from there.
+    /// The shard has moved to other nodes. Its checkpoint is kept, so the shard resumes from there if it moves back.
     @inlinable
     public func remove(at now: Instant) { roleChanged(.follower(leader: nil), at: now) }
 }
@@ -380,7 +380,7 @@ extension CoordinatorError {
             switch refused {
             case .diskFull, .raft(.uncommittedBytesLimit): .overloaded
             case .raft(.notLeader(let hint)): .notCoordinator(leader: hint?.node)
-            // Who shall lead does not yet, and may not come to it: who is sent there now would be sent back.
+            // Give no leader hint during a transfer: the target does not lead yet, and the transfer may fail.
             case .raft(.transferring): .notCoordinator(leader: nil)
             }
     }

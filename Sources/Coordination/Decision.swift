@@ -4,14 +4,14 @@ public import Environment
 public struct Decision<Record, Effect> {
     /// The leader's clock, for deadlines.
     public let now: Instant
-    /// The time of day, for what is logged.
+    /// The wall-clock time, for timestamps in records.
     public let wallTime: WallTime
-    /// The cluster's: what came with a later one must not be logged yet.
+    /// The cluster's feature level. Records that require a higher level must not be logged yet.
     public let featureLevel: Int16
     /// To be replicated, in order, as one entry.
     @inlinable public var records: [Record] { logged }
     @usableFromInline var logged: [Record] = []
-    /// To be given in order once all records proposed so far, these included, are committed.
+    /// To be sent in order once all records proposed so far, these included, are committed.
     @inlinable public var answers: [DecisionAnswer] { given }
     @usableFromInline var given: [DecisionAnswer] = []
     /// To be performed once all records proposed so far, these included, are committed.
@@ -21,8 +21,8 @@ public struct Decision<Record, Effect> {
     /// To be performed without waiting for a commit.
     @inlinable public var immediateEffects: [Effect] { emittedImmediately }
     @usableFromInline var emittedImmediately: [Effect] = []
-    /// Whether the answers leave only after a quorum has confirmed that this node leads. A deposed leader may not know it yet, and would answer from
-    /// stale state. A decision with records needs no confirmation: their commit is one.
+    /// Whether the answers leave only after a quorum has confirmed that this node leads. A deposed leader may not know it yet, and would
+    /// answer from stale state. A decision with records needs no confirmation: their commit is one.
     @inlinable public var confirmsLeadership: Bool { needsCurrentState && logged.isEmpty }
     @usableFromInline var needsCurrentState = false
 
@@ -70,13 +70,13 @@ public struct Decision<Record, Effect> {
     }
 }
 
-/// An answer that waits for what it has seen to be committed. Called exactly once.
+/// A response that waits until the state that it is based on is committed. Called exactly once.
 public struct DecisionAnswer {
     @usableFromInline let give: (CoordinatorError?) -> Void
 
     @inlinable
     init(_ give: @escaping (CoordinatorError?) -> Void) { self.give = give }
 
-    /// - Parameter error: why what was decided did not come to be, or may not have; nil: it is committed.
+    /// - Parameter error: why the decision did not, or may not have, taken effect; nil if it is committed.
     @inlinable public func callAsFunction(_ error: CoordinatorError? = nil) { give(error) }
 }

@@ -2,17 +2,17 @@ import Environment
 public import KafkaProtocol
 public import NIOCore
 
-/// Bytes that are no replicated record of a version that this node knows.
+/// The bytes are damaged, or are not a record of a version that this node knows.
 public struct EntryCodingError: Error, Sendable, CustomStringConvertible {
     public var description: String
 
     public init(description: String) { self.description = description }
 }
 
-/// The few shapes that replicated records and images are made of. Lengths are 32-bit, numbers big-endian, text UTF-8.
+/// Encodes the primitive types of replicated records and images. Lengths are 32-bit, integers are big-endian, and text is UTF-8.
 public struct EntryWriter {
     public var buffer: ByteBuffer
-    /// The cluster's: says in which version records and images are written (``FormatVersions``).
+    /// The cluster's feature level, which selects the version in which records and images are written (``FormatVersions``).
     public let featureLevel: Int16
 
     @inlinable
@@ -62,7 +62,7 @@ public struct EntryWriter {
 
 public struct EntryReader {
     public var buffer: ByteBuffer
-    /// The newest level that anything read so far came with: the cluster has reached it, whether this node has heard so or not.
+    /// The highest feature level required by anything read so far. The cluster has reached it, even if this node has not learned that yet.
     public private(set) var featureLevel: Int16 = 1
 
     @inlinable public init(_ buffer: ByteBuffer) { self.buffer = buffer }
@@ -83,7 +83,7 @@ public struct EntryReader {
 
     public mutating func optionalText() throws(EntryCodingError) -> String? { try flag() ? try text() : nil }
 
-    /// Bytes that share storage with what is read: copy out what is small and kept long.
+    /// Returns a slice of the input buffer. Copy it if it is small and long-lived, since it retains the entire buffer.
     public mutating func bytes() throws(EntryCodingError) -> ByteBuffer {
         let length = try int(UInt32.self)
         guard let value = buffer.readSlice(length: Int(length)) else { throw Self.short }
@@ -112,7 +112,7 @@ public struct EntryReader {
         return values
     }
 
-    /// Something that came with this level was read.
+    /// Records that data requiring this feature level was read.
     public mutating func note(featureLevel: Int16) { self.featureLevel = max(self.featureLevel, featureLevel) }
 
     @usableFromInline static let short = EntryCodingError(description: "a record is truncated")

@@ -3,12 +3,12 @@ public import Environment
 public import NIOCore
 public import Raft
 
-/// A group's whole image in a file, so that the journal may forget the entries before it: magic, length, CRC-32C, then index, term and members of
-/// the last entry in it, and the image.
+/// A Raft group's full image in a file, so that the journal may drop the entries that it covers. The layout is: magic, length, CRC-32C, the
+/// index, term and Raft configuration of the last included entry, and the image.
 public struct ImageCheckpoint: Sendable {
-    /// The last entry in it, and the members in force there.
+    /// The last included entry, and the Raft configuration at that entry.
     public var mark: SnapshotMark
-    /// As its owner encodes it.
+    /// The image, in its owner's encoding.
     public var image: ByteBuffer
 
     public init(mark: SnapshotMark, image: ByteBuffer) {
@@ -16,11 +16,11 @@ public struct ImageCheckpoint: Sendable {
         self.image = image
     }
 
-    /// What can be told by the length in it.
+    /// The largest file that the 32-bit length field can describe.
     private static let bytesMax = 16 + Int(UInt32.max)
 
-    /// Writes it in the place of the old one; durable when it returns, but for the name of the directory itself, whose parent the caller syncs.
-    /// - Parameter magic: what the file begins with: whose image it is.
+    /// Replaces the previous checkpoint. The file is durable on return, but the caller must sync the parent of `directory`.
+    /// - Parameter magic: the first bytes of the file, which identify the kind of image.
     public func write(to disk: any Disk, directory: String, magic: UInt64) throws(DiskError) {
         var body = ByteBuffer()
         body.writeInteger(mark.index.rawValue)

@@ -1,23 +1,23 @@
 import DequeModule
 public import Environment
 
-/// Whether some shard of a core wants to be called at another time than before: most turns need not ask all of them.
+/// Tracks whether the deadline of any shard of a core has changed, so that most turns do not have to poll every shard.
 public final class DeadlineChanges {
     public var areThere = true
-    /// The earliest deadline when they were asked last; nil: there was none.
+    /// The earliest deadline at the last poll; nil if there was none.
     public var earliest: Instant?
 
     public init() {}
 }
 
-/// Answers of large decisions, which leave slice by slice.
+/// Sends the responses of large decisions in slices.
 ///
-/// Whoever is answered asks the next thing at once: a thousand members of a rebalance, answered together, would keep all cores busy, and everybody else
-/// would wait behind them. How many requests a core can take beside the others' depends on the machine and on what else it does. It shows in how late the
-/// core comes to a slice: the later, the longer the next one waits.
+/// A client sends its next request as soon as it gets a response. Responding to a thousand members of a rebalance at once would saturate
+/// all cores and delay every other client. The rate that a core can sustain depends on the machine and its load, so the pace adapts: the
+/// later the core gets to a slice, the longer the pause before the next one.
 @usableFromInline
 struct PacedAnswers {
-    /// Answers that may leave together: a decision with no more is not paced.
+    /// A decision with at most this many responses is not paced.
     @usableFromInline static let togetherMax = 32
     private static let sliceCount = 16
     private static let pause: Duration = .microseconds(2500)
@@ -25,19 +25,19 @@ struct PacedAnswers {
 
     private var waiting = Deque<DecisionAnswer>()
     private var next = Instant(nanoseconds: 0)
-    /// Whether a slice left before ``next`` was set and others have waited since: only then a core that comes later is late.
+    /// Whether responses have been waiting since the last slice was sent. Only then does time past ``next`` count as lateness.
     private var isUnderWay = false
 
     @usableFromInline
     init() {}
 
-    /// When the next slice may leave; nil: there is none.
+    /// When the next slice may be sent; nil if nothing is waiting.
     @usableFromInline var due: Instant? { waiting.isEmpty ? nil : next }
 
     @usableFromInline
     mutating func add(_ answers: [DecisionAnswer]) { waiting.append(contentsOf: answers) }
 
-    /// The next slice, if it is due: for the caller to give, since answers may bring others.
+    /// Returns the next slice if it is due. The caller sends it, because sending a response may add further responses to this queue.
     @usableFromInline
     mutating func take(at now: Instant) -> [DecisionAnswer] {
         guard !waiting.isEmpty, next <= now else { return [] }

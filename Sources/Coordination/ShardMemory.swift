@@ -3,7 +3,7 @@ import KafkaProtocol
 
 /// The estimated memory of one consumer group or transactional id.
 public protocol Footprint {
-    /// Nothing is kept.
+    /// An empty footprint.
     init()
     var bytes: Int { get }
 }
@@ -11,8 +11,8 @@ public protocol Footprint {
 /// Counts what a shard keeps for each group or transactional id, and decides whether a request may add to it (`MemoryLimits.shardBytesMax`
 /// and the node's ``CoordinatorBudget``).
 ///
-/// Each name is charged to the first user that makes it grow, and users divide both limits by `FairShare`. Only the leader counts. Owners are not
-/// replicated: after an election a name has none until it grows again. Confined to the shard's core.
+/// Each name is charged to the first user that makes it grow, and users divide both limits by `FairShare`. Only the leader counts. Owners
+/// are not replicated: after an election a name has none until it grows again. Confined to the shard's core.
 public final class ShardMemory<Size: Footprint> {
     private struct Entry {
         var size = Size()
@@ -20,7 +20,7 @@ public final class ShardMemory<Size: Footprint> {
     }
 
     public let bytesMax: Int
-    /// Of all names.
+    /// The total over all names.
     public private(set) var bytes = 0
     private var entries = NameTable<Entry>()
     private var bytesByOwner = NameTable<Int>()
@@ -29,7 +29,7 @@ public final class ShardMemory<Size: Footprint> {
     private let budget: CoordinatorBudget
     private let rejected: (_ user: String, _ limit: String, _ reason: String) -> Void
 
-    /// - Parameter rejected: is told of each rejected request, for the log.
+    /// - Parameter rejected: called for each rejected request, for logging.
     public init(
         bytesMax: Int = .max, budget: CoordinatorBudget = CoordinatorBudget(),
         rejected: @escaping (_ user: String, _ limit: String, _ reason: String) -> Void = { _, _, _ in }
@@ -45,7 +45,7 @@ public final class ShardMemory<Size: Footprint> {
     public subscript(_ name: String) -> Size? { entries[name]?.size }
 
     /// Whether `growth` more bytes may be kept under the name. A request that adds nothing is always admitted.
-    /// - Parameter user: who sent the request; nil if that is not known.
+    /// - Parameter user: the user that sent the request; nil if unknown.
     public func admits(_ growth: Int, for name: String, by user: String?) -> Bool {
         guard growth > 0 else { return true }
         let entry = entries[name]
@@ -68,7 +68,8 @@ public final class ShardMemory<Size: Footprint> {
         return true
     }
 
-    /// Whether there is room for something that no client depends on: only in the first half of each limit, so it takes no other user's share.
+    /// Whether there is room for data that no client depends on. Such data may use only the first half of each limit, so that it takes no
+    /// other user's share.
     public func hasSpareRoom(for growth: Int) -> Bool {
         bytes + growth <= bytesMax / 2 && budget.usage(of: nil).total + growth <= budget.bytesMax / 2
     }
