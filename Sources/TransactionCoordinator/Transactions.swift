@@ -2,7 +2,7 @@ public import Coordination
 public import Environment
 import KafkaProtocol
 
-/// What decisions on transactions depend on, as the node's settings give it. Never read by replay.
+/// The broker settings that decisions on transactions depend on. Replay never reads them.
 public struct TransactionSettings: Equatable, Sendable {
     /// `transaction.max.timeout.ms`.
     public var timeoutMillisecondsMax: Int32
@@ -20,7 +20,7 @@ public struct TransactionSettings: Equatable, Sendable {
     }
 }
 
-/// Transactions by their outcome.
+/// Counts committed and aborted transactions.
 public struct TransactionTally: Sendable {
     public private(set) var committed: UInt64 = 0
     public private(set) var aborted: UInt64 = 0
@@ -34,30 +34,30 @@ public protocol ProducerIDSource {
     func takeProducerID() -> Int64?
 }
 
-/// Decides for the transactional ids of one coordinator shard while this node leads it. Confined to the core that owns the shard.
+/// The coordinator of one shard's transactional ids, while this node leads the shard. Confined to the core that owns the shard.
 ///
-/// A transaction is decided by one record, ``TransactionRecord/Change/ending(commits:endedAs:producer:former:)``. What follows from it is repeated, also by the next
-/// leader, until all participants have written the outcome.
+/// One record, ``TransactionRecord/Change/ending(commits:endedAs:producer:former:participants:)``, commits or aborts a transaction. Its
+/// markers are resent, also by the next leader, until all participants have written them.
 public final class Transactions: CoordinatorLogic {
     public private(set) var image = TransactionsImage()
     /// Read at every decision; the host sets it when the node's settings change.
     public var settings: TransactionSettings
     let producerIDs: any ProducerIDSource
-    /// Outcomes that not everybody has written yet.
+    /// Commits and aborts whose markers are not all written yet.
     var open = NameTable<OpenOutcome>()
-    /// By transactional id. They can only wait while its outcome stands in ``open``.
+    /// Parked requests by transactional id. A request waits only while its id is in ``open``.
     var waiting = NameTable<[WaitingForOutcome]>()
-    /// Transactions that have begun with those who took part in the last.
+    /// Transactions that have begun, or may have, with participants carried over from the previous transaction.
     var next = NameTable<NextTransaction>()
     /// When unconfirmed markers are sent again; nil if there are none.
     var retryAt: Instant?
-    /// Of open transactions: one entry an id, which may be early.
+    /// The timeouts of open transactions. Each id has one valid entry, which may fire before its actual deadline.
     var timeouts = TimeQueue<String>()
     var deadlines = NameTable<Deadline>()
     var expiryAt = Instant.distantFuture
-    /// Since this node leads.
+    /// Counted since this node became the leader.
     public private(set) var tally = TransactionTally()
-    /// Ids that were not used for long, and are to be forgotten.
+    /// Expired ids that are waiting to be removed.
     var idle: [String] = []
     let memory: ShardMemory<TransactionFootprint>
     let mutant: Mutant?
@@ -70,7 +70,8 @@ public final class Transactions: CoordinatorLogic {
     struct Deadline {
         var at: Instant
         var armedAt: Instant
-        /// The transaction began under an earlier coordinator, and its remaining time is not computed yet: only a decision has the wall clock.
+        /// The transaction began under an earlier coordinator. Its remaining time is not computed yet, since only a decision has the
+        /// wall-clock time.
         var isInherited = false
     }
 
@@ -84,7 +85,7 @@ public final class Transactions: CoordinatorLogic {
         self.mutant = mutant
     }
 
-    /// Replays on the pending image and logs: the only way a decision changes it.
+    /// Replays a record on the pending image and adds it to the decision. An operation has no other way to change the image.
     func log(_ change: TransactionRecord.Change, of name: String, in decision: inout TransactionDecision) {
         if case .ending(let commits, _, _, _, _) = change { tally.note(commits: commits) }
         let record = TransactionRecord(name, at: decision.wallTime, change)
@@ -104,7 +105,7 @@ public final class Transactions: CoordinatorLogic {
             if transaction.phase == .ongoing {
                 watch(name, for: .zero, at: now)
                 deadlines[name]?.isInherited = true
-                // They may have records of it: that was not in the log.
+                // Carried-over participants may have joined without a log record, so they may hold records of this transaction.
                 let carried = transaction.carried.subtracting(transaction.participants)
                 if !carried.isEmpty {
                     next[name] = NextTransaction(participants: carried, startedAt: transaction.startedAt ?? transaction.changedAt)
@@ -114,7 +115,7 @@ public final class Transactions: CoordinatorLogic {
             }
             if transaction.endedAs != nil { open[name] = OpenOutcome(unwritten: transaction.participants) }
         }
-        // By a decision, which waits for the commit of all that the image has.
+        // Resend the markers from a decision, because its effects wait until everything in the image is committed.
         if !open.isEmpty { retryAt = now }
     }
 

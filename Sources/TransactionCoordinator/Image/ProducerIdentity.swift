@@ -1,4 +1,4 @@
-/// A producer as partitions know it: its id, and the epoch by which a later one with the same transactional id fences it (KIP-98).
+/// A producer id and its epoch. A later producer with the same transactional id fences this one by using a higher epoch (KIP-98).
 public struct ProducerIdentity: Hashable, Sendable {
     public var id: Int64
     public var epoch: Int16
@@ -8,8 +8,8 @@ public struct ProducerIdentity: Hashable, Sendable {
         self.epoch = epoch
     }
 
-    /// Nobody gets the last epoch: it is kept for the end of a transaction whose producer has the one before.
+    /// Whether the epochs are exhausted. `Int16.max` is never given to a producer: it is reserved for ending the last epoch's transaction.
     var isLast: Bool { epoch >= .max - 1 }
-    /// The same id with the epoch after.
+    /// The same id with the next epoch.
     var next: ProducerIdentity { ProducerIdentity(id: id, epoch: epoch == .max ? .max : epoch + 1) }
 }

@@ -1,34 +1,34 @@
 public import Environment
 
-/// A transactional id, as it is replicated.
+/// The replicated state of a transactional id.
 public struct TransactionImage: Equatable, Sendable {
     public enum Phase: UInt8, CaseIterable, Sendable {
         /// Its producer has not begun a transaction yet.
         case empty
         case ongoing
-        /// The outcome is decided, and not all participants have written it yet.
+        /// The commit or abort is decided, but not all participants have written their markers yet.
         case committing, aborting
         case committed, aborted
     }
 
-    /// Who may write under the id.
+    /// The producer that currently owns the transactional id.
     public internal(set) var producer: ProducerIdentity
-    /// Whom the same client may still take itself for: it has not heard yet that it is ``producer``, since the answer was lost or its transaction took too
-    /// long.
+    /// The identity that the same client may still use. The client has not learned ``producer`` yet, because the response was lost or its
+    /// transaction timed out.
     public internal(set) var former: ProducerIdentity?
     public internal(set) var timeoutMilliseconds: Int32
     public internal(set) var phase = Phase.empty
-    /// How many outcomes were decided under the id. By it a participant knows one that it has written.
+    /// The number of commits and aborts under this id. A participant uses it to recognize a marker that it has already written.
     public internal(set) var serial: UInt64 = 0
-    /// The Raft groups of the partitions with records of the transaction, and of the coordinators with its offsets. None once it has ended.
+    /// The Raft groups of the transaction's partitions, and of the group coordinator shards that hold its offsets. Empty once it has ended.
     public internal(set) var participants: Set<RaftGroupID> = []
-    /// Who took part in the last transaction, and takes part in the next one as soon as it asks to, without a record of it: its producer need not wait for a commit,
-    /// nor until everybody has written the last outcome. Empty if that cannot be told from the next transaction, since its producer keeps its epoch.
-    /// Also empty if the last transaction ended at feature level 10 or later.
+    /// The participants of the last transaction. They can join the next one without a log record, so the producer waits neither for a Raft
+    /// commit nor for the last transaction's markers. Empty if the producer keeps its epoch, since the two transactions could then not be
+    /// distinguished. Also empty if the last transaction ended at feature level 10 or later.
     public internal(set) var carried: Set<RaftGroupID> = []
-    /// Under whom they write the outcome, while it is written.
+    /// The producer id and epoch that the markers carry; nil unless markers are being written.
     public internal(set) var endedAs: ProducerIdentity?
-    /// When the transaction began, or the last one had.
+    /// When the current or the last transaction began.
     public internal(set) var startedAt: WallTime?
     public internal(set) var changedAt: WallTime
 
@@ -38,16 +38,16 @@ public struct TransactionImage: Equatable, Sendable {
         changedAt = time
     }
 
-    /// Whether there is a transaction that has not ended everywhere.
+    /// Whether a transaction is ongoing or still has markers to be written.
     public var isOpen: Bool { phase == .ongoing || endedAs != nil }
 
-    /// The time until the ongoing transaction times out. Never more than the timeout, since the previous coordinator's clock may have been ahead.
+    /// The time until the ongoing transaction times out. Capped at the timeout, since the previous coordinator's clock may have been ahead.
     func timeLeft(at time: WallTime) -> Duration {
         let elapsed = max(0, time.milliseconds - (startedAt ?? changedAt).milliseconds)
         return .milliseconds(max(0, Int64(timeoutMilliseconds) - elapsed))
     }
 
-    /// What its participants are to write now; nil: nothing.
+    /// The marker that the participants have to write now; nil if there is none.
     var outcome: (commits: Bool, producer: ProducerIdentity)? {
         guard let endedAs else { return nil }
         return (phase == .committing, endedAs)

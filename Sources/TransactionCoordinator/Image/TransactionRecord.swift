@@ -2,7 +2,7 @@ public import Coordination
 public import Environment
 import Replication
 
-/// A replicated decision on one transactional id.
+/// A replicated change to one transactional id.
 public struct TransactionRecord: CoordinatorRecord, Equatable {
     public var name: String
     public var at: WallTime
@@ -15,21 +15,21 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
     }
 
     public enum Change: Equatable, Sendable {
-        /// The id has a producer that has begun nothing.
+        /// The id has a new producer, which has not begun a transaction.
         case initialized(ProducerIdentity, former: ProducerIdentity?, timeoutMilliseconds: Int32)
-        /// These Raft groups take part. The first ones begin the transaction.
+        /// These Raft groups become participants. The first such record begins the transaction.
         case joined([RaftGroupID])
-        /// The outcome is decided. Participants write it under `endedAs`; its producer goes on as `producer`.
-        /// - participants: with those that were carried over from the transaction before; nil at feature levels that do not carry over.
+        /// The commit or abort is decided. The markers carry `endedAs`, and the client continues as `producer`.
+        /// - participants: includes those carried over from the previous transaction; nil at feature levels that do not carry over.
         case ending(
             commits: Bool, endedAs: ProducerIdentity, producer: ProducerIdentity, former: ProducerIdentity?, participants: [RaftGroupID]?)
-        /// All participants have written it.
+        /// All participants have written their markers.
         case ended
-        /// The id was not used for long.
+        /// The id has expired.
         case forgotten
     }
 
-    /// What begins an encoded record. Numbers are never used again.
+    /// The first byte of an encoded record. Never reuse a number.
     private enum Kind: UInt8 {
         case initialized = 1
         case joined = 2

@@ -3,14 +3,14 @@ import Environment
 public import KafkaProtocol
 import Replication
 
-/// The transactional ids of one coordinator shard, as they are replicated.
+/// The replicated state of all transactional ids of one coordinator shard.
 public struct TransactionsImage: CoordinatorImage, Equatable {
     public internal(set) var transactions = NameTable<TransactionImage>()
     public var featureLevel = FeatureLevel.first
 
     public init() {}
 
-    /// Total: a record that does not fit changes nothing, since a follower cannot refuse what is committed.
+    /// Never fails, because a follower cannot reject a committed record. A record that does not fit the state changes nothing.
     public mutating func replay(_ record: TransactionRecord) {
         switch record.change {
         case .initialized(let producer, let former, let timeout):

@@ -1,7 +1,7 @@
 public import Coordination
 import KafkaProtocol
 
-/// A transactional id among others.
+/// One entry of a ListTransactions response.
 public struct ListedTransaction: Sendable {
     public var name: String
     public var producerID: Int64
@@ -9,12 +9,12 @@ public struct ListedTransaction: Sendable {
 }
 
 extension Transactions {
-    /// DescribeTransactions; nil: nobody has used the id lately.
+    /// Serves DescribeTransactions. Responds with nil if the id is unknown or has expired.
     public func describe(_ name: String, reply: @escaping Reply<TransactionImage?>, _ decision: inout TransactionDecision) {
         decision.answer(reply, image.transactions[name].map { shown(name, $0) })
     }
 
-    /// With what only the leader knows of it.
+    /// The transaction as clients see it, including the state that only the leader has.
     func shown(_ name: String, _ transaction: TransactionImage) -> TransactionImage {
         guard let next = next[name], next.isSure else { return transaction }
         var shown = transaction
@@ -23,7 +23,7 @@ extension Transactions {
         return shown
     }
 
-    /// All transactional ids as they are shown.
+    /// All transactional ids as clients see them.
     public var shown: TransactionsImage {
         var all = image
         for (name, _) in next.inOrder { all.transactions[name] = image.transactions[name].map { shown(name, $0) } }

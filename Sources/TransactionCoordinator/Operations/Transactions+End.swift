@@ -4,17 +4,17 @@ import KafkaProtocol
 import Replication
 
 extension Transactions {
-    /// EndTxn.
+    /// Serves EndTxn.
     ///
-    /// - Parameter raisesEpoch: its producer gets another epoch for its next transaction (KIP-890), so that nothing of this one can come into that. It may then
-    ///   also abort what it never began, to be sure.
+    /// - Parameter raisesEpoch: the producer gets a new epoch for its next transaction (KIP-890), so that a late request of this
+    ///   transaction cannot become part of the next. Such a producer may also abort a transaction that it never began, as a precaution.
     public func end(
         _ name: String, _ producer: ProducerIdentity, commits: Bool, raisesEpoch: Bool, reply: @escaping Reply<ProducerAnswer>,
         _ decision: inout TransactionDecision
     ) {
         let known: TransactionImage
         let current = image.transactions[name]
-        // The answer to the same request was lost.
+        // The client is retrying because the response was lost.
         let isRepeated = raisesEpoch && current?.former == producer
         switch find(name, isRepeated ? current?.producer ?? producer : producer) {
         case .failure(let error): return decision.answer(reply, .failure(error))
@@ -106,7 +106,7 @@ extension Transactions {
         guard let transaction = image.transactions[name], let (commits, producer) = transaction.outcome, let open = open[name] else {
             return nil
         }
-        // After a rotation the next transaction has another producer id, so every record under this one belongs to the transaction that ends.
+        // After a rotation the next transaction has another producer id, so all records under this id belong to the ending transaction.
         let raisesEpoch = !transaction.carried.isEmpty && transaction.producer.id == producer.id
         return TransactionOutcome(
             name: name, serial: transaction.serial, commits: commits && (mutant != .outcomeForgotten || open.sentAt == nil),

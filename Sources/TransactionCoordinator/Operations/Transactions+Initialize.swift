@@ -1,15 +1,15 @@
 public import Coordination
 public import KafkaProtocol
 
-/// What a producer is told: who it is from now on, or why not.
+/// The identity that a producer must use from now on, or an error.
 public typealias ProducerAnswer = Result<ProducerIdentity, ErrorCode>
 
 extension Transactions {
-    /// InitProducerId with a transactional id: whoever used it before is fenced, and what it had open is aborted.
+    /// Serves InitProducerId with a transactional id. Fences the previous producer and aborts its open transaction.
     ///
     /// - Parameters:
-    ///   - expected: whom the client takes itself for, if it goes on after an error (KIP-360).
-    ///   - user: who is charged for the memory of a new id.
+    ///   - expected: the client's current producer id and epoch, if it is recovering from an error (KIP-360).
+    ///   - user: the user that is charged for the memory of a new id.
     public func initialize(
         _ name: String, timeoutMilliseconds: Int32, as expected: ProducerIdentity?, by user: String? = nil,
         reply: @escaping Reply<ProducerAnswer>, _ decision: inout TransactionDecision
@@ -24,7 +24,7 @@ extension Transactions {
             }
             return begin(name, after: nil, former: expected, timeoutMilliseconds, reply, &decision)
         }
-        // Of one that it may have begun itself nobody knows yet: it would have said so.
+        // A retry gets the current identity. A transaction in doubt cannot be this client's, or it would have sent the current identity.
         if let expected, expected == known.former, known.phase != .ongoing, !(next[name]?.isSure ?? false), known.endedAs == nil {
             return decision.answer(reply, .success(known.producer))
         }
@@ -34,7 +34,7 @@ extension Transactions {
         if known.endedAs == nil, isOpen(name, known), !fence(name, known, former: expected, &decision) {
             return decision.answer(reply, .failure(.coordinatorLoadInProgress))
         }
-        // Until the outcome is written it waits, and asks again.
+        // The client has to retry until all markers are written.
         guard image.transactions[name]?.endedAs == nil else { return decision.answer(reply, .failure(.concurrentTransactions)) }
         begin(name, after: image.transactions[name]?.producer, former: expected, timeoutMilliseconds, reply, &decision)
     }
@@ -57,7 +57,7 @@ extension Transactions {
         return true
     }
 
-    /// - Returns: nil if a new id is needed, and none is at hand.
+    /// - Returns: nil if a new producer id is needed and none is available.
     func successor(of producer: ProducerIdentity?) -> ProducerIdentity? {
         if let producer, !producer.isLast { return producer.next }
         return producerIDs.takeProducerID().map { ProducerIdentity(id: $0, epoch: settings.firstEpoch) }

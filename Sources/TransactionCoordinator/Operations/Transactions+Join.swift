@@ -3,20 +3,20 @@ public import Environment
 public import KafkaProtocol
 import Replication
 
-/// What a partition must know of the transaction that it gets records of.
+/// What a partition needs to know about a transaction to accept its records.
 public struct OpenTransaction: Equatable, Sendable {
-    /// Which under its transactional id, from 1 on: that of the outcome that it will have.
+    /// The transaction's number under its transactional id, starting at 1. It equals the serial of its future commit or abort.
     public var number: UInt64
-    /// Who takes part in it; nobody: it has not begun.
+    /// Empty if the transaction has not begun.
     public var participants: Set<RaftGroupID>
 }
 
-/// A producer's transaction, or why there is none.
+/// A producer's transaction, or an error.
 public typealias TransactionAnswer = Result<OpenTransaction, ErrorCode>
 
 extension Transactions {
-    /// AddPartitionsToTxn, AddOffsetsToTxn, and the first records or offsets of newer clients (KIP-890): these Raft groups take part in the transaction, which
-    /// begins with the first.
+    /// Adds these Raft groups to the transaction, which begins with its first participant. Serves AddPartitionsToTxn and AddOffsetsToTxn,
+    /// and the implicit add on a newer client's first records or offsets (KIP-890).
     public func join(
         _ name: String, _ producer: ProducerIdentity, _ participants: Set<RaftGroupID>, reply: @escaping Reply<TransactionAnswer>,
         _ decision: inout TransactionDecision
@@ -46,20 +46,20 @@ extension Transactions {
         decision.answer(reply, .success(open(name, image.transactions[name] ?? known)))
     }
 
-    /// A producer's transaction: asked by who gets records of it.
+    /// Looks up a producer's transaction for a participant that has received records of it.
     public func participants(
         _ name: String, _ producer: ProducerIdentity, reply: @escaping Reply<TransactionAnswer>,
         _ decision: inout TransactionDecision
     ) {
         let answer = find(name, producer).flatMap { known -> TransactionAnswer in
-            // Whoever asks is about to write something.
+            // The caller is about to write, so a transaction in doubt has certainly begun.
             if next[name] != nil, mutant != .transactionStaysInDoubt { begin(name, known, at: decision) }
             return known.endedAs != nil && next[name] == nil ? .failure(.concurrentTransactions) : .success(open(name, known))
         }
         decision.answer(reply, answer)
     }
 
-    /// Something is about to be written in the transaction: its time runs from the first on.
+    /// Called before a write in the transaction. The first write starts the transaction timeout.
     private func begin(_ name: String, _ known: TransactionImage, at decision: TransactionDecision) {
         guard known.phase != .ongoing, !(next[name]?.isSure ?? false) else { return }
         watch(name, for: .milliseconds(Int64(known.timeoutMilliseconds)), at: decision.now)
@@ -70,7 +70,7 @@ extension Transactions {
         OpenTransaction(number: known.serial + 1, participants: participants(of: name, known))
     }
 
-    /// Of the transaction that has no outcome yet.
+    /// The participants of the transaction that is not yet committed or aborted.
     func participants(of name: String, _ known: TransactionImage) -> Set<RaftGroupID> {
         (known.phase == .ongoing ? known.participants : []).union(next[name]?.participants ?? [])
     }

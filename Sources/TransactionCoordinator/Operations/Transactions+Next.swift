@@ -2,17 +2,18 @@ public import Coordination
 public import Environment
 import KafkaProtocol
 
-/// The next transaction of a producer as only the leader knows it: those who were carried over take part in it without a record.
+/// Leader-only state of a producer's next transaction: the carried-over participants, which joined it without a log record.
 struct NextTransaction {
     var participants: Set<RaftGroupID>
     var startedAt: WallTime
-    /// False: the node that led before may have let it begin, or not. Whoever was carried over is taken for a participant until that is known.
+    /// False if it is unknown whether the transaction began under the previous leader. Until that is resolved, all carried-over Raft groups
+    /// count as participants.
     var isSure = true
 }
 
-/// What has to wait until everybody has written the outcome of the last transaction.
+/// A request that waits until all markers of the previous transaction are written.
 struct WaitingForOutcome {
-    /// Its client is told to come again then.
+    /// At this time the request fails with CONCURRENT_TRANSACTIONS, and the client retries.
     var until: Instant
     var perform: (Transactions, inout TransactionDecision) -> Void
     var refuse: (inout TransactionDecision) -> Void
@@ -20,17 +21,17 @@ struct WaitingForOutcome {
 }
 
 extension Transactions {
-    /// Clients that are told to come again wait for longer than most outcomes take.
+    /// Requests wait here because a client's retry backoff is longer than most markers take.
     private static let outcomeWaitMax: Duration = .seconds(1)
-    /// What a former leader has let begin reaches its participants within half of that, or never.
+    /// Records of a transaction that a previous leader admitted reach their participants within half of this time, or never.
     private static let doubtMin: Duration = .seconds(4)
-    /// Between two questions about the same.
+    /// The interval between queries about the same transaction in doubt.
     private static let doubtPause: Duration = .seconds(1)
 
-    /// Whether the producer has a transaction without an outcome, as far as is known.
+    /// Whether the producer has, or may have, a transaction that is not yet committed or aborted.
     func isOpen(_ name: String, _ transaction: TransactionImage) -> Bool { transaction.phase == .ongoing || next[name] != nil }
 
-    /// - Parameter perform: answers by `reply`.
+    /// Parks a request until the previous transaction's markers are written. `perform` then runs, and must respond through `reply`.
     func afterOutcome<Value>(
         of name: String, reply: @escaping Reply<Result<Value, ErrorCode>>, _ decision: TransactionDecision,
         perform: @escaping (Transactions, inout TransactionDecision) -> Void
@@ -43,7 +44,7 @@ extension Transactions {
             })
     }
 
-    /// The outcome that these have waited for is written.
+    /// Resumes the parked requests once all markers are written.
     func takeWaiting(for name: String, _ decision: inout TransactionDecision) {
         let ready = waiting[name] ?? []
         waiting[name] = nil
@@ -59,16 +60,16 @@ extension Transactions {
         }
     }
 
-    // MARK: - After a change of leaders
+    // MARK: - After a leader change
 
-    /// The node that led before may have let a transaction begin that the log does not tell of.
+    /// Marks the next transaction as in doubt: it may have begun under the previous leader without a log record.
     func doubt(_ name: String, _ transaction: TransactionImage, at now: Instant) {
         guard transaction.phase != .ongoing, !transaction.carried.isEmpty else { return }
         next[name] = NextTransaction(participants: transaction.carried, startedAt: transaction.changedAt, isSure: false)
         watch(name, for: max(Self.doubtMin, .milliseconds(Int64(transaction.timeoutMilliseconds))), at: now)
     }
 
-    /// Its time is over, if it has begun at all: that is asked of those who would have records of it.
+    /// A transaction in doubt has timed out, if it began at all. Queries the participants that would have its records.
     func resolve(_ name: String, _ transaction: TransactionImage, _ open: NextTransaction, _ decision: inout TransactionDecision) {
         let doubtful = DoubtfulTransaction(
             name: name, number: transaction.serial + 1, producerID: transaction.producer.id, participants: open.participants.sorted())
@@ -76,7 +77,7 @@ extension Transactions {
         decision.emit(.queryParticipants(doubtful))
     }
 
-    /// Takes a participant's response to ``TransactionEffect/queryParticipants(_:)``.
+    /// Handles a participant's response to ``TransactionEffect/queryParticipants(_:)``.
     public func participantResponded(
         _ doubtful: DoubtfulTransaction, isOpen: Bool, in participant: RaftGroupID, _ decision: inout TransactionDecision
     ) {

@@ -3,7 +3,7 @@ import Environment
 import KafkaProtocol
 
 extension Transactions {
-    /// So many are looked at before others have their turn.
+    /// The most ids handled in one turn, so that other work on the core is not starved.
     private static let perTurnMax = 1000
 
     /// Aborts the transaction unless it ends in time.
@@ -20,7 +20,7 @@ extension Transactions {
     func abortLate(_ decision: inout TransactionDecision) {
         for _ in 0..<Self.perTurnMax {
             guard let (time, name) = timeouts.popFirst(through: decision.now) else { return }
-            // Another entry, for an earlier time, took its place.
+            // Skip an entry that an earlier deadline has superseded.
             guard let deadline = deadlines[name], deadline.armedAt == time else { continue }
             deadlines[name] = nil
             guard let known = image.transactions[name], isOpen(name, known) else { continue }
@@ -31,7 +31,7 @@ extension Transactions {
                 deadlines[name] = Deadline(at: deadline.at, armedAt: deadline.at)
                 timeouts.add(name, at: deadline.at)
             } else if known.endedAs != nil {
-                // There is one outcome at a time.
+                // The previous transaction's markers are still being written, and only one transaction can end at a time.
                 watch(name, for: Self.retryPause, at: decision.now)
             } else if known.phase != .ongoing, let open = next[name], !open.isSure {
                 resolve(name, known, open, &decision)
@@ -42,7 +42,7 @@ extension Transactions {
     }
 
     func abortLate(_ name: String, _ known: TransactionImage, _ decision: inout TransactionDecision) {
-        // Its client may go on as the next one, if it asks.
+        // Keep the old identity as `former`, so that the client can recover with InitProducerId.
         if !fence(name, known, former: known.producer, &decision) { watch(name, for: Self.retryPause, at: decision.now) }
     }
 
