@@ -1,14 +1,14 @@
 public import Environment
 
-/// Who asks a coordinator: for member ids, DescribeGroups, and to know whose connection closed.
+/// The client that sent a request. Used to generate member ids, for DescribeGroups, and to match a closed connection to its members.
 public struct GroupClient: Sendable {
     public var connection: ConnectionID
     public var clientID: String
-    /// As DescribeGroups tells it: `/` and the address.
+    /// As DescribeGroups reports it: `/` followed by the address.
     public var host: String
-    /// Whether its software is known to take heartbeats that are held open, and to keep to one connection.
+    /// Whether the client software is known to tolerate held heartbeats and to use a single connection to the coordinator.
     public var isProven: Bool
-    /// Who is charged for the memory of its groups; nil if that is not known.
+    /// The user that is charged for the memory of the client's groups; nil if unknown.
     public var user: String?
 
     public init(connection: ConnectionID, clientID: String, host: String, isProven: Bool = false) {

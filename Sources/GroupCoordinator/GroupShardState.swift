@@ -5,7 +5,7 @@ import KafkaProtocol
 /// What the offset manager and the group protocols of one shard share: the pending image, and everything that is counted from its records.
 final class GroupShardState {
     private(set) var image = GroupsImage()
-    /// Of the groups that have changed since this node became the leader.
+    /// Counters for the groups that have changed since this node became the leader.
     private(set) var tallies = NameTable<GroupTally>()
     /// Nil if this node does not lead, or does not export offsets.
     var uncopied: UncopiedGroups?
@@ -36,7 +36,7 @@ final class GroupShardState {
         memory.replayed(change, of: group, in: image)
         switch change {
         case .deleted: tallies[group] = nil
-        // Names no group.
+        // This record names no group.
         case .transactionEnded: break
         default: tallies[group, default: GroupTally()].note(change)
         }

@@ -2,7 +2,7 @@ import Coordination
 import Environment
 import KafkaProtocol
 
-/// The classic groups of one shard as only the leader knows them, with their deadlines.
+/// The leader-only state of one shard's classic groups, with their deadlines.
 final class ClassicGroupTable {
     /// The groups that have members, joins in progress or pending member ids. The image describes all other groups.
     private(set) var live = NameTable<LiveGroup>()
@@ -98,7 +98,7 @@ final class ClassicGroupTable {
         switch group.phase {
         case .empty: break
         case .preparing:
-            // The time of day is known when a decision is made; the next one that notes anything fills it in.
+            // The wall-clock time is only available in a decision. The start time is computed when the generation is formed.
             var draft = RebalanceDraft(begunAt: nil, begun: now)
             draft.note(RebalanceCause(.coordinatorMoved))
             adopted.phase = .preparing(LivePhase.Preparing(deadline: deadline, gathering: nil, draft: draft))
@@ -106,7 +106,7 @@ final class ClassicGroupTable {
             for member in adopted.inOrder { adopted.setAwaitsSync(true, of: member) }
             adopted.phase = .completing(LivePhase.Syncing(since: now, deadline: deadline))
         case .stable:
-            // Who has fetched the assignment is not known: sessions tell who lives.
+            // It is unknown which members have fetched their assignment. Wait for no SyncGroup, and rely on session timeouts.
             adopted.phase = .stable(LivePhase.Syncing(since: now, deadline: deadline))
         }
         live[name] = adopted
@@ -114,7 +114,7 @@ final class ClassicGroupTable {
         deadlines.armPhase(of: adopted)
     }
 
-    /// Every parked request gets the error; all that was not logged is forgotten.
+    /// Fails every parked request with the error, and drops all state that was not logged.
     func failParked(_ error: CoordinatorError) {
         for group in live.inOrder.map(\.value) {
             group.isGone = true

@@ -24,7 +24,7 @@ extension ClassicMembership {
     mutating func assign(_ byMember: [String: Bytes], generation: Int32, syncMilliseconds: Int64) {
         guard generation == self.generation, !members.isEmpty else { return }
         phase = .stable
-        // In place, so that members' other fields are not copied; what is observed later does not depend on the order.
+        // Update in place to avoid copying the members' other fields. The result does not depend on the iteration order.
         var index = members.startIndex
         while index != members.endIndex {
             members.values[index].assignment = byMember[members.keys[index]] ?? []
@@ -40,7 +40,7 @@ extension ClassicMembership {
             if leader == id { leader = nil }
         }
         if members.isEmpty {
-            // As Kafka counts: the next generation is two above the last that had members.
+            // As in Kafka, becoming empty counts as a generation, so the next one with members is two higher than the last.
             generation = generation == .max ? 1 : generation + 1
             empty(at: time)
         } else {
@@ -56,7 +56,7 @@ extension ClassicMembership {
         if leader == old { leader = member.id }
     }
 
-    /// The protocol type stays: it tells a consumers' group from one of simple offsets.
+    /// Keeps the protocol type, which distinguishes a group that had members from one that only stores offsets.
     private mutating func empty(at time: WallTime) {
         phase = .empty
         leader = nil

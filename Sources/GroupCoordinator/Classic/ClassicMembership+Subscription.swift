@@ -3,7 +3,7 @@ import KafkaProtocol
 import NIOCore
 
 extension ClassicMembership {
-    /// Of the last generation, by the protocol it voted for. Reads every member's metadata.
+    /// The last generation's subscription under its selected protocol. Parses every member's metadata.
     var subscription: GroupSubscription {
         if members.isEmpty { return .none }
         guard protocolType == "consumer" else { return .opaque }
@@ -19,7 +19,7 @@ extension ClassicMembership {
         return .topics(topics)
     }
 
-    /// A subscription of a version that we do not know begins as the newest that we do.
+    /// An unknown version is parsed as the newest known one, because later versions only append fields.
     private static func topics(of metadata: Bytes) throws(ProtocolError) -> [String] {
         try WireReader.open(ByteBuffer(bytes: metadata)) { reader throws(ProtocolError) in
             let version = try reader.int16()

@@ -3,31 +3,31 @@ import KafkaProtocol
 
 /// The replicated membership of a classic group: its last complete generation, and why it rebalanced.
 public struct ClassicMembership: Equatable, Sendable {
-    /// 0 until the first generation. Counts on when the group is emptied; begins anew only after DeleteGroups.
+    /// 0 until the first generation. It keeps counting when the group becomes empty, and restarts only after the group is deleted.
     public internal(set) var generation: Int32 = 0
     public internal(set) var phase = GroupPhase.empty
-    /// `consumer`, `connect`, ...; nil if it never had members (a group of simple offsets).
+    /// `consumer`, `connect`, ...; nil if the group never had members and only stores offsets.
     public internal(set) var protocolType: String?
-    /// What the generation voted for; nil when it has no members.
+    /// The protocol that the generation selected; nil if the group has no members.
     public internal(set) var protocolName: String?
-    /// The member that assigns; nil when it has none.
+    /// The id of the group leader, which computes the assignment; nil if there is none.
     public internal(set) var leader: String?
-    /// By member id. Only members of a logged generation: who has joined since is known to the leader alone.
+    /// The members of the logged generation, by member id. Members that joined since then are only in ``LiveGroup``.
     public internal(set) var members: [String: MemberImage] = [:]
-    /// When the last member went, or the group was made by a commit; nil while it has members. What offsets' expiry counts from (KIP-211).
+    /// When the last member left, or a commit created the group; nil while it has members. Offset expiry counts from here (KIP-211).
     public internal(set) var emptySince: WallTime?
-    /// The newest last; bounded by ``historyMax``.
+    /// The last ``historyMax`` rebalances, oldest first.
     public internal(set) var history: [RebalanceFact] = []
 
-    /// Part of what replay does, so no setting: 16 rebalances tell a story and cost a group about 2 KB.
+    /// Not a setting, because replay depends on it. 16 rebalances are enough for diagnosis and cost about 2 KB per group.
     static let historyMax = 16
 }
 
-/// How far a group's last logged generation has come.
+/// The state of a group's last logged generation.
 public enum GroupPhase: UInt8, Sendable {
     /// No members.
     case empty = 0
-    /// Members were removed: the others must join anew.
+    /// Members were removed, and the others must rejoin.
     case preparing = 1
     /// A generation is formed; the leader has not assigned yet.
     case completing = 2
@@ -40,7 +40,7 @@ public struct MemberImage: Equatable, Sendable {
     /// Static membership (KIP-345).
     public var instanceID: String?
     public var clientID: String
-    /// As DescribeGroups tells it: `/` and the address.
+    /// As DescribeGroups reports it: `/` followed by the address.
     public var clientHost: String
     public var sessionTimeoutMilliseconds: Int32
     public var rebalanceTimeoutMilliseconds: Int32
@@ -64,12 +64,12 @@ public struct MemberImage: Equatable, Sendable {
     }
 }
 
-/// Opaque bytes of their own (no slice of a network buffer), kept as long as the group.
+/// Opaque bytes that live as long as the group. They are a copy, so they do not retain a network buffer.
 public typealias Bytes = [UInt8]
 
 public struct MemberProtocol: Equatable, Sendable {
     public var name: String
-    /// Opaque to us, except where a consumer's subscription is read for OffsetDelete.
+    /// Opaque to the coordinator, except that a consumer's subscription is parsed for OffsetDelete and offset expiry.
     public var metadata: Bytes
 
     public init(name: String, metadata: Bytes) {

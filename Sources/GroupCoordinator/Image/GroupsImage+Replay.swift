@@ -1,8 +1,8 @@
 import Environment
 import Replication
 
-// Total: every record does something sensible to every image, since a follower cannot refuse what is committed. A record that names a group,
-// member or offset that is not there changes nothing about it.
+// Replay never fails, because a follower cannot reject a committed record. A change to a group, member or offset that does not exist is
+// ignored, unless the record creates it.
 extension GroupsImage {
     public mutating func replay(_ record: GroupRecord) {
         switch record.change {
@@ -43,7 +43,7 @@ extension GroupImage {
 }
 
 extension Int64 {
-    /// Sums of times that may come from the wire or the disk: the ends instead of a trap.
+    /// Adds times that may come from the network or the disk. Clamps on overflow instead of trapping.
     func saturatingAdd(_ other: Int64) -> Int64 {
         let (sum, overflow) = addingReportingOverflow(other)
         return overflow ? (other < 0 ? .min : .max) : sum

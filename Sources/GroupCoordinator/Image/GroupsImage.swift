@@ -2,7 +2,7 @@ public import Coordination
 public import KafkaProtocol
 import Replication
 
-/// The consumer groups of one coordinator shard, as they are replicated.
+/// The replicated state of all consumer groups of one coordinator shard.
 public struct GroupsImage: CoordinatorImage, Equatable {
     public internal(set) var groups = NameTable<GroupImage>()
     public internal(set) var transactional = TransactionalOffsets()
@@ -10,7 +10,7 @@ public struct GroupsImage: CoordinatorImage, Equatable {
 
     public init() {}
 
-    /// For the mutant of that name.
+    /// Only for the mutant `offsetsNotRebuilt`.
     mutating func forgetOffsets() {
         for name in groups.names { groups[name]?.offsets = OffsetTable() }
     }

@@ -3,7 +3,7 @@ import Environment
 import Replication
 
 extension GroupRecord {
-    /// What begins an encoded record. Numbers are never used again.
+    /// The first byte of an encoded record. Never reuse a number.
     fileprivate enum Kind: UInt8 {
         case generation = 1
         case assignment = 2
@@ -17,9 +17,8 @@ extension GroupRecord {
         case latestPendingOffsets = 10
     }
 
-    /// One number for records of all kinds and for the image: they share what they are made of.
-    /// 2 added the offsets of transactions to the image.
-    /// 3 added their order.
+    /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
+    /// Version 3 added their write order.
     static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder)
 
     public func encode(into writer: inout EntryWriter) {

@@ -1,7 +1,7 @@
 public import Coordination
 public import Environment
 
-/// A replicated decision on one group.
+/// A replicated change to one group.
 public struct GroupRecord: CoordinatorRecord, Equatable {
     public var group: String
     public var change: Change
@@ -12,26 +12,26 @@ public struct GroupRecord: CoordinatorRecord, Equatable {
     }
 
     public enum Change: Equatable, Sendable {
-        /// The join phase is over: these members, whole, are the new generation (phase `completing`). Assignments are cleared. Without members: the
-        /// last have gone (phase `empty`, with `emptySince` set).
+        /// The join phase is over, and these members form the new generation (phase `completing`). Assignments are cleared.
+        /// A generation without members means that the last member has left (phase `empty`, with `emptySince` set).
         case generation(Generation)
-        /// The leader has assigned (phase `stable`). Members not named get nothing.
+        /// The group leader's assignment (phase `stable`). Members that are not listed get an empty assignment.
         case assignment(generation: Int32, byMember: [String: Bytes], syncMilliseconds: Int64)
-        /// Members are gone: phase `preparing`, or, when none is left, `empty` with the generation counted on and `emptySince` set.
+        /// Members were removed (phase `preparing`). If none is left: phase `empty`, the generation is incremented and `emptySince` is set.
         case membersRemoved([String], at: WallTime)
-        /// A static member came back under a new id without a rebalance; it keeps the assignment, and the lead.
+        /// A static member rejoined under a new id without a rebalance. It keeps its assignment, and remains the group leader if it was.
         case memberReplaced(old: String, with: MemberImage)
-        /// Offsets are committed. Makes the group if it is new (then empty since `at`).
+        /// Commits offsets. Creates the group if it is new, as empty since `at`.
         case offsets([OffsetChange], at: WallTime)
         /// Offsets were deleted by an admin, expired, or their topic was deleted.
         case offsetsRemoved([GroupPartition])
         /// The group and its offsets are gone.
         case deleted
-        /// Offsets that count if their transaction is committed. This and the next come with the feature level of transactions.
+        /// Offsets that take effect if their transaction commits. This case and the next require the feature level of transactions.
         case transactionalOffsets([OffsetChange], in: GroupTransaction, at: WallTime)
-        /// The transaction has its outcome, for all groups of the shard; the record names none.
+        /// A transaction marker. It applies to all groups of the shard, so the record names no group.
         case transactionEnded(GroupTransaction, commits: Bool, at: WallTime)
-        /// The producer's pending offsets for these partitions were written after those of all other open transactions. Since feature level 10.
+        /// The producer's pending offsets for these partitions are newer than those of all other open transactions. Since feature level 10.
         case latestPendingOffsets([GroupPartition], producerID: Int64)
     }
 

@@ -199,7 +199,7 @@ extension PackedReader {
     }
 }
 
-/// Whoever writes an image sorts it; anything else is damage, and names that stand twice would be lost in silence.
+/// Images are written sorted, so any other order means corruption. The check also catches duplicate names, which would be lost silently.
 private func inOrder<Name: Comparable>(_ previous: Name?, _ name: Name) throws(EntryCodingError) {
     if let previous, previous >= name { throw EntryCodingError(description: "a snapshot of consumer groups is not sorted") }
 }

@@ -1,7 +1,7 @@
 import Coordination
 import Environment
 
-// How members and the facts of a rebalance are written, in records and in the image alike.
+// The encoding of members and rebalance history, shared by records and the image.
 
 extension PackedWriter {
     mutating func generation(_ generation: GroupRecord.Generation) {

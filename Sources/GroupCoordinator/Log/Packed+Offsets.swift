@@ -1,8 +1,8 @@
 import Coordination
 import Environment
 
-// How committed offsets are written. A topic's name stands once for all partitions that follow each other in a record; times are written as
-// their distance from the record's, which most often is nothing.
+// The encoding of committed offsets. Consecutive partitions of a topic share one copy of its name. Timestamps are written as deltas from
+// the record's time, and are usually zero.
 
 extension PackedWriter {
     mutating func offsets(_ changes: [GroupRecord.OffsetChange], at time: WallTime) {
@@ -35,12 +35,12 @@ extension PackedWriter {
         signed(offset.offset)
         signed(Int64(offset.leaderEpoch))
         text(offset.metadata)
-        // Wrapping: the distance of any two times comes back whole.
+        // Wrapping arithmetic lets any two timestamps round-trip without overflow.
         signed(offset.committedAt.milliseconds &- time.milliseconds)
         optionalNumber(offset.expiresAt.map { $0.milliseconds &- time.milliseconds })
     }
 
-    /// How many stretches of equal neighbours there are.
+    /// The number of runs of consecutive equal topics.
     private func runs(_ count: Int, _ topic: (Int) -> String) -> Int {
         var runs = 0
         var start = 0

@@ -4,21 +4,21 @@ import KafkaProtocol
 import NIOCore
 import Replication
 
-/// Reads what ``PackedWriter`` wrote. Every length and count is checked against what is left before memory is taken for it.
+/// Reads what ``PackedWriter`` wrote. Every length and count is checked against the remaining bytes before memory is allocated.
 ///
 /// Valid only inside ``read(from:_:)``, whose buffer it points into.
 struct PackedReader {
     private let source: UnsafeRawBufferPointer
     private var position = 0
-    /// Topic names seen so far: thousands of groups name the same few.
+    /// Interned strings, such as topic names. Thousands of groups use the same few.
     private var names: Set<Name> = []
-    /// Of the record or image that is read: says which fields it has.
+    /// The format version of the record or image being read, which determines its fields.
     private(set) var version = 0
     private var featureLevel = FeatureLevel.first
 
     private init(_ source: UnsafeRawBufferPointer) { self.source = source }
 
-    /// Lends a reader of what is left in `reader` to `body`, and takes from it what that has read.
+    /// Calls `body` with a reader over the remaining bytes of `reader`, then advances `reader` past the bytes consumed.
     static func read<Value>(
         from reader: inout EntryReader, _ body: (inout PackedReader) throws(EntryCodingError) -> Value
     ) throws(EntryCodingError) -> Value {
@@ -90,7 +90,7 @@ struct PackedReader {
         return value
     }
 
-    /// How many elements follow, of which each takes at least `elementBytes`.
+    /// Reads an element count, and checks that the remaining input has at least `elementBytes` for each element.
     mutating func count(elementBytes: Int = 1) throws(EntryCodingError) -> Int {
         guard let value = Int(exactly: try unsigned()), value <= bytesLeft / elementBytes else { throw Self.short }
         return value
@@ -99,17 +99,17 @@ struct PackedReader {
     mutating func text() throws(EntryCodingError) -> String { try text(length: count()) }
 
     mutating func optionalText() throws(EntryCodingError) -> String? {
-        // The announced number is one more than the bytes that follow it.
+        // The prefix is the length plus one, or 0 for nil.
         let announced = try unsigned()
         guard announced > 0 else { return nil }
         guard let length = Int(exactly: announced - 1), length <= bytesLeft else { throw Self.short }
         return try text(length: length)
     }
 
-    /// A text that many others are equal to: they share memory.
+    /// Reads a string that repeats often, and interns it so that equal strings share memory.
     mutating func commonText() throws(EntryCodingError) -> String {
         let text = try text()
-        // Swift keeps up to 15 bytes within the string itself.
+        // Swift stores strings of up to 15 bytes inline.
         return text.utf8.count <= 15 ? text : names.insert(Name(text)).memberAfterInsert.text
     }
 

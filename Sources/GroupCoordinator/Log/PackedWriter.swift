@@ -1,14 +1,14 @@
 import Coordination
 
-/// Writes what is replicated about groups in few bytes: numbers as variable-length integers (seven bits a byte, the lowest first; signed ones
-/// zigzag), texts and bytes with their length before them.
+/// A compact encoder for group records and images. Integers are varints (seven bits per byte, lowest first, zigzag if signed). Strings and
+/// bytes have a length prefix.
 ///
-/// A commit is encoded per request, so this writes to memory of its own and hands it over in one piece: a field costs a few nanoseconds.
+/// Every offset commit is encoded, so the writer fills its own buffer and copies it out in one piece. A field costs a few nanoseconds.
 struct PackedWriter: ~Copyable {
     private var base: UnsafeMutableRawPointer
     private var capacity: Int
     private var count = 0
-    /// Of the record or image that is written: says which fields it has.
+    /// The format version of the record or image being written, which determines its fields.
     let version: Int
 
     init(_ version: Int, capacity: Int = 256) {

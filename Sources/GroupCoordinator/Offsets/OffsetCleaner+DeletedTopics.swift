@@ -3,9 +3,9 @@ public import Environment
 import KafkaProtocol
 
 extension OffsetCleaner {
-    /// Topics are gone from the cluster: so are the offsets committed for them. More than ``GroupLimits/offsetsRemovedMax`` take several turns.
+    /// Removes the committed offsets of deleted topics. More than ``GroupLimits/offsetsRemovedMax`` offsets take several turns.
     ///
-    /// - Parameter topics: and until when what was committed belongs to them; the rest belongs to new topics of the same names.
+    /// - Parameter topics: maps each topic to a cutoff time. Offsets committed after it belong to a new topic of the same name.
     public func topicsDeleted(_ topics: [String: WallTime], _ decision: inout GroupDecision) {
         guard !topics.isEmpty else { return }
         var groups: [String] = []
@@ -19,12 +19,12 @@ extension OffsetCleaner {
         removeOffsetsOfDeletedTopics(&budget, &decision)
     }
 
-    /// Whether groups that are led here have committed offsets to one of the topics.
+    /// Whether any group of this shard has committed offsets for one of the topics.
     public func hasOffsets(ofAny topics: Set<String>) -> Bool {
         !topics.isEmpty && state.image.groups.contains { $0.1.offsets.topics.contains { topics.contains($0.name) } }
     }
 
-    /// Goes on with what ``topicsDeleted(_:_:)`` began.
+    /// Continues the removals that ``topicsDeleted(_:_:)`` began.
     func removeOffsetsOfDeletedTopics(_ budget: inout Int, _ decision: inout GroupDecision) {
         while budget > 0, let deletion = deletions.first {
             guard let group = deletion.groups.last else {
@@ -34,7 +34,7 @@ extension OffsetCleaner {
             let removed = offsets(of: group, in: deletion, atMost: budget)
             if !removed.isEmpty { state.log(.offsetsRemoved(removed), of: group, in: &decision) }
             if removed.count < budget { deletions[0].groups.removeLast() }
-            // Counted also when nothing was left to remove: looking is work, too.
+            // A group with nothing to remove also uses budget, because scanning it takes time.
             budget -= max(removed.count, 1)
         }
         if deletions.first?.groups.isEmpty == true { deletions.removeFirst() }

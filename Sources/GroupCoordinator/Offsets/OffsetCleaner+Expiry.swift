@@ -2,9 +2,10 @@ import Coordination
 import Environment
 import KafkaProtocol
 
-// Expiry of offsets (KIP-211). What expires is decided by the leader, by its clock and settings, and logged by name: replay asks no clock.
+// Offset expiry (KIP-211). The leader decides what expires, using its own clock and settings. It logs the expired partitions explicitly, so
+// replay needs no clock.
 //
-// Every `expiryInterval` all groups are looked at; those with something to expire are then worked off, so many offsets a turn.
+// All groups are scanned every `expiryInterval`. The expired offsets are then removed, a limited number in each turn.
 extension OffsetCleaner {
     func expireOffsets(_ budget: inout Int, topics: any TopicView, _ decision: inout GroupDecision) {
         if case .waiting(let until) = expiry {
@@ -18,13 +19,13 @@ extension OffsetCleaner {
             if !expired.isEmpty { state.log(.offsetsRemoved(expired), of: group, in: &decision) }
             if isForgotten(group, at: decision.wallTime, expired: !expired.isEmpty) { state.log(.deleted, of: group, in: &decision) }
             if expired.count < budget { groups.removeLast() }
-            // Counted also when nothing was left to remove: looking is work, too.
+            // A group with nothing to remove also uses budget, because scanning it takes time.
             budget -= max(expired.count, 1)
         }
         expiry = groups.isEmpty ? .waiting(until: decision.now + state.settings.expiryInterval) : .sweeping(groups)
     }
 
-    /// In falling order of name: the last is the first to do. Looks at every offset; asks for members' subscriptions only later.
+    /// The candidates for expiry, in descending order of name, since they are taken from the end. Subscriptions are checked later.
     private func groupsToExpire(at now: WallTime) -> [String] {
         var names: [String] = []
         for (name, group) in state.image.groups {
@@ -49,7 +50,7 @@ extension OffsetCleaner {
         return expired
     }
 
-    /// nil: nothing of the group expires now.
+    /// Nil if none of the group's offsets may expire now.
     private func expiryRule(of name: String, _ group: GroupImage) -> ExpiryRule? {
         let retention = state.settings.offsetsRetentionMilliseconds
         switch memberships.offsetExpiry(of: name, group.membership) {
@@ -59,7 +60,8 @@ extension OffsetCleaner {
         }
     }
 
-    /// Nothing is left of the group that anybody could ask for: no members, no offsets, and (unless an offset expired just now) for a while.
+    /// Whether the group can be deleted: it has no members and no offsets. Unless an offset has just expired, it must also have been empty
+    /// for one `expiryInterval`.
     private func isForgotten(_ name: String, at now: WallTime, expired: Bool) -> Bool {
         guard let group = state.image.groups[name], group.offsets.isEmpty, memberships.isEmpty(name), !state.image.transactional.has(name)
         else { return false }
@@ -68,13 +70,14 @@ extension OffsetCleaner {
     }
 }
 
-/// When an offset is old enough to go.
+/// Decides when an offset expires.
 private struct ExpiryRule {
     let retentionMilliseconds: Int64
-    /// When the group lost its last member; nil: the commit alone counts.
+    /// When the group lost its last member; nil if retention counts from the commit only.
     let countsFrom: WallTime?
 
-    /// An offset committed since the group was emptied (by an admin, say) is kept for the whole retention time; Kafka counts from the emptying.
+    /// An offset committed after the group became empty, for example by an admin, is kept for the full retention time. Kafka instead counts
+    /// from when the group became empty.
     func isDue(_ offset: CommittedOffset, at now: WallTime) -> Bool {
         if let expiresAt = offset.expiresAt { return expiresAt <= now }
         let base = max(offset.committedAt, countsFrom ?? offset.committedAt)

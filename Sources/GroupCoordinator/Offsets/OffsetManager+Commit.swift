@@ -4,12 +4,12 @@ public import KafkaMessages
 import KafkaProtocol
 
 extension OffsetManager {
-    /// OffsetCommit, v0-v10. Topics that do not exist were answered by the caller, who passes only those that do, by name.
+    /// Serves OffsetCommit, v0-v10. The caller handles unknown topics, and passes only existing ones, by name.
     ///
-    /// - v1 alone carries the time of the commit; v2-v4 how long to keep it.
+    /// - Only v1 has a commit timestamp. v2-v4 have a retention time.
     /// - v6: leader epochs (KIP-320). v7: static members (KIP-345).
     /// - v9: an unknown group is GROUP_ID_NOT_FOUND instead of ILLEGAL_GENERATION.
-    /// - A negative generation is that of a simple consumer or an admin: it makes the group, and is refused while the group has members.
+    /// - A standalone consumer or an admin sends a negative generation. Such a commit creates the group, and is rejected if it has members.
     public func commit(
         _ request: OffsetCommitRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<OffsetCommitResponse>,
         _ decision: inout GroupDecision
@@ -91,7 +91,7 @@ extension OffsetManager {
                 committedAt: committedAt, expiresAt: expiresAt))
     }
 
-    /// Kafka counts characters of UTF-16; there are never more of them than bytes of UTF-8.
+    /// Kafka counts UTF-16 code units. There are never more of them than UTF-8 bytes, so the cheaper byte count is checked first.
     func isTooLong(_ metadata: String?) -> Bool {
         guard let metadata, metadata.utf8.count > state.settings.offsetMetadataMax else { return false }
         return metadata.utf16.count > state.settings.offsetMetadataMax

@@ -3,10 +3,10 @@ public import KafkaMessages
 import KafkaProtocol
 
 extension OffsetManager {
-    /// OffsetDelete, v0 (KIP-496). Topics and partitions that do not exist were answered by the caller; one without an offset is no error.
+    /// Serves OffsetDelete, v0 (KIP-496). The caller handles unknown topics and partitions. A partition without an offset is not an error.
     ///
-    /// A topic that a group of consumers subscribes to keeps its offsets; other groups must have no members, since what they consume is unknown
-    /// here. The group stays when its last offset goes: the next expiry removes it.
+    /// A consumer group keeps the offsets of topics that it subscribes to. A group of another protocol type must have no members, since its
+    /// subscription is unknown. Deleting the last offset does not delete the group: the next expiry scan does.
     public func deleteOffsets(
         _ request: OffsetDeleteRequest, reply: @escaping Reply<OffsetDeleteResponse>, _ decision: inout GroupDecision
     ) {

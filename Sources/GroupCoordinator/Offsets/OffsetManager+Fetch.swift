@@ -3,12 +3,12 @@ public import KafkaMessages
 import KafkaProtocol
 
 extension OffsetManager {
-    /// One group of OffsetFetch (v0-v7 as the group form). Topics nil: all that are committed, in order.
+    /// Serves one group of OffsetFetch. v0-v7 are passed in the per-group form. Nil topics means all committed offsets, in order.
     ///
     /// A partition without a committed offset gets -1 and no error, even if the group does not exist. A fetch creates no group. The
     /// response waits until leadership is confirmed: a -1 from a deposed coordinator would make the consumer apply `auto.offset.reset`.
     ///
-    /// - Parameter requireStable: what an open transaction may change is answered with an error, and asked for again (v7, KIP-447).
+    /// - Parameter requireStable: a partition with a pending offset gets UNSTABLE_OFFSET_COMMIT, and the client retries (v7, KIP-447).
     public func fetch(
         _ request: OffsetFetchRequest.OffsetFetchRequestGroup, version: Int16, requireStable: Bool,
         reply: @escaping Reply<OffsetFetchResponse.OffsetFetchResponseGroup>, _ decision: inout GroupDecision

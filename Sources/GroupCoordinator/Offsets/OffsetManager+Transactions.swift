@@ -4,9 +4,9 @@ public import KafkaMessages
 import KafkaProtocol
 import Replication
 
-/// Offsets that came before the outcome of their producer's last transaction.
+/// A TxnOffsetCommit that arrived before the marker of its producer's previous transaction, and waits for that marker.
 struct EarlyOffsets {
-    /// Then the client is told to come again: its connection serves nothing else meanwhile.
+    /// After this time the client gets a retriable error, because the waiting request blocks its connection.
     static let waitMax: Duration = .seconds(1)
 
     var until: Instant
@@ -15,16 +15,16 @@ struct EarlyOffsets {
 }
 
 extension OffsetManager {
-    /// TxnOffsetCommit, v0-v5: the offsets count once the transaction is committed. Topics that do not exist were answered by the caller.
+    /// Serves TxnOffsetCommit, v0-v5. The offsets take effect when the transaction commits. The caller handles unknown topics.
     ///
-    /// Who names neither a member nor a generation is not fenced, as in Kafka: before v3 there was no way to (KIP-447).
-    /// - Parameter transaction: as its coordinator knows it.
+    /// As in Kafka, a request with neither a member id nor a generation is not fenced. These fields were added in v3 (KIP-447).
+    /// - Parameter transaction: the transaction as the transaction coordinator reported it.
     public func commit(
         _ request: TxnOffsetCommitRequest, in transaction: GroupTransaction, from client: GroupClient,
         reply: @escaping Reply<TxnOffsetCommitResponse>, _ decision: inout GroupDecision
     ) {
         if let open = state.image.transactional.open(of: transaction.producerID), open < transaction.number {
-            // The outcome of the last transaction is on its way.
+            // The previous transaction's marker has not arrived yet.
             let until = decision.now + EarlyOffsets.waitMax
             earlyOffsetsDue = earlyOffsetsDue ?? until
             return earlyOffsets[transaction.producerID, default: []].append(
@@ -81,7 +81,7 @@ extension OffsetManager {
         of request: TxnOffsetCommitRequest, in transaction: GroupTransaction, from client: GroupClient,
         _ decision: inout GroupDecision
     ) -> ErrorCode? {
-        // It came late: nobody would ever end what it begins.
+        // The transaction has already ended, so no marker would ever resolve these offsets.
         if state.image.transactional.hasEnded(transaction) { return .producerFenced }
         let committer = Committer(
             member: request.memberId, instance: request.groupInstanceId, generation: request.generationId, client: client)
@@ -102,7 +102,7 @@ extension OffsetManager {
         return state.memory.admits(growth, for: request.groupId, by: client) ? nil : .invalidCommitOffsetSize
     }
 
-    /// A transaction has its outcome, of which all groups of the shard are told at once. Told again, it changes nothing.
+    /// Applies a transaction marker to all groups of the shard at once. A repeated marker changes nothing.
     public func endTransaction(
         _ transaction: GroupTransaction, commits: Bool, reply: @escaping Reply<Void>, _ decision: inout GroupDecision
     ) {
@@ -121,12 +121,12 @@ extension OffsetManager {
         for early in earlyOffsets.removeValue(forKey: transaction.producerID) ?? [] { early.commit(self, &decision) }
     }
 
-    /// Whether a producer has offsets here of a transaction without an outcome.
+    /// Whether the producer has pending offsets in this shard.
     public func hasOpenTransaction(of producer: Int64, reply: @escaping Reply<Bool>, _ decision: inout GroupDecision) {
         decision.answer(reply, state.image.transactional.open(of: producer) != nil)
     }
 
-    /// - Parameter now: only those whose time is up by then.
+    /// - Parameter now: only requests that have timed out by then fail.
     func failEarlyOffsets(_ error: CoordinatorError, dueBy now: Instant = .distantFuture) {
         guard let due = earlyOffsetsDue, due <= now else { return }
         let unanswered = earlyOffsets.sorted { $0.key < $1.key }.flatMap(\.value).filter { $0.until <= now }

@@ -1,21 +1,20 @@
-/// A group as its coordinator knows it at a moment, for people who look for a fault: also what only lives in the coordinator's memory.
+/// A point-in-time view of a group for debugging, including the state that is only in the coordinator's memory.
 public struct GroupInspection: Sendable, Encodable {
     public struct Member: Sendable, Encodable {
         public var id: String
         public var instance: String?
         public var client: String
         public var host: String
-        /// A request that the coordinator has not answered: `join` until the generation is formed, `sync` until the assignment comes, `heartbeat` held open
-        /// for news.
+        /// The member's parked request: `join` until the generation is formed, `sync` until the assignment arrives, or a held `heartbeat`.
         public var parked: String?
         public var lastSeenMs: Int64
-        /// Until the member is taken for dead; negative while it cannot be, since its request is parked.
+        /// The time until the session expires. It may be negative while a parked request keeps the member alive.
         public var sessionLeftMs: Int64
         public var sessionTimeoutMs: Int32
         public var rebalanceTimeoutMs: Int32
-        /// Between its last two heartbeats.
+        /// The time between the member's last two heartbeats.
         public var heartbeatMs: Int64?
-        /// Since its client closed the connection without a word.
+        /// The time since the client closed the connection without a LeaveGroup.
         public var disconnectedMs: Int64?
         /// Topics and partitions; nil if the assignment is not of the consumer protocol.
         public var assignment: [String: [Int32]]?
@@ -34,10 +33,10 @@ public struct GroupInspection: Sendable, Encodable {
     public var protocolType: String?
     public var protocolName: String?
     public var leader: String?
-    /// Until the coordinator goes on without those that it waits for.
+    /// The time until the current phase times out, and the coordinator stops waiting for missing members.
     public var phaseLeftMs: Int64?
     public var members: [Member] = []
     public var pending: [Pending] = []
-    /// Partitions with a committed offset.
+    /// The number of partitions with a committed offset.
     public var offsets: Int
 }

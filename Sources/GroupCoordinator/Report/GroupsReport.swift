@@ -1,15 +1,15 @@
 public import KafkaProtocol
 
-/// What a shard's coordinator tells of its groups, for metrics.
+/// A shard's report on its groups, for metrics.
 public struct GroupsReport: Sendable {
-    /// A group with members, joins or member ids given out, as its clients see it.
+    /// A group that has members, joins in progress or pending member ids, as its clients see it.
     public struct Living: Sendable {
         public var name: String
         public var state: GroupState
         public var members: Int
     }
 
-    /// All that is committed. Groups that do not live have no members.
+    /// The committed image. Groups that are not in ``living`` have no members.
     public var image: GroupsImage
     /// In no order.
     public var living: [Living]

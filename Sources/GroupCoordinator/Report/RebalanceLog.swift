@@ -1,7 +1,6 @@
 import Environment
 
-/// What the log is told of rebalances: each once, when its generation is formed. Of a thousand groups that rebalance at once it names a few, and counts the
-/// others.
+/// Builds one log line for each rebalance, when its generation is formed. Lines are rate-limited, and skipped ones are counted.
 struct RebalanceLog {
     private static let linesPerSecond = 10
     private static let nameBytesMax = 256
@@ -10,7 +9,7 @@ struct RebalanceLog {
     private var told = 0
     private var untold = 0
 
-    /// - Returns: what to log now.
+    /// - Returns: the line to log; nil if the rate limit is reached.
     mutating func line(_ group: String, _ fact: RebalanceFact) -> String? {
         let now = fact.begunAt.milliseconds.saturatingAdd(fact.joinMilliseconds) / 1000
         if now != second { (second, told) = (now, 0) }
@@ -20,7 +19,7 @@ struct RebalanceLog {
         }
         told += 1
         defer { untold = 0 }
-        // The words are those of `martlet groups explain --output json`, which tells the whole story.
+        // The cause has the same name as in `martlet groups explain --output json`, which shows the full history.
         let cause = fact.causes.first.map {
             " after \($0.kind)\($0.member.isEmpty ? "" : " \($0.member.prefix(bytesMax: Self.nameBytesMax))")"
         }

@@ -1,7 +1,7 @@
 public import Environment
 
-/// How long rebalances took, of all groups that a core has coordinated since it started. Confined to the core; outlives its shards, so that sums over
-/// them never fall.
+/// The rebalance durations of all groups that a core has coordinated since it started. Confined to the core. It outlives the core's shards,
+/// so that the totals never decrease.
 public final class RebalanceMeter {
     /// From the beginning of a rebalance to its generation.
     public private(set) var joins = DurationHistogram()
@@ -12,7 +12,7 @@ public final class RebalanceMeter {
     private var restless = RestlessGroups()
     private let log: (String) -> Void
 
-    /// - Parameter log: is told of each rebalance, in words.
+    /// - Parameter log: receives the log lines about rebalances.
     public init(log: @escaping (String) -> Void = { _ in }) { self.log = log }
 
     func note(_ change: GroupRecord.Change, of group: String) {

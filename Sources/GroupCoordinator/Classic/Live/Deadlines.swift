@@ -1,7 +1,8 @@
 import Environment
 
-/// What the coordinator must look at, and when: entries are armed lazily. A deadline that moves later (a heartbeat) does not touch its entry, which
-/// fires, finds that it is early, and is armed anew. Confined to its core.
+/// The timers of a shard's classic groups. Confined to the shard's core.
+///
+/// Timers are rearmed lazily. When a deadline moves later, as with a heartbeat, its entry is left alone, fires early, and is rearmed then.
 struct Deadlines {
     enum Target {
         case session(LiveGroup, LiveMember)
@@ -13,10 +14,10 @@ struct Deadlines {
 
     /// Equal deadlines fire in the order in which they were armed.
     private var queue = TimeQueue<Target>()
-    /// Entries known to mean nothing any more.
+    /// The number of entries known to be stale.
     private var dead = 0
 
-    /// The next entry's; it may find nothing to do.
+    /// When the next entry fires. That entry may be stale or early.
     var next: Instant? { queue.nextTime }
     var count: Int { queue.count }
 
@@ -42,7 +43,7 @@ struct Deadlines {
 
     mutating func arm(pending id: String, of group: LiveGroup, at deadline: Instant) { queue.add(.pending(group, id), at: deadline) }
 
-    /// False: what is armed fires early enough, and is armed anew then.
+    /// Whether a new entry is needed. False if the existing entry fires early enough, since it is rearmed then.
     private mutating func replaces(_ armedAt: Instant?, _ deadline: Instant) -> Bool {
         guard let armedAt else { return true }
         guard deadline < armedAt else { return false }
@@ -50,7 +51,7 @@ struct Deadlines {
         return true
     }
 
-    /// Something armed went: its entry will mean nothing.
+    /// Counts the entry of a removed target as stale, if there is one.
     mutating func forget(_ armedAt: Instant?) {
         if armedAt != nil { noteDead() }
     }
@@ -65,7 +66,7 @@ struct Deadlines {
         dead = 0
     }
 
-    /// Takes out the next entry that is due and still means something.
+    /// Removes and returns the next due entry that is not stale.
     mutating func due(at now: Instant) -> Target? {
         while let (deadline, target) = queue.popFirst(through: now) {
             if Self.isLive(target, at: deadline) {

@@ -1,15 +1,16 @@
 import KafkaProtocol
 
 extension LiveGroup {
-    /// Whether a member (that is in it or not) could take part with these: the group's type, and one protocol that all members support. A group
-    /// without members takes any type and any protocols, but not none.
+    /// Whether a new or existing member is compatible with the group. It needs the group's protocol type and one protocol that all members
+    /// support. A group without members accepts any non-empty type and protocol list.
     func supports(type: String, _ protocols: [MemberProtocol]) -> Bool {
         guard !type.isEmpty, !protocols.isEmpty else { return false }
         if members.isEmpty { return true }
         return Name(type) == protocolType.map(Name.init) && protocols.contains { supporters[$0.name] == members.count }
     }
 
-    /// The vote: each member names the first of its protocols that all support; most votes win. In a tie the leader's own order decides.
+    /// Selects the protocol by vote. Each member votes for the first of its protocols that all members support. The group leader's order of
+    /// preference breaks a tie.
     func chooseProtocol() -> String {
         var votes = NameTable<Int>()
         for member in members.unordered {

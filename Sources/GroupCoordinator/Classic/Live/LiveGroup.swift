@@ -1,16 +1,16 @@
 import Environment
 import KafkaProtocol
 
-/// What only a group's coordinator knows of it: who lives, who joins, what is parked. Confined to the shard's core; made anew from the image when
-/// a node begins to lead. A group without members, joins and pending ids has none.
+/// The leader-only state of a classic group: live members, joins in progress and parked requests. Confined to the shard's core.
+/// It is rebuilt from the image when a node becomes the leader. A group without members, joins or pending member ids has no `LiveGroup`.
 final class LiveGroup {
     let name: String
     private(set) var members = NameTable<LiveMember>()
-    /// Static members' ids, by instance (KIP-345).
+    /// The member ids of static members, by instance id (KIP-345).
     private(set) var instances = NameTable<String>()
-    /// How many members support each protocol: one that all support can be chosen.
+    /// The number of members that support each protocol. Only a protocol that all support can be selected.
     private(set) var supporters = NameTable<Int>()
-    /// Bytes of all members' protocols.
+    /// The total size of all members' protocol metadata.
     private(set) var metadataBytes = 0
     private(set) var pending = NameTable<PendingMember>()
     /// The estimated memory of the members and the pending ids.
@@ -20,24 +20,24 @@ final class LiveGroup {
     var awaited: Set<String> = []
 
     var phase = LivePhase.empty
-    /// The image's generation, at hand.
+    /// Caches the generation in the image.
     var generation: Int32 = 0
     var protocolType: String?
-    /// What the last generation voted for.
+    /// The protocol that the last generation selected.
     var protocolName: String?
-    /// The id of the member that leads, or will if it joins in time.
+    /// The id of the group leader. It remains the leader in a rebalance if it rejoins in time.
     var leader: String?
-    /// Joins parked.
+    /// The number of parked JoinGroup requests.
     private(set) var joined = 0
-    /// Members that have not sent SyncGroup for the generation.
+    /// The number of members that have not sent SyncGroup for this generation.
     private(set) var unsynced = 0
-    /// Assignments of the generation before, shown by DescribeGroups until there are new ones.
+    /// The previous generation's assignments. DescribeGroups shows them until there are new ones.
     var formerAssignments: [String: Bytes] = [:]
-    /// Some member may have lost its connection and not been heard since.
+    /// Whether some member may have lost its connection and sent no request since.
     var mayHaveAbsent = false
     private var nextOrder: UInt64 = 0
 
-    /// When time moves the phase on.
+    /// When the current phase times out.
     var phaseDeadline: Instant? {
         switch phase {
         case .empty: nil
@@ -52,7 +52,7 @@ final class LiveGroup {
         }
     }
 
-    /// The entry in the heap for the phase's deadline.
+    /// When the phase's entry in ``Deadlines`` fires.
     var armedAt: Instant?
     var isGone = false
 
@@ -60,7 +60,7 @@ final class LiveGroup {
 
     var hasAllJoined: Bool { joined == members.count && awaited.isEmpty }
     var isIdle: Bool { members.isEmpty && pending.isEmpty }
-    /// The longest that any member lets the others wait.
+    /// The largest rebalance timeout of any member.
     var rebalanceTimeout: Duration { members.unordered.reduce(.zero) { max($0, $1.rebalanceTimeout) } }
 
     /// Members by time of arrival.
@@ -80,7 +80,7 @@ final class LiveGroup {
         if member.join != nil { joined += 1 }
     }
 
-    /// The member's parked requests stay with it: the caller answers them.
+    /// The caller must respond to the member's parked requests.
     func remove(_ member: LiveMember) {
         invariant(members[member.id] === member, "only a member of the group may be removed from it")
         members[member.id] = nil
@@ -93,9 +93,9 @@ final class LiveGroup {
         member.isGone = true
     }
 
-    /// Where the member stands in ``inOrder``, or will: found by halving, since no two have the same order.
+    /// The member's index or insertion point in ``inOrder``. A binary search works because `order` is unique.
     private func position(of member: LiveMember) -> Int {
-        // Who arrives comes last; only a static member that was replaced has another's place.
+        // A new member goes last. Only a static member's replacement takes an earlier position.
         if let last = inOrder.last, last.order < member.order { return inOrder.count }
         var low = 0
         var high = inOrder.count

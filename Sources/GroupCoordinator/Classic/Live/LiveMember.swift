@@ -2,50 +2,50 @@ import Coordination
 import Environment
 import KafkaProtocol
 
-/// A member as the group's coordinator knows it: of the last generation, or joining the next. Confined to the shard's core.
+/// The leader-only state of a member that is in the last generation or is joining the next. Confined to the shard's core.
 final class LiveMember {
-    /// Its id, protocols and timeouts as it joined last; the assignment stands in the image alone.
+    /// The id, protocols and timeouts from the member's last JoinGroup. The assignment is only in the image.
     var info: MemberImage
-    /// The id under which the image has it; nil: it joined after the last generation. Another than ``id`` when a static member was replaced
+    /// The member's id in the image; nil if it joined after the last generation. It differs from ``id`` if a static member was replaced
     /// during a rebalance.
     var imageID: String?
     /// Position in lists, by time of arrival.
     let order: UInt64
 
-    /// Its client has never been told the id: no heartbeat can come, and a retry is another member.
+    /// The client has not received this id yet. It cannot send heartbeats, and a retried JoinGroup creates another member.
     var idIsUnknownToClient: Bool
-    /// The connection that last carried a request of it; nil: none since this node leads.
+    /// The connection of the member's last request; nil if there was none since this node became the leader.
     private(set) var connection: ConnectionID?
-    /// What that request was for.
+    /// The purpose of the member's last request.
     private var purpose = Purpose.joining
-    /// After its last rebalance it went on over the connection that it had joined over.
+    /// Whether, after its last rebalance, the member kept using the connection on which it had joined.
     private var keepsConnection = false
     var lastSeen: Instant
     var sessionDeadline: Instant
-    /// Its session's entry in the heap; a later deadline is armed when that one fires.
+    /// When the session's entry in ``Deadlines`` fires. A later deadline is armed at that time.
     var sessionArmedAt: Instant?
-    /// The entry for a heartbeat held open.
+    /// When the entry for a held heartbeat fires.
     var holdArmedAt: Instant?
-    /// Its client closed the connection: when, and what is left of the session.
+    /// Set when the client closes the connection: the time of the close, and the end of the shortened session.
     var absence: (since: Instant, until: Instant)?
     /// Its last heartbeat, and the generation that it was for.
     private var lastHeartbeat: (arrival: Instant, generation: Int32)?
-    /// When it heard of its last step in a rebalance: clients count the time to their next heartbeat from there.
+    /// The time of the member's last JoinGroup or SyncGroup request or response. Clients schedule their next heartbeat from there.
     private var lastStep: Instant
-    /// Its heartbeats can be held open: it hears of a rebalance when it begins, others at their next heartbeat.
+    /// Whether the member's heartbeats can be held open, so it learns of a rebalance at once rather than at its next heartbeat.
     private(set) var hearsAtOnce = false
-    /// Between its last two heartbeats of one generation, while this node leads; nil: not known yet.
+    /// The time between the member's last two heartbeats in one generation, as measured by this leader; nil if not known yet.
     private(set) var heartbeatInterval: Duration?
-    /// The same of the heartbeat before. A client may send one early, as soon as it has found its coordinator again.
+    /// The interval before that. One sample is not enough: a client may send a heartbeat early after it rediscovers its coordinator.
     private var formerInterval: Duration?
-    /// Named by the LeaveGroup that is being decided.
+    /// Set while a LeaveGroup that names this member is being processed.
     var isLeaving = false
-    /// Removed: entries of the heap that name it mean nothing.
+    /// The member was removed, so its entries in ``Deadlines`` are stale.
     var isGone = false
 
-    /// Has not sent SyncGroup for the generation. Set by ``LiveGroup``, which counts.
+    /// The member has not sent SyncGroup for this generation. Set only by ``LiveGroup``, which keeps a count.
     var awaitsSync = false
-    /// Set by ``LiveGroup``, which counts.
+    /// Set only by ``LiveGroup``, which keeps a count.
     var join: ParkedJoin?
     var sync: ParkedSync?
     var heartbeat: ParkedHeartbeat?
@@ -64,7 +64,7 @@ final class LiveMember {
     var isStatic: Bool { info.instanceID != nil }
     var sessionTimeout: Duration { .milliseconds(Int64(info.sessionTimeoutMilliseconds)) }
 
-    /// A client that timed out says -1 or 0 when it knows no such thing (JoinGroup v0): then the session timeout, as v0 had it.
+    /// Falls back to the session timeout if the client sent -1 or 0. JoinGroup v0 has no rebalance timeout, and uses the session timeout.
     var rebalanceTimeout: Duration {
         info.rebalanceTimeoutMilliseconds > 0 ? .milliseconds(Int64(info.rebalanceTimeoutMilliseconds)) : sessionTimeout
     }
@@ -77,7 +77,7 @@ final class LiveMember {
         case working
     }
 
-    /// A request of the member arrived: a full session from now, and a disconnect is forgiven.
+    /// Records a request from the member. Restarts its session and clears a recorded disconnect.
     func touch(from client: GroupClient, for purpose: Purpose, at now: Instant) {
         if purpose == .working, self.purpose == .joining { keepsConnection = client.connection == connection }
         if purpose == .joining { lastStep = now }
@@ -89,11 +89,11 @@ final class LiveMember {
         sessionDeadline = now + sessionTimeout
     }
 
-    /// Whether the end of ``connection`` says that the client has gone. Some have a connection for each step of a rebalance and another to live on
-    /// (kafka-go before 0.4), and are silent for a heartbeat's interval between them.
+    /// Whether a close of ``connection`` suggests that the client is gone. Some clients (kafka-go before 0.4) use one connection for each
+    /// rebalance step and another for heartbeats, and are silent for one heartbeat interval in between.
     var livesOnItsConnection: Bool { purpose == .working || keepsConnection || hearsAtOnce || join != nil || sync != nil }
 
-    /// Between generations the client did other things, which says nothing about its interval.
+    /// Measures the heartbeat interval. A gap between two generations is ignored, because it includes the rebalance.
     func noteHeartbeat(of generation: Int32, at now: Instant) {
         if let last = lastHeartbeat, last.generation == generation {
             formerInterval = heartbeatInterval
@@ -102,22 +102,22 @@ final class LiveMember {
         lastHeartbeat = (now, generation)
     }
 
-    /// It is told what it had waited for, after which it has a full session.
+    /// Restarts the session when the member's parked request gets its response.
     func heard(at now: Instant) {
         lastSeen = now
         lastStep = now
         sessionDeadline = now + sessionTimeout
     }
 
-    /// When its next heartbeat is due at the latest.
+    /// The latest time at which the member's next heartbeat is expected.
     /// - Parameters:
-    ///   - lostAt: when it lost its connection. A client may count anew from there: the heartbeat that was on its way has failed.
-    ///   - assumed: what its interval is taken for if it is not known; nil: then nobody can tell.
+    ///   - lostAt: when the connection was lost. A client may restart its timer then, because the heartbeat in flight has failed.
+    ///   - assumed: the interval to use if none was measured. If it is nil too, the result is nil.
     func heartbeatDue(lostAt: Instant? = nil, assuming assumed: Duration?) -> Instant? {
         guard let last = heartbeatInterval ?? assumed else { return nil }
         return (lostAt ?? max(lastStep, lastHeartbeat?.arrival ?? lastStep)) + max(last, formerInterval ?? last)
     }
 
-    /// Metadata for the protocol named; empty if it does not know it.
+    /// The member's metadata for the protocol; empty if the member does not support it.
     func metadata(for protocolName: String) -> Bytes { info.protocols.first { $0.name.hasSameBytes(as: protocolName) }?.metadata ?? [] }
 }

@@ -1,10 +1,10 @@
 import Environment
 
-/// Where a group stands, as its clients see it.
+/// A group's state as its clients see it.
 enum LivePhase {
-    /// No members; at most ids given out and not used.
+    /// The group has no members, but may have pending member ids.
     case empty
-    /// A rebalance: joins are collected.
+    /// A rebalance is collecting JoinGroup requests.
     case preparing(Preparing)
     /// The generation is formed and logged; the leader's assignment is awaited.
     case completing(Syncing)
@@ -12,9 +12,9 @@ enum LivePhase {
     case stable(Syncing)
 
     struct Preparing {
-        /// Who has not joined by then is dropped.
+        /// Dynamic members that have not rejoined by then are removed.
         var deadline: Instant
-        /// Of a group that was empty: nobody is missed, but others may come. nil otherwise.
+        /// Set only if the group was empty. No member has to rejoin then, but more new members may arrive.
         var gathering: Gathering?
         var draft: RebalanceDraft
     }
@@ -26,9 +26,9 @@ enum LivePhase {
     }
 
     struct Syncing {
-        /// Since when: the forming of the generation.
+        /// When the generation was formed.
         var since: Instant
-        /// Who has not sent SyncGroup by then is dropped.
+        /// Members that have not sent SyncGroup by then are removed.
         var deadline: Instant
     }
 }

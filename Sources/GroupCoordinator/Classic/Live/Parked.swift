@@ -14,10 +14,10 @@ struct ParkedSync {
     let reply: Reply<SyncGroupResponse>
 }
 
-/// A Heartbeat held open for news of a rebalance.
+/// A Heartbeat that is held open, so that the member learns of a rebalance at once.
 struct ParkedHeartbeat {
     let reply: Reply<HeartbeatResponse>
-    /// When it is answered if nothing happens.
+    /// When the response is sent if no rebalance begins.
     let until: Instant
 }
 
@@ -25,6 +25,6 @@ struct ParkedHeartbeat {
 struct PendingMember {
     let clientID: String
     let connection: ConnectionID
-    /// Forgotten then.
+    /// When the id expires.
     let expiresAt: Instant
 }

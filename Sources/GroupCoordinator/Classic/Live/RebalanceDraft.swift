@@ -1,9 +1,9 @@
 import Coordination
 import Environment
 
-/// What is noted of a rebalance while it is prepared; becomes a ``RebalanceFact`` with its generation.
+/// The details collected while a rebalance is being prepared. They become a ``RebalanceFact`` when the generation is formed.
 struct RebalanceDraft {
-    /// nil: it was under way when this node began to lead, at ``begun``.
+    /// Nil if the rebalance was already in progress when this node became the leader, at ``begun``.
     let begunAt: WallTime?
     let begun: Instant
     private(set) var causes: [RebalanceCause] = []
@@ -14,7 +14,7 @@ struct RebalanceDraft {
         self.begun = begun
     }
 
-    /// What goes on, as a member's silence does, is told once, as it was last.
+    /// Adds a cause. A repeated cause of the same kind for the same member replaces the earlier one.
     mutating func note(_ cause: RebalanceCause) {
         let known = causes.firstIndex { !$0.member.isEmpty && $0.member == cause.member && $0.kind == cause.kind }
         if let known {
@@ -42,7 +42,7 @@ extension RebalanceCause {
             milliseconds: milliseconds)
     }
 
-    /// Whole characters within the limit.
+    /// Truncates to ``detailBytesMax`` at a character boundary.
     private static func cut(_ text: String) -> String {
         guard text.utf8.count > detailBytesMax else { return text }
         var bytes = 0

@@ -4,16 +4,19 @@ import KafkaMessages
 import KafkaProtocol
 
 extension MemberLiveness {
-    /// The client closed the connection that it had spoken over for this member, or something between it and us did. A dynamic member that lived on it is
-    /// removed when it is silent beyond the time at which it had to speak: `GroupLimits.disconnectReturn` after its next heartbeat is due, and
-    /// `GroupLimits.disconnectGrace` after the close, whichever is later. When nobody knows yet how often it sends heartbeats, its session decides. Any request
-    /// of the member takes that back. A member whose client was never told its id goes at once: nobody could ever speak for it again.
+    /// Handles the close of a member's connection, by the client or by something in between.
+    ///
+    /// A dynamic member that depends on the connection is removed unless it sends a request in time. The deadline is the later of
+    /// `GroupLimits.disconnectReturn` after its next heartbeat is due and `GroupLimits.disconnectGrace` after the close. If its heartbeat
+    /// interval is not known yet, the session timeout applies. A member whose client never received its id is removed at once, because no
+    /// request can ever name it.
     ///
     /// - Parameters:
-    ///   - member: empty: any member or pending id of the group that spoke last on that connection (a join without a member id names none).
-    ///   - closedAt: when that was.
-    ///   - isGone: the client has no connection any more, of several: it is taken for dead. Then common heartbeats are assumed where they are not known. And
-    ///     where others hear of a rebalance only at their next heartbeat, it begins now: the member still has until the time above to join it.
+    ///   - member: if empty, all members and pending ids whose last request used this connection. A first JoinGroup has no member id.
+    ///   - closedAt: when the connection was closed.
+    ///   - isGone: the client had several connections and has none left, so it is presumed dead. An unknown heartbeat interval is then
+    ///     assumed to be the usual one. If other members only learn of a rebalance at their next heartbeat, the rebalance begins now, and
+    ///     this member can still rejoin until the deadline above.
     public func disconnected(
         _ connection: ConnectionID, member: String, of group: String, closedAt: Instant, isGone: Bool,
         _ decision: inout GroupDecision
@@ -35,7 +38,8 @@ extension MemberLiveness {
         }
     }
 
-    /// A client has joined as a new member. If it lost the connection of another before, that was its former life: who goes on keeps its member id.
+    /// Called when a client joins as a new member. A disconnected member with the same client id and host is presumed to be that client
+    /// before a restart, because a client that only reconnects keeps its member id.
     func supersede(by newcomer: LiveMember, in group: LiveGroup, _ decision: inout GroupDecision) {
         guard group.mayHaveAbsent else { return }
         let absent = group.inOrder.filter { $0.absence != nil }
@@ -48,14 +52,14 @@ extension MemberLiveness {
     private func cutSession(
         of member: LiveMember, in group: LiveGroup, _ closedAt: Instant, isGone: Bool, _ decision: inout GroupDecision
     ) {
-        // A static member may be restarting: that is what its session is for.
+        // A static member may be restarting, which its session timeout is meant to cover.
         guard !member.isStatic, member.livesOnItsConnection else { return }
         if member.idIsUnknownToClient, member.join != nil {
             rebalancer.remove([(member, RebalanceCause(.disconnected, of: member))], from: group, answering: .unknownMemberId, &decision)
             return
         }
         member.answerHeartbeat(.none, &decision)
-        // Who had asked for something asks again at once.
+        // A client with a request in flight retries it at once.
         let isAsking = member.join != nil || member.sync != nil
         let assumed = isGone || isAsking ? state.limits.heartbeatIntervalAssumed : nil
         let due = member.heartbeatDue(lostAt: isGone ? nil : closedAt, assuming: assumed)
@@ -63,8 +67,8 @@ extension MemberLiveness {
         let until = min(member.sessionDeadline, silentUntil ?? .distantFuture)
         member.absence = (closedAt, until)
         group.mayHaveAbsent = true
-        // Members that hear of a rebalance at their next heartbeat are called before it is certain that they are needed: with the grace to wait for
-        // first, what the lost member had would lie idle for twice as long.
+        // If other members only learn of a rebalance at their next heartbeat, start it before this member is known to be dead. Waiting for
+        // the grace period first would leave its partitions unconsumed for twice as long.
         let othersHearLate = group.inOrder.contains { $0 !== member && !$0.hearsAtOnce }
         member.sessionDeadline = isGone && othersHearLate ? min(until, decision.now) : until
         table.deadlines.armSession(of: member, in: group)

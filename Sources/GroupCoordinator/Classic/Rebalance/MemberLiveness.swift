@@ -45,8 +45,8 @@ public final class MemberLiveness {
             }
             return
         }
-        // Who waits for us cannot be expected to speak: its connection is muted by the open request. A new member's client may have given up
-        // and come again under another id, though.
+        // A member with a parked request cannot send heartbeats, because that request blocks its connection. A new member still expires
+        // eventually: its client may have given up and rejoined under another id.
         let hasGivenUp = member.imageID == nil && member.join.map { now - $0.since >= state.limits.newMemberJoinMax } ?? false
         if !hasGivenUp, member.join != nil || member.sync != nil {
             member.sessionDeadline = now + member.sessionTimeout
@@ -99,7 +99,7 @@ public final class MemberLiveness {
         }
     }
 
-    /// A join phase goes on without the member id, though it can still be used.
+    /// Lets the join phase continue without this pending member id. The id remains valid.
     func stopAwaiting(_ id: String, in group: LiveGroup, _ decision: inout GroupDecision) {
         guard group.awaited.remove(id) != nil, case .preparing(var preparing) = group.phase else { return }
         preparing.draft.note(RebalanceCause(.pendingExpired, member: id, clientID: group.pending[id]?.clientID ?? ""))

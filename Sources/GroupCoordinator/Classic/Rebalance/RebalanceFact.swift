@@ -2,16 +2,16 @@ public import Environment
 
 /// Why and how a group rebalanced once.
 public struct RebalanceFact: Equatable, Sendable {
-    /// The generation that came of it.
+    /// The generation that the rebalance produced.
     public var generation: Int32
     public var begunAt: WallTime
-    /// What began it, then what else happened before the generation was formed; at most ``causesMax``.
+    /// The trigger, followed by other events before the generation was formed; at most ``causesMax``.
     public var causes: [RebalanceCause]
-    /// From its beginning to the forming of the generation.
+    /// The time from the start of the rebalance until the generation was formed.
     public var joinMilliseconds: Int64
     /// The member whose JoinGroup was waited for longest.
     public var lastToJoin: String?
-    /// From the forming of the generation to the leader's assignment; nil until then.
+    /// The time from the forming of the generation to the group leader's assignment; nil until then.
     public var syncMilliseconds: Int64?
     public var members: Int32
 
@@ -31,7 +31,7 @@ public struct RebalanceFact: Equatable, Sendable {
     }
 }
 
-/// One thing that made (or met) a rebalance.
+/// An event that triggered a rebalance or occurred during one.
 public struct RebalanceCause: Equatable, Sendable {
     public enum Kind: UInt8, Sendable, CaseIterable {
         case memberJoined = 1
@@ -39,15 +39,15 @@ public struct RebalanceCause: Equatable, Sendable {
         case memberLeft = 2
         /// LeaveGroup by an admin.
         case memberRemoved = 3
-        /// Nothing was heard for its session timeout; `milliseconds` is the silence.
+        /// The session timed out. `milliseconds` is the time since the member was last seen.
         case sessionExpired = 4
-        /// Its client closed the connection without a word; `milliseconds` is the silence since.
+        /// The client closed the connection without a LeaveGroup. `milliseconds` is the time since the close.
         case disconnected = 5
-        /// It did not rejoin within the rebalance timeout; `milliseconds` is the wait.
+        /// The member did not rejoin within the rebalance timeout. `milliseconds` is how long the group waited.
         case notRejoined = 6
-        /// It did not sync within the rebalance timeout.
+        /// The member did not send SyncGroup within the rebalance timeout.
         case notSynced = 7
-        /// The assigning member joined again: by its own account (`detail`) or because its metadata changed, as when a topic grew.
+        /// The group leader rejoined, for a reason of its own (`detail`) or because its metadata changed, as when a topic grows.
         case leaderRejoined = 8
         /// A member's subscription changed.
         case metadataChanged = 9

@@ -4,7 +4,7 @@ import KafkaMessages
 import KafkaProtocol
 
 extension Rebalancer {
-    /// Members leave, expire or are removed: what they have parked is answered with `error`, and the group goes on without them.
+    /// Removes members that left, expired or were evicted. Their parked requests fail with `error`, and the rest of the group rebalances.
     func remove(
         _ leavers: [(member: LiveMember, cause: RebalanceCause)], from group: LiveGroup, answering error: ErrorCode,
         _ decision: inout GroupDecision
@@ -24,7 +24,7 @@ extension Rebalancer {
             for (_, cause) in leavers { preparing.draft.note(cause) }
             group.phase = .preparing(preparing)
             completeIfReady(group, &decision)
-            // The generation's record names who is in it: no other is needed.
+            // If a generation was formed, its record lists the members, so the removal needs no record of its own.
             if case .preparing = group.phase { logRemoval(of: leavers.map(\.member), from: group, &decision) }
         case .completing, .stable:
             logRemoval(of: leavers.map(\.member), from: group, &decision)
@@ -33,7 +33,7 @@ extension Rebalancer {
         }
     }
 
-    /// Takes the member out of the live group alone.
+    /// Removes the member from the live group and fails its parked requests. Logs nothing.
     func discard(_ member: LiveMember, from group: LiveGroup, answering error: ErrorCode, _ decision: inout GroupDecision) {
         let (join, sync) = (group.takeJoin(of: member), member.takeSync())
         group.remove(member)
@@ -57,12 +57,12 @@ extension Rebalancer {
         group.phase = .preparing(preparing)
     }
 
-    /// The last member is gone: a generation without members is logged, which tells why.
+    /// Called when the last member is gone. Logs a generation without members, which records the cause.
     func becomeEmpty(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
         if let former = table.logged(group.name), !former.members.isEmpty, state.mutant != .leaveUnlogged {
             let number = Self.next(former.generation)
             var fact = draft.fact(generation: number, members: 0, at: decision)
-            // What is counted from is that it is empty: now, whatever was done to the time of day since it began.
+            // Replay derives `emptySince` from this. Make that the current time, even if the wall clock jumped during the rebalance.
             fact.begunAt = WallTime(milliseconds: decision.wallTime.milliseconds.saturatingAdd(-fact.joinMilliseconds))
             let type = group.protocolType ?? ""
             let nobody = GroupRecord.Generation(

@@ -13,8 +13,8 @@ final class Rebalancer {
         self.table = table
     }
 
-    /// Members must join anew. Whoever waits for an assignment or holds a heartbeat open is told; the caller has parked its join, if that is the
-    /// cause.
+    /// Makes the members rejoin. Parked SyncGroup requests and held heartbeats get REBALANCE_IN_PROGRESS. If a JoinGroup is the cause, the
+    /// caller has already parked it.
     func beginRebalance(of group: LiveGroup, _ cause: RebalanceCause, _ decision: inout GroupDecision) {
         let now = decision.now
         var gathering: LivePhase.Gathering?
@@ -38,15 +38,15 @@ final class Rebalancer {
         table.deadlines.armPhase(of: group)
     }
 
-    /// A member that was never heard since this node leads may have died with the former coordinator. While the others work, that costs only what it had; now
-    /// all would wait for it, and it has no more than its session.
+    /// Cuts the extended session of a member that has sent no request to this leader back to its normal timeout. It may have died with the
+    /// previous coordinator. In a stable group that only stalls its own partitions, but in a rebalance all members wait for it.
     private func endPatience(with member: LiveMember, in group: LiveGroup, at now: Instant) {
         guard member.connection == nil, member.lastSeen + member.sessionTimeout < member.sessionDeadline else { return }
         member.sessionDeadline = max(now, member.lastSeen + member.sessionTimeout)
         table.deadlines.armSession(of: member, in: group)
     }
 
-    /// Forms the generation when nobody is waited for any more.
+    /// Forms the generation if there are no more members to wait for.
     func completeIfReady(_ group: LiveGroup, _ decision: inout GroupDecision) {
         guard case .preparing(let preparing) = group.phase, group.joined > 0 else { return }
         if let gathering = preparing.gathering {
@@ -61,8 +61,8 @@ final class Rebalancer {
         complete(group, preparing.draft, &decision)
     }
 
-    /// The rebalance timeout has passed: dynamic members that have not joined are dropped. Static ones stay members for as long as their session lasts
-    /// (KIP-345), but nobody waits for them.
+    /// Handles the rebalance timeout by removing the dynamic members that have not rejoined. Static members stay until their session
+    /// expires (KIP-345), but the rebalance does not wait for them.
     func dropUnjoined(from group: LiveGroup, _ preparing: LivePhase.Preparing, _ decision: inout GroupDecision) {
         var preparing = preparing
         let waited = (decision.now - preparing.draft.begun).milliseconds
@@ -80,7 +80,7 @@ final class Rebalancer {
             becomeEmpty(group, preparing.draft, &decision)
         } else {
             logRemoval(of: dropped, from: group, &decision)
-            // Only static members, all away: their sessions decide.
+            // Only static members remain, and none has rejoined. Keep waiting until one does or their sessions expire.
             preparing.deadline = decision.now + group.rebalanceTimeout
             group.phase = .preparing(preparing)
             table.deadlines.armPhase(of: group)
@@ -91,7 +91,7 @@ final class Rebalancer {
         let now = decision.now
         let members = group.inOrder
         if let leader = group.leader, group.members[leader]?.join != nil {
-            // It goes on leading.
+            // The group leader has rejoined and remains the leader.
         } else {
             group.leader = members.first { $0.join != nil }?.id
         }
@@ -127,6 +127,6 @@ final class Rebalancer {
         table.deadlines.armPhase(of: group)
     }
 
-    /// Numbers begin again after 2^31 - 1.
+    /// Generations wrap to 1 after 2^31 - 1.
     static func next(_ generation: Int32) -> Int32 { generation == .max ? 1 : generation + 1 }
 }

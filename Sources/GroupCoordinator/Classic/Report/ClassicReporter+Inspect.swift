@@ -31,14 +31,14 @@ extension ClassicReporter {
         return inspection
     }
 
-    /// Empty before the first assignment; nil if it does not read.
+    /// Parses an assignment. Returns an empty map before the first assignment, and nil if it cannot be parsed.
     private static func partitions(_ assignment: Bytes) -> [String: [Int32]]? {
         if assignment.isEmpty { return [:] }
         do throws(ProtocolError) {
             return try WireReader.open(ByteBuffer(bytes: assignment)) { reader throws(ProtocolError) in
                 let version = try reader.int16()
                 guard version >= 0 else { throw .unsupportedVersion(version) }
-                // One of a version that we do not know begins as the newest that we do.
+                // An unknown version is parsed as the newest known one, because later versions only append fields.
                 let known = min(version, ConsumerProtocolAssignment.versions.upperBound)
                 let assigned = try ConsumerProtocolAssignment(from: &reader, version: known).assignedPartitions
                 return Dictionary(assigned.map { ($0.topic, $0.partitions) }, uniquingKeysWith: +)

@@ -78,7 +78,7 @@ final class ClassicReporter {
         let former = table.logged(group.name)
         description.groupState = group.phase.name
         description.protocolType = (group.members.isEmpty ? former?.protocolType : group.protocolType) ?? ""
-        // Only a stable generation's protocol means anything.
+        // The protocol is only reported for a stable group.
         let stable: String? = if case .stable = group.phase { group.protocolName } else { nil }
         description.protocolData = stable ?? ""
         description.members = group.inOrder.map { member in

@@ -2,10 +2,10 @@ import Environment
 public import KafkaMessages
 
 extension DescribeGroupsResponse.DescribedGroup {
-    /// Adds what `martlet groups explain` asks for by the request's `ExplainRebalances`: the generation, and why the group rebalanced, the oldest
-    /// first. Only for requests that ask: to others the answer is Kafka's, byte for byte.
+    /// Adds the generation and the rebalance history, oldest first, for `martlet groups explain`. Only requests that set
+    /// `ExplainRebalances` get them. For all others, the response is identical to Kafka's.
     ///
-    /// - Parameter awaited: who has not joined the rebalance under way, which is then the last of the history; nil: there is none.
+    /// - Parameter awaited: the members that have not rejoined the current rebalance, which is last in the history; nil if there is none.
     public mutating func explain(by image: ClassicMembership, awaited: [String]?) {
         generation = image.generation
         rebalances = image.history.map(DescribeGroupsResponse.Rebalance.init)

@@ -4,11 +4,11 @@ public import KafkaMessages
 import KafkaProtocol
 
 extension ClassicProtocol {
-    /// Heartbeat, all versions. While nothing happens in a stable group the answer may be held open, so that the member hears of a rebalance at
-    /// once; its session counts from the request's arrival.
+    /// Serves Heartbeat, all versions. In a stable group the response may be held open, so that the member learns of a rebalance at once.
+    /// The session counts from the request's arrival.
     ///
-    /// - Parameter holdFor: how long the answer may be held open; nil: answer at once. It is never held longer than three tenths of the
-    ///   session timeout and nineteen twentieths of the time between the member's heartbeats.
+    /// - Parameter holdFor: how long the response may be held; nil to respond at once. It is never held longer than 30% of the session
+    ///   timeout or 95% of the member's heartbeat interval.
     public func heartbeat(
         _ request: HeartbeatRequest, from client: GroupClient, holdFor: Duration?, reply: @escaping Reply<HeartbeatResponse>,
         _ decision: inout GroupDecision
@@ -47,7 +47,7 @@ extension ClassicProtocol {
         }
     }
 
-    /// Another request arrived on the connection: its heartbeat held open for this member is answered now.
+    /// Responds to the member's held heartbeat now, because another request has arrived on its connection.
     public func releaseHeartbeat(of member: String, in group: String, _ decision: inout GroupDecision) {
         guard let member = table.live[group]?.members[member] else { return }
         member.answerHeartbeat(.none, &decision)
@@ -56,9 +56,9 @@ extension ClassicProtocol {
     private func hold(for member: LiveMember, atMost holdFor: Duration?) -> Duration? {
         guard let holdFor else { return nil }
         let interval = member.heartbeatInterval ?? state.limits.heartbeatIntervalAssumed
-        // Nearly all of the interval: in what is left of it the member hears of no rebalance.
+        // Hold for nearly the entire interval, because the member cannot learn of a rebalance during the remainder.
         let hold = min(holdFor, state.limits.heartbeatHoldMax, member.sessionTimeout / 10 * 3, interval / 20 * 19)
-        // Shorter than this it is not worth a timer.
+        // A shorter hold is not worth a timer.
         return hold >= .milliseconds(20) ? hold : nil
     }
 }

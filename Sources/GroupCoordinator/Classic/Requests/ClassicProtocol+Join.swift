@@ -5,13 +5,13 @@ import KafkaProtocol
 import NIOCore
 
 extension ClassicProtocol {
-    /// JoinGroup, all versions. The answer comes when the generation is formed (or at once: errors, MEMBER_ID_REQUIRED, a member that changes
-    /// nothing).
+    /// Serves JoinGroup, all versions. The response is sent when the generation is formed. Errors, MEMBER_ID_REQUIRED and a rejoin that
+    /// changes nothing get an immediate response.
     ///
-    /// - v0: no rebalance timeout: the session timeout is it.
-    /// - v4: a dynamic member without an id is given one and must come again (KIP-394). Never below: old clients know no such answer.
+    /// - v0: has no rebalance timeout, so the session timeout is used.
+    /// - v4: a dynamic member without an id gets one and must join again (KIP-394). Older clients do not understand that response.
     /// - v5: static members (KIP-345).
-    /// - v9: a static leader that restarts is told the members, and to assign nothing (KIP-814).
+    /// - v9: a static group leader that restarts gets the member list and skips the assignment (KIP-814).
     public func join(
         _ request: JoinGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<JoinGroupResponse>,
         _ decision: inout GroupDecision
@@ -29,7 +29,7 @@ extension ClassicProtocol {
             join.memberID = twin.id
         }
         if let error = admission.refusal(of: join, by: group) {
-            // Kafka forgets the id of a member that comes too late.
+            // As in Kafka, the response has no member id if the group is full.
             let tellsID = error != .groupMaxSizeReached
             decision.answer(reply, .failed(error, member: tellsID ? join.memberID : ""))
             return
@@ -61,7 +61,7 @@ extension ClassicProtocol {
         }
     }
 
-    /// MEMBER_ID_REQUIRED: so that a client that gives up and comes again is not taken for two members (KIP-394).
+    /// Responds with MEMBER_ID_REQUIRED, so that a client that times out and retries does not become two members (KIP-394).
     private func requireID(_ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
         guard group.pending.count < state.limits.pendingMembersMax else {
             decision.answer(join.reply, .failed(.coordinatorNotAvailable, member: ""))
@@ -130,13 +130,13 @@ extension ClassicProtocol {
         rebalancer.completeIfReady(group, &decision)
     }
 
-    /// Takes over what the request says, and parks it.
+    /// Updates the member's protocols and timeouts from the request, and parks the request.
     func park(_ join: JoinAttempt, of member: LiveMember, _ group: LiveGroup, _ decision: inout GroupDecision) {
         group.setProtocols(join.protocols, of: member)
         member.info.sessionTimeoutMilliseconds = join.request.sessionTimeoutMs
         member.info.rebalanceTimeoutMilliseconds = join.request.rebalanceTimeoutMs
         member.touch(from: join.client, for: .joining, at: decision.now)
-        // The same member asks twice: the older request is answered first, so that none is left open.
+        // The member already has a parked JoinGroup. Fail that one, so that no request is left without a response.
         if let older = group.takeJoin(of: member) { decision.answer(older.reply, .failed(.rebalanceInProgress, member: member.id)) }
         group.park(join.parked(at: decision.now), of: member)
         table.deadlines.armSession(of: member, in: group)
@@ -149,7 +149,7 @@ extension ClassicProtocol {
         group.phase = .preparing(preparing)
     }
 
-    /// Kafka's form: the instance or client id, and a UUID. A very long name is shortened, so that the id fits a string of the protocol.
+    /// Kafka's format: the instance or client id, then a UUID. A very long name is truncated, so that the id fits in a protocol string.
     func makeMemberID(_ name: String) -> String {
         let name = name.prefix(bytesMax: 1024)
         let high = (state.random.next() & 0xFFFF_FFFF_FFFF_0FFF) | 0x0000_0000_0000_4000

@@ -4,9 +4,9 @@ import KafkaMessages
 import KafkaProtocol
 
 extension ClassicProtocol {
-    /// A static member's client has started anew: it takes the member's place under a new id (KIP-345). What the old one still asks is fenced.
+    /// Replaces a static member whose client has restarted, under a new member id (KIP-345). Requests with the old id are fenced.
     ///
-    /// In a stable group nothing else happens, if the group would choose the same protocol again.
+    /// A stable group does not rebalance if it would select the same protocol again.
     func replaceStatic(_ old: LiveMember, _ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
         let now = decision.now
         var info = old.info
@@ -52,7 +52,7 @@ extension ClassicProtocol {
         if join.version >= 9 {
             response.skipAssignment = member.id == group.leader
         } else {
-            // A client that knows nothing of skipping must not think that it leads, or it would assign.
+            // Before v9 a client cannot skip the assignment, so it must not see itself as the group leader.
             response.leader = formerLeader
             response.members = []
         }

@@ -4,10 +4,10 @@ public import KafkaMessages
 import KafkaProtocol
 
 extension ClassicProtocol {
-    /// LeaveGroup, all versions. What an unknown group or member is answered with differs: below v3 at the top, then per member.
+    /// Serves LeaveGroup, all versions. The error for an unknown group or member is top-level before v3, and per member from v3 on.
     ///
-    /// - v3: many members at once; a static member by its instance id alone, as admins do (KIP-345).
-    /// - v5: tells why (KIP-800).
+    /// - v3: several members at once. An admin can name a static member by its instance id alone (KIP-345).
+    /// - v5: has a reason (KIP-800).
     public func leave(
         _ request: LeaveGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<LeaveGroupResponse>,
         _ decision: inout GroupDecision
@@ -64,7 +64,7 @@ extension ClassicProtocol {
             guard let named = group.members[identity.memberId] else { return .unknownMemberId }
             member = named
         }
-        // Named twice in one request, or in two ways: the second time it is no member any more.
+        // If a request names the same member twice, by either id, the second entry gets UNKNOWN_MEMBER_ID.
         guard !member.isLeaving else { return .unknownMemberId }
         member.isLeaving = true
         let isOwn = member.connection == client.connection || member.info.clientID.hasSameBytes(as: client.clientID)

@@ -5,10 +5,10 @@ import KafkaProtocol
 import NIOCore
 
 extension ClassicProtocol {
-    /// SyncGroup, all versions: the leader brings the assignment; the others' answers wait for it.
+    /// Serves SyncGroup, all versions. The group leader sends the assignment, and the other members' responses wait for it.
     ///
     /// - v3: static members (KIP-345).
-    /// - v5: names the protocol, which must be the generation's (KIP-559).
+    /// - v5: names the protocol, which must match the generation's (KIP-559).
     public func sync(
         _ request: SyncGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<SyncGroupResponse>,
         _ decision: inout GroupDecision
@@ -28,7 +28,7 @@ extension ClassicProtocol {
             decision.answer(reply, .failed(.policyViolation))
         case .completing(let syncing):
             group.setAwaitsSync(false, of: member)
-            // The same member asks twice: the older request is answered first, so that none is left open.
+            // The member already has a parked SyncGroup. Fail that one, so that no request is left without a response.
             if let older = member.takeSync() { decision.answer(older.reply, .failed(.rebalanceInProgress)) }
             member.sync = ParkedSync(reply: reply)
             if member.id == group.leader { assign(request, group, syncing, &decision) }

@@ -12,7 +12,7 @@ final class JoinAdmission {
         self.table = table
     }
 
-    /// What is wrong with a JoinGroup whatever the group does.
+    /// The checks of a JoinGroup that do not depend on the group's members; nil if it passes.
     func refusal(of request: JoinGroupRequest) -> ErrorCode? {
         if request.groupId.isEmpty { return .invalidGroupId }
         if !state.settings.sessionTimeoutMilliseconds.contains(request.sessionTimeoutMs) { return .invalidSessionTimeout }
@@ -22,12 +22,12 @@ final class JoinAdmission {
         case .classic: return nil
         case nil: if table.live[request.groupId] != nil { return nil }
         }
-        // An id that we did not give makes no group.
+        // A request with an unknown member id must not create a group.
         if !request.memberId.isEmpty { return .unknownMemberId }
         return max(state.image.groups.count, table.live.count) < state.limits.groupsMax ? nil : .coordinatorNotAvailable
     }
 
-    /// Whether the group takes this member: there is room, and a protocol in common.
+    /// Checks that the group has room for the member and shares a protocol with it; nil if so.
     func refusal(of join: JoinAttempt, by group: LiveGroup) -> ErrorCode? {
         let member = group.members[join.memberID]
         let isReplacement = join.memberID.isEmpty && join.request.groupInstanceId.flatMap { group.instances[$0] } != nil
@@ -35,7 +35,7 @@ final class JoinAdmission {
             let room = min(Int(state.settings.membersMax), state.limits.parkedMax)
             if group.members.count >= room { return .groupMaxSizeReached }
         } else if case .preparing = group.phase, member?.join == nil, group.joined >= Int(state.settings.membersMax) {
-            // The limit was lowered: the last to rejoin have no place.
+            // `group.max.size` was lowered, so the last members to rejoin are rejected.
             return .groupMaxSizeReached
         }
         let former = member?.info.protocols.reduce(0) { $0 + $1.metadata.count } ?? 0

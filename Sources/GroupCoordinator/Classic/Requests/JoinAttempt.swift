@@ -2,12 +2,12 @@ import Coordination
 import Environment
 import KafkaMessages
 
-/// A JoinGroup on its way.
+/// A JoinGroup request that is being processed.
 struct JoinAttempt {
     let request: JoinGroupRequest
     let version: Int16
     let client: GroupClient
-    /// The request's, with bytes of their own.
+    /// The request's protocols, copied out of the network buffer.
     let protocols: [MemberProtocol]
     let reply: Reply<JoinGroupResponse>
     var memberID: String

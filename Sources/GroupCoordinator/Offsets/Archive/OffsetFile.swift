@@ -1,6 +1,6 @@
 public import NIOCore
 
-/// The committed offsets of a group as a file of the archive, for people and programs to read: the lines of `martlet groups export`.
+/// A group's committed offsets as a file in tiered storage, for people and programs to read. The format is that of `martlet groups export`.
 public struct OffsetFile: Sendable {
     public var group: String
     public var offsets: OffsetTable
@@ -10,14 +10,14 @@ public struct OffsetFile: Sendable {
         self.offsets = offsets
     }
 
-    /// With what the names of all these files begin.
+    /// The common prefix of all these files' names.
     public static let prefix = "groups/"
 
-    /// Bytes of a group's name in that of its file. File systems allow 255 for a name.
+    /// The most bytes of the escaped group name in a file name. File systems allow 255 bytes for a name.
     private static let nameBytesMax = 200
 
-    /// `groups/orders-app.json`. What is no letter of ASCII, digit, dot, hyphen or underscore stands in it as `~` and two hexadecimal digits for each byte. A long name
-    /// is cut, and has its hash behind it.
+    /// For example `groups/orders-app.json`. Each byte other than an ASCII letter, digit, dot, hyphen or underscore is escaped as `~` and
+    /// two hex digits. A long name is truncated, and its hash is appended.
     public var name: String {
         var bytes: [UInt8] = []
         for byte in group.utf8 {
@@ -55,7 +55,7 @@ public struct OffsetFile: Sendable {
         return content
     }
 
-    /// As JSON has it (RFC 8259, section 7).
+    /// Quotes a JSON string (RFC 8259, section 7).
     private static func quoted(_ text: String) -> String {
         var quoted = "\""
         for scalar in text.unicodeScalars {

@@ -1,10 +1,10 @@
 import DequeModule
 import KafkaProtocol
 
-/// Groups whose committed offsets the archive may not have as they are. Kept by who leads the shard.
+/// The groups whose committed offsets may be out of date in tiered storage. Only the shard's leader tracks them.
 struct UncopiedGroups {
     private var changed = Deque<Name>()
-    /// Nobody knows what the leader before had copied. They wait behind those that change.
+    /// The groups that the previous leader may or may not have copied. They are copied after the changed groups.
     private var inherited = Deque<Name>()
     private var waiting: Set<Name> = []
 

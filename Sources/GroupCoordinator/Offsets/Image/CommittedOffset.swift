@@ -16,17 +16,17 @@ public struct GroupPartition: Hashable, Sendable {
     }
 }
 
-/// What a group has committed for a partition. The order of its fields keeps it at 44 bytes: there are as many as groups times partitions.
+/// A group's committed offset for a partition. The field order keeps it at 44 bytes, since there is one per group and partition.
 public struct CommittedOffset: Equatable, Sendable {
     public var offset: Int64
-    /// The client's own words.
+    /// The metadata string that the client committed.
     public var metadata: String
     public var committedAt: WallTime
     private var expiry: Int64
-    /// The leader epoch of the record before it; -1 if the client told none (KIP-320).
+    /// The leader epoch of the last consumed record; -1 if the client sent none (KIP-320).
     public var leaderEpoch: Int32
 
-    /// Given by OffsetCommit v2-v4 (`retention_time_ms`): expires then, whatever the settings are. nil: by the settings.
+    /// The expiry time from `retention_time_ms` of OffsetCommit v2-v4, which overrides the broker settings; nil if the settings apply.
     public var expiresAt: WallTime? {
         get { expiry == .min ? nil : WallTime(milliseconds: expiry) }
         set { expiry = newValue?.milliseconds ?? .min }

@@ -1,10 +1,10 @@
-// Many changes at once. One by one each new offset, and each that goes, would move all that lies behind it.
+// Bulk changes. Inserting or removing offsets one by one would shift the rest of the array each time.
 
 extension OffsetTable {
-    /// So many are inserted or removed one by one.
+    /// Up to this many offsets are inserted or removed one by one.
     private static let fewMax = 16
 
-    /// Takes over offsets; of several for one partition the last counts.
+    /// Applies the changes. If a partition occurs more than once, the last change wins.
     mutating func set(_ changes: [GroupRecord.OffsetChange]) {
         var new: [GroupRecord.OffsetChange] = []
         for change in changes where !replace(change) { new.append(change) }
@@ -37,7 +37,7 @@ extension OffsetTable {
         return true
     }
 
-    /// Offsets of partitions that have none, in any order, and perhaps several of one.
+    /// Inserts offsets for partitions that have none yet. They may be in any order, and a partition may occur more than once.
     private mutating func insert(_ new: [GroupRecord.OffsetChange]) {
         let order = new.indices.sorted { one, other in
             let (a, b) = (new[one].partition, new[other].partition)
@@ -62,13 +62,13 @@ extension OffsetTable {
 }
 
 extension OffsetTable.Topic {
-    /// Adds an entry that comes behind all others, or takes the place of the last.
+    /// Appends an entry that sorts last, or replaces the last entry if it has the same partition.
     fileprivate mutating func append(_ entry: OffsetTable.Entry) {
         if partitions.last?.partition == entry.partition { partitions.removeLast() }
         partitions.append(entry)
     }
 
-    /// - Parameter other: has no partition that is here.
+    /// - Parameter other: must have no partition in common with this topic.
     fileprivate func merged(with other: OffsetTable.Topic) -> OffsetTable.Topic {
         var merged = OffsetTable.Topic(name: name, partitions: [])
         merged.partitions.reserveCapacity(partitions.count + other.partitions.count)

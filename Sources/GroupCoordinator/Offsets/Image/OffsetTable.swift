@@ -1,11 +1,11 @@
 import KafkaProtocol
 
-/// The committed offsets of a group, in order of topic and partition.
+/// The committed offsets of a group, sorted by topic and partition.
 ///
-/// Sorted arrays and not dictionaries: a group has few topics, two nodes' images must give the same bytes, and an offset takes 48 bytes instead
-/// of about 190.
+/// It uses sorted arrays instead of dictionaries: a group has few topics, all nodes must encode an image to the same bytes, and an offset
+/// takes 48 bytes instead of about 190.
 public struct OffsetTable: Equatable, Sendable {
-    /// A topic's offsets; never without any.
+    /// A topic's offsets. It always has at least one.
     public struct Topic: Equatable, Sendable {
         public internal(set) var name: String
         /// In order of partition.
@@ -24,10 +24,10 @@ public struct OffsetTable: Equatable, Sendable {
 
     public var isEmpty: Bool { topics.isEmpty }
 
-    /// Offsets of all topics together.
+    /// The number of offsets over all topics.
     public var count: Int { topics.reduce(0) { $0 + $1.partitions.count } }
 
-    /// All of it, as changes to another table.
+    /// All offsets, as changes that can be applied to another table.
     var changes: [GroupRecord.OffsetChange] {
         topics.flatMap { topic in
             topic.partitions.map { GroupRecord.OffsetChange(GroupPartition(topic: topic.name, partition: $0.partition), $0.offset) }
@@ -64,7 +64,7 @@ public struct OffsetTable: Equatable, Sendable {
 
     /// Where the topic is, or would be inserted.
     private func position(of topic: String) -> Int {
-        // Most groups have one topic, and the name then is most often the one looked for.
+        // Fast path: most groups have one topic, and it is usually the one requested.
         if topics.count == 1, topics[0].name == topic { return 0 }
         var low = 0
         var high = topics.count
@@ -92,7 +92,7 @@ extension OffsetTable.Topic {
     }
 
     private func position(of partition: Int32) -> Int {
-        // Commits bring partitions in order: new ones go to the end.
+        // Fast path: commits list partitions in order, so new ones usually go at the end.
         if let last = partitions.last, last.partition < partition { return partitions.count }
         var low = 0
         var high = partitions.count

@@ -2,8 +2,8 @@ import KafkaProtocol
 
 /// The order in which open transactions wrote an offset for the same group and partition.
 ///
-/// As in Kafka, a group keeps the committed offset that was written last, in whatever order the transaction markers arrive. Only partitions with
-/// pending offsets of two or more producers have an entry.
+/// As in Kafka, a group keeps the committed offset that was written last, in whatever order the transaction markers arrive. Only partitions
+/// with pending offsets of two or more producers have an entry.
 struct PendingOffsetOrder: Equatable, Sendable {
     /// By group and partition: the producer ids, earliest write first.
     private(set) var writers = NameTable<[GroupPartition: [Int64]]>()

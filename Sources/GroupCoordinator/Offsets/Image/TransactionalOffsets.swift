@@ -1,14 +1,14 @@
 import Environment
 import KafkaProtocol
 
-/// Offsets that producers have committed as part of transactions without an outcome yet, for all groups of a shard (KIP-98).
+/// The pending offsets of open transactions, for all groups of a shard (KIP-98).
 public struct TransactionalOffsets: Equatable, Sendable {
     struct Producer: Equatable, Sendable {
-        /// Of the newest of its transactions whose outcome is known here.
+        /// The number of the producer's newest transaction whose marker this shard has written.
         var ended: UInt64 = 0
-        /// Of the one that has offsets here; nil: there is none.
+        /// The number of the transaction that has pending offsets here; nil if there is none.
         var open: UInt64?
-        /// The groups whose offsets it has.
+        /// The groups for which that transaction has pending offsets.
         var groups: Set<Name> = []
         var changedAt: WallTime
     }
@@ -18,26 +18,26 @@ public struct TransactionalOffsets: Equatable, Sendable {
     /// By group, and by producer id.
     var offsets = NameTable<[Int64: OffsetTable]>()
     var order = PendingOffsetOrder()
-    /// When those that have nothing open were last looked through.
+    /// When producers without an open transaction were last checked for expiry.
     var sweptAt = WallTime(milliseconds: 0)
 
-    /// How long an ended transaction is remembered: nothing of it can come any more.
+    /// How long an ended transaction is remembered. No delayed request of it can arrive after that.
     private static let endedMilliseconds: Int64 = 3_600_000
 
     public init() {}
 
-    /// Whether there is more to learn of a producer's transactions than this outcome.
+    /// Whether this transaction, or a later one of the same producer, has ended.
     func hasEnded(_ transaction: GroupTransaction) -> Bool { (producers[transaction.producerID]?.ended ?? 0) >= transaction.number }
 
-    /// The transaction of a producer that has offsets here and no outcome.
+    /// The number of the producer's transaction that has pending offsets here; nil if there is none.
     func open(of producer: Int64) -> UInt64? { producers[producer]?.open }
 
-    /// Those whose offsets a producer's open transaction has.
+    /// The groups for which the producer's open transaction has pending offsets.
     func groups(of producer: Int64) -> [String] { producers[producer]?.groups.sorted().map(\.text) ?? [] }
 
     func has(_ group: String) -> Bool { offsets[group] != nil }
 
-    /// Whether an offset may change any moment.
+    /// Whether an open transaction has a pending offset for the partition.
     func has(_ group: String, _ topic: String, _ partition: Int32) -> Bool {
         offsets[group]?.values.contains { $0[topic, partition] != nil } ?? false
     }
@@ -71,7 +71,7 @@ public struct TransactionalOffsets: Equatable, Sendable {
         offsets[group, default: [:]][id, default: OffsetTable()].set(changes)
     }
 
-    /// - Returns: what the transaction would commit, in order of the groups.
+    /// - Returns: the transaction's pending offsets, sorted by group.
     mutating func end(_ transaction: GroupTransaction, commits: Bool, at time: WallTime) -> [(group: String, offsets: OffsetTable)] {
         let id = transaction.producerID
         var ended: [(group: String, offsets: OffsetTable)] = []
@@ -82,7 +82,7 @@ public struct TransactionalOffsets: Equatable, Sendable {
         return ended
     }
 
-    /// What is committed outside of a transaction, or removed, counts more than what came before it within one.
+    /// Drops the partitions' pending offsets. A plain commit or a removal supersedes earlier writes of open transactions.
     mutating func remove(_ partitions: @autoclosure () -> [GroupPartition], of group: String) {
         guard let producers = offsets[group]?.keys else { return }
         let partitions = partitions()
@@ -97,7 +97,7 @@ public struct TransactionalOffsets: Equatable, Sendable {
         for id in producers { self.producers[id]?.groups.remove(Name(group)) }
     }
 
-    /// Those of one producer, which is none of a transaction's then.
+    /// Removes and returns a producer's pending offsets. The producer then has no open transaction here.
     @discardableResult
     private mutating func forget(_ id: Int64, commits: Bool) -> [(group: String, offsets: OffsetTable)] {
         let groups = producers[id]?.groups ?? []
@@ -121,10 +121,10 @@ public struct TransactionalOffsets: Equatable, Sendable {
     }
 }
 
-/// A transaction, as a partition or a group knows it.
+/// Identifies a transaction at its participants.
 public struct GroupTransaction: Equatable, Sendable {
     public var producerID: Int64
-    /// Which under its transactional id it is, from 1 on.
+    /// The transaction's number under its transactional id, starting at 1.
     public var number: UInt64
 
     public init(producerID: Int64, number: UInt64) {
