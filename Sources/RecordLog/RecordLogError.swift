@@ -1,27 +1,27 @@
 public import Environment
 
-/// Why a partition's log could not do what it was asked.
+/// An error of a partition's log.
 public enum RecordLogError: Error, Sendable {
-    /// The disk refused. Nothing of the log has changed; see ``isDiskFull`` for the one case worth another try.
+    /// A disk operation failed. The log is unchanged. A retry is useful only if ``isDiskFull``.
     case disk(DiskError)
-    /// The offset lies outside of what the log holds (wire: OFFSET_OUT_OF_RANGE).
+    /// The offset is outside the log (wire: OFFSET_OUT_OF_RANGE).
     case offsetOutOfRange(Int64, start: Int64, end: Int64)
-    /// A segment file holds something else than a record batch where one was stored.
+    /// A segment file does not hold a valid record batch where one was stored.
     ///
-    /// - `position`: where in the file, in bytes. `offset`: the least offset a batch could have there.
+    /// `position` is the byte position in the file. `offset` is the lowest offset that a batch could have there.
     case corrupt(file: String, position: Int64, offset: Int64, reason: String)
-    /// A segment file is shorter than the last checkpoint made durable. `offset`: the segment's first.
+    /// A segment file is shorter than its checkpointed size. `offset` is the segment's base offset.
     case segmentShort(file: String, size: Int64, durable: Int64, offset: Int64)
-    /// A segment file named by the last checkpoint is not there. `offset`: the segment's first.
+    /// A segment file that the manifest lists is missing. `offset` is the segment's base offset.
     case segmentMissing(file: String, offset: Int64)
-    /// The manifest does not read.
+    /// The manifest cannot be decoded.
     case manifestCorrupt(file: String, reason: String)
     /// The manifest is intact, but a newer release wrote it.
     case manifestUnsupported(file: String, reason: String)
-    /// There is no manifest (or an older one), and the journal no longer has the entries from which the log could be rebuilt.
+    /// The manifest is missing or outdated, and the journal no longer has the entries needed to rebuild the log.
     case notReplayable(directory: String, needs: UInt64, journalBegins: UInt64)
 
-    /// The disk has no space left: the same call can be repeated once there is some.
+    /// The disk is full. The call can be retried once space has been freed.
     public var isDiskFull: Bool {
         if case .disk(let error) = self { error.kind == .noSpace } else { false }
     }
@@ -45,7 +45,7 @@ extension RecordLogError: CustomStringConvertible {
     }
 }
 
-/// Runs calls on the disk, with their errors as ours.
+/// Runs disk operations, and wraps their errors in ``RecordLogError/disk(_:)``.
 @inline(__always)
 func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(RecordLogError) -> Value {
     do { return try body() } catch { throw .disk(error) }

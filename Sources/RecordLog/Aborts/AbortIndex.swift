@@ -1,9 +1,9 @@
 /// The offsets of one aborted transaction.
 public struct AbortedSpan: Hashable, Sendable {
     public var producerID: Int64
-    /// Its first record, or its first record in the segment where the span was found.
+    /// The offset of its first record, or of its first record in the segment where the span was found.
     public var firstOffset: Int64
-    /// Its abort marker.
+    /// The offset of its abort marker.
     public var markerOffset: Int64
 
     public init(producerID: Int64, firstOffset: Int64, markerOffset: Int64) {
@@ -11,14 +11,14 @@ public struct AbortedSpan: Hashable, Sendable {
     }
 }
 
-/// The aborted transactions that have records in one segment, and perhaps others that span it. It holds nothing that the log does not, so it can always be rebuilt.
+/// The aborted transactions that have records in one segment, and possibly others that span it. It can always be rebuilt from the log.
 ///
-/// The file, big-endian:
+/// The file format, big-endian:
 ///
 ///     magic "MTXN" 4 | version 2 | the file's path: count 2, bytes | baseOffset 8 | endOffset 8 | completeBelow 8
-///     count 4, each producerID 8, firstOffset 8, markerOffset 8 | CRC-32C of all before 4
+///     count 4, each producerID 8, firstOffset 8, markerOffset 8 | CRC-32C of all preceding bytes 4
 public struct AbortIndex: Hashable, Sendable {
-    /// The segment's offsets when the index was made. The active segment may have grown since.
+    /// The segment's offsets when the index was built. The active segment may have grown since.
     let offsets: Range<Int64>
     /// Transactions whose markers are at or after this offset may be missing, because they were still open. `Int64.max` if none was.
     let completeBelow: Int64

@@ -1,9 +1,10 @@
 import Environment
 import KafkaRecords
 
-/// Rebuilds a segment's ``AbortIndex`` from its batches. It reads on into later segments until every transaction of the segment has its marker.
+/// Rebuilds a segment's ``AbortIndex`` from its batches. It continues into later segments until it has found the marker of every
+/// transaction in the segment.
 ///
-/// Taken on the log's core. It runs in steps on a worker thread, so that it does not hold up other reads.
+/// Created on the log's core. It runs in steps on a worker thread, so that it does not hold up other reads.
 public struct AbortIndexBuild: Sendable {
     private let offsets: Range<Int64>
     /// Markers from this offset on are not needed.

@@ -1,6 +1,6 @@
 import Environment
 
-/// The file next to a segment that holds its ``AbortIndex``. Taken on the log's core, and used on a worker thread.
+/// The file next to a segment that holds its ``AbortIndex``. Created on the log's core, and used on a worker thread.
 public struct AbortIndexFile: Sendable {
     /// The segment's offsets.
     public let offsets: Range<Int64>
@@ -29,8 +29,8 @@ public struct AbortIndexFile: Sendable {
         }
     }
 
-    /// Blocks. Run it on the worker thread that deletes segments, so that a deleted segment leaves no index. The file is not synced: after a crash
-    /// it is rebuilt if its checksum does not match.
+    /// Blocks. Run it on the worker thread that deletes segments, so that a deleted segment leaves no index. The file is not synced: after
+    /// a crash it is rebuilt if its checksum does not match.
     public func save(_ index: AbortIndex) throws(RecordLogError) {
         try onDisk { () throws(DiskError) in
             guard try disk.exists("\(directory)/\(SegmentFiles.log(segment))") else { return }

@@ -3,27 +3,28 @@ import KafkaRecords
 import NIOCore
 import Synchronization
 
-/// One compaction of what the archive has of a partition. As on a disk, first the keys are learned, then objects are written anew beside the old ones, and
-/// small ones become one.
+/// One compaction of a partition's archived objects. As on disk, a first pass collects the keys. A second pass writes new objects next to
+/// the old ones, and merges small objects.
 ///
-/// It goes in steps of one request to the store, so that new records are sent in between, and a step that the store has failed can be taken again.
+/// Each step makes at most one request to the store. New records can be uploaded between steps, and a failed step can be retried.
 public final class ArchiveCleaning: Sendable {
-    /// What a step has come to.
+    /// The result of a step.
     public enum Step: Equatable, Sendable {
         case goesOn
-        /// This object is there, to take the place of those with its offsets.
+        /// This object has been uploaded. It replaces the objects that cover the same offsets.
         case replaces(ArchivedSegment)
         /// With all replacements in place, no two records below the offset have the same key.
         case ended(cleanedUpTo: Int64)
     }
 
-    /// What is left of successive objects.
+    /// The retained batches of consecutive objects.
     private struct Draft {
         var offsets: Range<Int64>
         var batches = ByteBuffer()
-        /// Whether it is anything else than the one object that it was made of.
+        /// Whether the draft must be uploaded: it merges several objects, or differs from its only source.
         var differs = false
-        /// Stands for the last batch, if that is gone: a reader behind the last record would find nothing in this object, and never get to the next.
+        /// An empty batch that replaces the last batch, if compaction removed that one. Without it, a consumer past the last retained
+        /// record would find nothing in this object, and never reach the next.
         var emptyEnd: ByteBuffer?
     }
 
@@ -41,9 +42,9 @@ public final class ArchiveCleaning: Sendable {
     private let state: Mutex<State>
 
     /// - Parameters:
-    ///   - segments: from the archive's start on; every transaction in them has its marker in the archive.
-    ///   - rules: their `segmentBytes` are those of an object.
-    ///   - epoch: of the leader that does it.
+    ///   - segments: begin at the archive's start. Every transaction in them must have its marker in the archive.
+    ///   - rules: `segmentBytes` is the maximum size of an object.
+    ///   - epoch: the epoch of the leader that compacts.
     public init(
         _ segments: ArraySlice<ArchivedSegment>, of place: ArchivePlace, cleanedUpTo: Int64, _ rules: CleaningRules, epoch: Int32,
         mutant: Mutant? = nil
@@ -56,11 +57,11 @@ public final class ArchiveCleaning: Sendable {
                 toClean: segments, end: segments.last?.endOffset ?? cleanedUpTo))
     }
 
-    /// Takes the next step. Blocks.
+    /// Runs the next step. Blocks.
     /// - Parameters:
-    ///   - logStart: objects below it may be gone by now.
-    ///   - generation: another one each time.
-    /// - Throws: ``ObjectStoreError``, after which it can go on; any other error ends it.
+    ///   - logStart: objects below this offset may have been deleted, and are skipped.
+    ///   - generation: must be different in each call.
+    /// - Throws: ``ObjectStoreError``, after which the step can be retried. Any other error ends the compaction.
     public func step(in store: any ObjectStore, _ topic: ArchivedTopic, logStart: Int64, generation: UInt32) throws -> Step {
         try state.withLock { state in
             state.toLearn = state.toLearn.drop { $0.endOffset <= logStart }
@@ -96,7 +97,7 @@ public final class ArchiveCleaning: Sendable {
 
     private func fits(_ segment: ArchivedSegment, behind draft: Draft) -> Bool {
         let bytes = Int64(draft.batches.readableBytes)
-        // The index of an object has 32 bits for offsets.
+        // An object's index stores relative offsets in 32 bits.
         return (bytes == 0 || bytes + segment.size <= objectBytesMax) && segment.endOffset - draft.offsets.lowerBound <= Int64(UInt32.max)
     }
 

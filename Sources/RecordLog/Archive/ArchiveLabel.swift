@@ -1,23 +1,23 @@
 public import Environment
 public import NIOCore
 
-/// What an object of the archive says of itself, behind its batches. So the archive alone is enough to make a topic anew.
+/// The footer of an archived object, which follows its batches. It has the metadata needed to restore a topic from the archive alone.
 ///
-///     magic "MARC" 4 | version 2 | partition 4 | baseOffset 8 | endOffset 8 | size 8 | maxTimestamp 8 | epoch 4 | in version 2: generation 4
-///     leader epochs of the first and the last batch 4, 4 | has transactions 1
-///     topic | topic id | its partitions 4 | its settings: count 2, each name and value
-///     CRC-32C of all from the magic on 4 | bytes from the magic on, with these 4
+///     magic "MARC" 4 | version 2 | partition 4 | baseOffset 8 | endOffset 8 | size 8 | maxTimestamp 8 | epoch 4
+///     only in version 2: generation 4 | leader epochs of the first and the last batch 4, 4 | has transactions 1
+///     topic | topic id | partition count 4 | topic settings: count 2, each name and value
+///     CRC-32C of the preceding footer bytes 4 | size of the footer, including this field 4
 ///
-/// Numbers are big-endian; a text has its bytes' count 4 before it.
+/// Numbers are big-endian. A string is preceded by its length in 4 bytes.
 public struct ArchiveLabel: Hashable, Sendable {
     public var place: ArchivePlace
     public var segment: ArchivedSegment
-    /// In which the first batch was written, and the last.
+    /// The leader epochs of the first and the last batch.
     public var firstEpoch: Int32
     public var lastEpoch: Int32
-    /// Whether any batch is part of a transaction, or the end of one.
+    /// Whether any batch is transactional, including transaction markers.
     public var hasTransactions: Bool
-    /// As it was when the object was made.
+    /// The topic's metadata when the object was created.
     public var topic: ArchivedTopic
 
     private static let magic: UInt32 = 0x4D41_5243
@@ -57,10 +57,10 @@ public struct ArchiveLabel: Hashable, Sendable {
         return writer.finishedWithChecksum()
     }
 
-    /// How many bytes at the end of an object are enough to read its label, as a rule.
+    /// The size of the first read from the end of an object. It usually covers the whole footer.
     private static let bytesUsual = 4096
 
-    /// Reads the end of an object, which blocks.
+    /// Reads the footer of an object from the store. Blocks.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
     public static func read(_ name: String, in store: any ObjectStore) throws -> ArchiveLabel {
         var end = try store.readEnd(name, bytes: bytesUsual)
@@ -68,13 +68,13 @@ public struct ArchiveLabel: Hashable, Sendable {
         return try ArchiveLabel(endOf: end)
     }
 
-    /// How many are, by the last ones; nil: no label ends there.
+    /// The footer size that the last four bytes declare, or nil if it is not plausible.
     private static func byteCount(endOf object: ByteBuffer) -> Int? {
         object.getInteger(at: object.writerIndex - 4, as: UInt32.self).map { Int($0) }.flatMap { $0 >= 8 && $0 < 1 << 24 ? $0 : nil }
     }
 
-    /// Reads the label of an object.
-    /// - Parameter object: its bytes, or as many of the last ones as the label has.
+    /// Decodes the footer of an object.
+    /// - Parameter object: the whole object, or a suffix that contains the footer.
     public init(endOf object: ByteBuffer) throws(ArchiveObjectError) {
         guard let length = Self.byteCount(endOf: object), length <= object.readableBytes,
             let bytes = object.getBytes(at: object.writerIndex - length, length: length - 4), var reader = ByteReader(checksummed: bytes),
@@ -115,10 +115,10 @@ public struct ArchiveLabel: Hashable, Sendable {
     }
 }
 
-/// What is needed to make a topic anew, besides its records.
+/// The metadata needed to recreate a topic.
 public struct ArchivedTopic: Hashable, Sendable {
     public var partitions: Int32
-    /// Those that were set for it.
+    /// The settings that were set explicitly on the topic.
     public var configs: [String: String]
 
     public init(partitions: Int32 = 1, configs: [String: String] = [:]) { (self.partitions, self.configs) = (partitions, configs) }

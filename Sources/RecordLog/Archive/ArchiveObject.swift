@@ -2,31 +2,32 @@ public import Environment
 import KafkaRecords
 public import NIOCore
 
-/// An object of the archive: record batches as they stand in a segment, and behind them what they are (``ArchiveLabel``).
+/// An object in tiered storage: record batches in the format of a segment file, followed by a footer (``ArchiveLabel``).
 public struct ArchiveObject: Sendable {
     public let label: ArchiveLabel
-    /// As the archive has it.
+    /// The object's bytes, including the footer.
     public let content: ByteBuffer
-    /// Where the batches lie.
+    /// The positions of the batches.
     let index: SegmentIndex
 
     private static let indexInterval = 4096
 
     public var segment: ArchivedSegment { label.segment }
 
-    /// The batches alone.
+    /// The batches without the footer.
     public var batches: ByteBuffer { content.getSlice(at: content.readerIndex, length: Int(segment.size)) ?? ByteBuffer() }
 
-    /// Puts batches together as one.
+    /// Builds an object from batches.
     /// - Parameters:
-    ///   - epoch: of the leader that sends it.
-    ///   - compacted: where it begins, which may be before its first batch, and its ``ArchivedSegment/generation``; nil for other logs.
-    /// - Throws: if they are none, or damaged: that must not reach the archive.
+    ///   - epoch: the epoch of the leader that uploads it.
+    ///   - compacted: the object's base offset, which may precede its first batch, and its ``ArchivedSegment/generation``. Nil if the
+    ///     log is not compacted.
+    /// - Throws: if there is no batch or a batch is corrupt, so that corrupt data never reaches the archive.
     public init(
         _ batches: consuming ByteBuffer, of place: ArchivePlace, _ topic: ArchivedTopic, epoch: Int32,
         compacted: (from: Int64, generation: UInt32)? = nil
     ) throws(ArchiveObjectError) {
-        // Taken over: with a second owner all batches would be copied to put the label behind them.
+        // Take ownership: if the storage were shared, appending the footer would copy all batches.
         var content = consume batches
         let contents = try Contents(content, epoch, compacted)
         index = contents.index
@@ -37,7 +38,7 @@ public struct ArchiveObject: Sendable {
         self.content = content
     }
 
-    /// Reads what the archive gave, down to the checksum of each batch.
+    /// Decodes a downloaded object, and verifies the checksum of each batch.
     public init(_ content: ByteBuffer) throws(ArchiveObjectError) {
         label = try ArchiveLabel(endOf: content)
         guard label.segment.size > 0, let batches = content.getSlice(at: content.readerIndex, length: Int(clamping: label.segment.size))
@@ -53,7 +54,7 @@ public struct ArchiveObject: Sendable {
         self.content = content
     }
 
-    /// Fetches one. Blocks.
+    /// Downloads an object. Blocks.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
     public init(_ segment: ArchivedSegment, of place: ArchivePlace, in store: any ObjectStore) throws {
         let name = place.name(of: segment)
@@ -62,7 +63,7 @@ public struct ArchiveObject: Sendable {
         guard self.segment == segment else { throw ArchiveObjectError("\(name) is not the segment that was archived") }
     }
 
-    /// What batches say.
+    /// The metadata that is derived from the batches.
     private struct Contents {
         var segment: ArchivedSegment
         var index = SegmentIndex(interval: ArchiveObject.indexInterval)
@@ -119,7 +120,7 @@ public struct ArchiveObject: Sendable {
     }
 }
 
-/// Why some bytes are no object of the archive.
+/// An archived object is malformed or corrupt.
 public struct ArchiveObjectError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 

@@ -1,7 +1,7 @@
-/// Where a partition's records stand in the archive.
+/// The location of a partition's objects in the archive.
 public struct ArchivePlace: Hashable, Sendable {
     public var topic: String
-    /// The topic's id as Kafka writes it. A topic that is deleted and made anew has another one.
+    /// The topic id in Kafka's text form. A topic that is deleted and recreated gets a new id.
     public var topicID: String
     public var partition: Int32
 
@@ -9,11 +9,13 @@ public struct ArchivePlace: Hashable, Sendable {
         (self.topic, self.topicID, self.partition) = (topic, topicID, partition)
     }
 
-    /// With what the names of all its objects begin.
+    /// The common prefix of the partition's object names.
     public var prefix: String { "topics/\(topic)/\(topicID)/\(partition)/" }
 
-    /// `topics/orders/p1qBoWVMTOCM44HjcSaqsg/0/00000000000000000042-00000000000000000099-0000000003.log`: the first offset, the one behind the last, and the epoch
-    /// of the leader that sent it; then the generation, if it has one. So objects of the same name have the same records, also in a store that overwrites.
+    /// For example `topics/orders/p1qBoWVMTOCM44HjcSaqsg/0/00000000000000000042-00000000000000000099-0000000003.log`.
+    ///
+    /// The numbers are the base offset, the end offset, the uploading leader's epoch and, unless it is 0, the generation. Objects with the
+    /// same name therefore have the same records, even in a store that allows overwrites.
     public func name(of segment: ArchivedSegment) -> String { name(of: segment.name) }
 
     public func name(of segment: ArchivedName) -> String {
@@ -22,7 +24,7 @@ public struct ArchivePlace: Hashable, Sendable {
         return "\(prefix)\(offsets)-\(Self.digits(Int64(segment.epoch), 10))\(generation).log"
     }
 
-    /// What the name of an object of this partition says; nil: it is none of ours.
+    /// Parses an object name. Nil if it does not name a segment of this partition.
     public func parts(of name: String) -> ArchivedName? {
         guard name.hasPrefix(prefix), name.hasSuffix(".log") else { return nil }
         let parts = name.dropFirst(prefix.count).dropLast(4).split(separator: "-", omittingEmptySubsequences: false)
@@ -39,21 +41,22 @@ public struct ArchivePlace: Hashable, Sendable {
     }
 }
 
-/// What an archived segment's name says of it.
+/// The fields of an archived segment's name.
 public struct ArchivedName: Hashable, Sendable {
     public var baseOffset: Int64
     public var endOffset: Int64
     public var epoch: Int32
     public var generation: UInt32
 
-    /// Those of a partition's objects that are its history, in order. There can be others: of leaders that were deposed before they could log what they had sent,
-    /// of records that were deleted, and those that compaction has replaced.
+    /// Selects the objects that form the partition's log, in offset order. The store may also hold objects that a deposed leader uploaded
+    /// but never logged, objects of deleted records, and objects that compaction has replaced.
     public static func history(_ names: [ArchivedName]) -> [ArchivedName] {
-        // Logged or not, an object holds committed records, and was made with knowledge of all that was logged before. So of two that overlap the later one
-        // counts. They are settled run by run, since most overlap with none.
+        // Even an object that was never logged holds committed records, and its leader knew every object logged before it. So the later of
+        // two overlapping objects wins. Each run of overlapping objects is resolved separately, because most objects overlap no other.
         var history: [ArchivedName] = []
         var rest = names.sorted { $0.baseOffset < $1.baseOffset }[...]
-        // One without a generation was the archive's last when it was sent. What an earlier leader has put behind it is of a history that was given up.
+        // An object of generation 0 was the end of the archive when it was uploaded. Objects of earlier leaders that lie past it belong to
+        // an abandoned history.
         if let last = names.filter({ $0.generation == 0 }).max(by: { $0.rank < $1.rank }) {
             rest.removeAll { $0.epoch < last.epoch && $0.baseOffset >= last.endOffset }
         }
@@ -72,7 +75,7 @@ public struct ArchivedName: Hashable, Sendable {
         return history
     }
 
-    /// Those that no later one takes the place of, in order.
+    /// The objects that no later object supersedes, in offset order.
     private static func latest(of names: ArraySlice<ArchivedName>) -> [ArchivedName] {
         var kept: [ArchivedName] = []
         for name in names.sorted(by: { $0.rank > $1.rank })
@@ -82,23 +85,24 @@ public struct ArchivedName: Hashable, Sendable {
         return kept.sorted { $0.baseOffset < $1.baseOffset }
     }
 
-    /// Of two that overlap, the one that was made later has the greater.
+    /// Of two overlapping objects, the one that was created later has the higher rank.
     private var rank: (Int32, UInt32, Int64, Int64) { (epoch, generation, endOffset, baseOffset) }
 }
 
-/// Successive batches of a partition that are one object of the archive.
+/// Describes one archived object, which holds consecutive batches of a partition.
 public struct ArchivedSegment: Hashable, Sendable {
-    /// Of the first batch, or of what compaction has taken before it.
+    /// The base offset of the first batch, or lower if compaction has removed batches before it.
     public var baseOffset: Int64
-    /// Behind the last one.
+    /// The offset after the last batch.
     public var endOffset: Int64
-    /// Bytes of the batches.
+    /// The size of the batches in bytes, without the footer.
     public var size: Int64
-    /// The largest, in milliseconds since the epoch; -1 for none.
+    /// In milliseconds since the epoch; -1 for none.
     public var maxTimestamp: Int64
-    /// Of the leader that sent it.
+    /// The epoch of the leader that uploaded the object.
     public var epoch: Int32
-    /// Of compacted logs, where the same offsets can mean other records each time: its leader counts the objects that it makes. 0 for others.
+    /// Distinguishes objects of a compacted log, where the same offset range can hold different records over time. The leader increments it
+    /// for each object that it creates. 0 if the log is not compacted.
     public var generation: UInt32
 
     public init(baseOffset: Int64, endOffset: Int64, size: Int64, maxTimestamp: Int64, epoch: Int32, generation: UInt32 = 0) {

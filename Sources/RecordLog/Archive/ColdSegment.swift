@@ -2,17 +2,17 @@ public import Environment
 import KafkaRecords
 import NIOCore
 
-/// A copy of an archived segment on this node's disk, for those who read it. Any thread may search it.
+/// A local copy of an archived segment, which serves fetches. Any thread may search it.
 ///
-/// Its file has no name any more: it goes with the last one who holds it, and a crash leaves nothing.
+/// Its file is unlinked: the space is freed when the last reference is released, and a crash leaves nothing behind.
 public struct ColdSegment: Sendable {
     public let segment: ArchivedSegment
     private let reader: SegmentReader
     /// The object's ``AbortIndex``, which follows the batches in the file. Nil if the object has no aborted transactions.
     private let abortIndexRegion: SegmentRegion?
 
-    /// Writes down what the archive gave. Blocks.
-    /// - Parameter freeBytesMin: so much stays free on the disk: cold records are not what it is for.
+    /// Writes a downloaded object to the disk. Blocks.
+    /// - Parameter freeBytesMin: bytes that must stay free, so that cached copies do not take the space that new records need.
     public init(_ object: ArchiveObject, on disk: any Disk, as path: String, freeBytesMin: Int64) throws(RecordLogError) {
         segment = object.segment
         let abortIndex = try Self.encodedAbortIndex(of: object, for: path)
@@ -59,7 +59,7 @@ public struct ColdSegment: Sendable {
         return index
     }
 
-    /// For reads, and for records that are known by their time.
+    /// Creates a search by offset or by timestamp.
     /// - Parameter startOffset: the first offset that can be read.
     public func search(startOffset: Int64, batchBytesMax: Int) -> LogSearch {
         LogSearch(reader, startOffset: startOffset, batchBytesMax: batchBytesMax)

@@ -2,22 +2,22 @@ import Environment
 public import NIOCore
 
 extension PartitionLog {
-    /// Takes a copy of what stands from an offset on: whole batches, as many as fit into so many bytes, or one.
+    /// Prepares a copy of the batches from `offset` on: as many whole batches as fit in `bytesMax`, and at least one.
     ///
-    /// What is in the log is committed, so that it need not be sealed to be copied.
+    /// The log holds only committed records, so a segment need not be sealed before it is copied.
     public func copy(from offset: Int64, bytesMax: Int) -> LogCopy {
         var searches: [LogSearch] = []
         var bytes: Int64 = 0
         for segment in segments[(segmentNumber(for: offset) ?? 0)...] where segment.endOffset > offset {
             searches.append(LogSearch([segment], of: self))
-            // Of the first one only a part may be wanted.
+            // The first segment does not count, because only a part of it may be needed.
             if searches.count > 1 { bytes += segment.size }
             if bytes >= Int64(bytesMax) { break }
         }
         return LogCopy(searches: searches, offset: offset, endOffset: endOffset, bytesMax: bytesMax)
     }
 
-    /// Takes over what the reads of a copy have learned, including damage.
+    /// Keeps the open files and indexes that the copy has loaded, and records any damage that it found.
     public func adopt(_ copy: LogCopy) {
         for search in copy.searches { adopt(search) }
     }
@@ -27,7 +27,7 @@ extension PartitionLog {
         copy.searches.lazy.flatMap(\.segments).contains { $0.endOffset > startOffset && segment($0.id) == nil }
     }
 
-    /// About how many bytes stand from an offset on.
+    /// An estimate of the bytes from `offset` to the end of the log.
     public func byteCount(from offset: Int64) -> Int64 {
         var sum: Int64 = 0
         for segment in segments.reversed() {
@@ -38,27 +38,27 @@ extension PartitionLog {
         return sum
     }
 
-    /// Forgets the epochs that ended before an offset, which may lie before the log's own start: older records can stand elsewhere.
+    /// Forgets the epochs that ended before `offset`. The offset may be below ``startOffset``, because older records can be in the archive.
     public func forgetEpochs(below offset: Int64) { epochs.removeBelow(offset) }
 }
 
-/// Successive batches of a log that are to stand elsewhere, too. Taken on the log's core, read on a lane.
+/// Consecutive batches of a log that are to be archived. Created on the log's core, and read on a worker thread.
 public struct LogCopy: Sendable {
     fileprivate var searches: [LogSearch]
-    /// From where on.
+    /// The first offset to copy.
     public let offset: Int64
     private let endOffset: Int64
     private let bytesMax: Int
 
-    /// Room for what ``ArchiveObject`` puts behind the batches.
+    /// Spare capacity for the footer that ``ArchiveObject`` appends.
     private static let labelBytes = 1024
 
     init(searches: [LogSearch], offset: Int64, endOffset: Int64, bytesMax: Int) {
         (self.searches, self.offset, self.endOffset, self.bytesMax) = (searches, offset, endOffset, bytesMax)
     }
 
-    /// Reads them. Blocks.
-    /// - Returns: empty if there are none.
+    /// Reads the batches. Blocks.
+    /// - Returns: an empty buffer if there are none.
     public mutating func read() throws(RecordLogError) -> ByteBuffer {
         var bytes = ByteBuffer()
         var next = offset
@@ -69,7 +69,7 @@ public struct LogCopy: Sendable {
             if bytes.readableBytes == 0 { bytes.reserveCapacity(min(bytesMax, region.count * searches.count) + Self.labelBytes) }
             try region.append(to: &bytes)
             next = found.nextOffset
-            // The rest did not fit: a smaller batch of the next segment might.
+            // Stop if the rest of this segment did not fit. A smaller batch of the next segment might fit, and would leave a gap.
             guard next >= searches[number].segments[0].endOffset else { break }
         }
         return bytes

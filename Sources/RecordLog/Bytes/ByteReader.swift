@@ -1,6 +1,6 @@
 import CChecksums
 
-/// Reads what ``LogByteWriter`` wrote. Nil where the bytes end too early.
+/// Reads what ``LogByteWriter`` wrote. A read returns nil if too few bytes are left.
 struct ByteReader {
     private let bytes: [UInt8]
     private var position = 0

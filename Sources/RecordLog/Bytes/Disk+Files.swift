@@ -1,7 +1,7 @@
 import Environment
 
 extension Disk {
-    /// Makes a small file have exactly these bytes.
+    /// Creates or overwrites a small file, in place.
     func writeWhole(_ bytes: [UInt8], to path: String, syncs: Bool = true) throws(DiskError) {
         let file = try open(path, .create)
         try bytes.withUnsafeBufferPointer { (raw) throws(DiskError) in try file.write(at: 0, [UnsafeRawBufferPointer(raw)]) }
@@ -9,7 +9,7 @@ extension Disk {
         if syncs { try file.sync() }
     }
 
-    /// A file that is not there is as good as removed.
+    /// Removes a file. A missing file is not an error.
     func removeIfThere(_ path: String) throws(DiskError) {
         do throws(DiskError) {
             try remove(path)
@@ -18,7 +18,7 @@ extension Disk {
         }
     }
 
-    /// Removes a log's directory with its files, the manifest first: what a crash leaves is no log any more.
+    /// Removes a log's directory and its files. The manifest is removed first, so that a crash cannot leave a log that lacks some files.
     func removeAll(of directory: String) throws(DiskError) {
         let names: [String]
         do throws(DiskError) {

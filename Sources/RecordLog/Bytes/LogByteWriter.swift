@@ -1,6 +1,6 @@
 import CChecksums
 
-/// Writes the small files of this room: big-endian numbers, a CRC-32C at the end.
+/// Encodes this module's small files: big-endian numbers, followed by a CRC-32C.
 struct LogByteWriter {
     private var bytes: [UInt8] = []
 

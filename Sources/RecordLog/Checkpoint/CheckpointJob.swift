@@ -1,29 +1,29 @@
 import Environment
 
-/// The part of a checkpoint that waits for the disk. Made on the core by ``PartitionLog/beginCheckpoint(applied:ownerState:)``, run on a lane,
-/// its result brought back to ``PartitionLog/finishCheckpoint(_:)``.
+/// The blocking part of a checkpoint. ``PartitionLog/beginCheckpoint(applied:ownerState:)`` creates it on the core, a worker thread runs
+/// it, and ``PartitionLog/finishCheckpoint(_:)`` receives the result.
 ///
-/// Order: the segments' bytes, then the manifest under another name, then its name, then the files it no longer names go. A crash anywhere
-/// leaves the old manifest with all it names, or the new one.
+/// The job syncs the segments, writes the manifest under a temporary name, renames it, and then removes the obsolete files. A crash at any
+/// point leaves either the old or the new manifest, with all the files that it lists.
 public struct CheckpointJob: Sendable {
     let disk: any Disk
     let directory: String
     /// Dirty segment files.
     var files: [any DiskFile] = []
     var manifest: [UInt8] = []
-    /// Segments whose indexes are to be written, completed if they lack something.
+    /// Segments whose index files must be written. An incomplete index is completed first.
     var unindexed: [SegmentReader] = []
-    /// What will be durable: segment and bytes.
+    /// The size of each segment that this checkpoint makes durable.
     var sizes: [(segment: SegmentID, size: Int64)] = []
     var applied: AppliedPosition
     var cleanedUpTo: Int64
-    /// Segments that are gone.
+    /// Segments that have left the log, and whose files must be removed.
     var obsolete: [SegmentID] = []
-    /// Not even the partition's directory is known to be durable.
+    /// The partition's directory entry is not yet known to be durable.
     var isFirst: Bool
     var mutant: Mutant?
 
-    /// Does it. Blocks.
+    /// Blocks.
     public func run() -> CheckpointResult {
         var result = CheckpointResult(applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes)
         do throws(DiskError) {
@@ -32,7 +32,7 @@ public struct CheckpointJob: Sendable {
             }
             for var reader in unindexed {
                 guard let bytes = try index(of: &reader) else { continue }
-                // Written in place: damage shows in its checksum, and it can be made anew.
+                // Writing in place is safe: the checksum detects a torn index, and the index can be rebuilt.
                 try disk.writeWhole(bytes, to: "\(directory)/\(SegmentFiles.index(reader.id))")
                 result.indexed.append(reader)
             }
@@ -49,7 +49,7 @@ public struct CheckpointJob: Sendable {
         return result
     }
 
-    /// - Returns: nil if the segment is damaged: whoever reads it is told.
+    /// - Returns: nil if the segment is damaged. A later read reports the damage.
     private func index(of reader: inout SegmentReader) throws(DiskError) -> [UInt8]? {
         do throws(RecordLogError) {
             return try reader.encodedIndex()

@@ -1,8 +1,8 @@
 public import Environment
 
-/// How a checkpoint went.
+/// The result of a ``CheckpointJob``.
 public struct CheckpointResult: Sendable {
-    /// What it covers.
+    /// The last Raft entry that the checkpoint covers.
     public let applied: AppliedPosition
     let cleanedUpTo: Int64
     let sizes: [(segment: SegmentID, size: Int64)]
@@ -13,7 +13,7 @@ public struct CheckpointResult: Sendable {
     /// The manifest is in place: the journal may forget the entries up to ``applied``.
     public internal(set) var isDurable = false
 
-    /// What went wrong, if anything. After ``DiskError/Kind/syncFailed`` the node must stop. After another failure the next checkpoint tries
-    /// again what this one did not do; if ``isDurable`` all the same, only files to be removed were left.
+    /// The error, if any. After ``DiskError/Kind/syncFailed`` the node must stop. After any other error, the next checkpoint retries the
+    /// remaining work. If ``isDurable`` is true, only the removal of obsolete files failed.
     public internal(set) var failure: DiskError?
 }

@@ -5,9 +5,9 @@ import Environment
 ///     0 magic "MMAN" | 4 version 2 | 6 reserved 2 | applied index 8, term 8 | startOffset 8 | endOffset 8
 ///     segments: count 4, each baseOffset 8, endOffset 8, size 8, firstTimestamp 8, maxTimestamp 8, maxTimestampOffset 8
 ///     epochs: count 4, each epoch 4, startOffset 8 | marks: count 4, each endOffset 8, index 8, term 8
-///     ownerState: count 4, bytes | CRC-32C of all before 4
+///     ownerState: count 4, bytes | CRC-32C of all preceding bytes 4
 ///
-/// Version 2 is that of a log with holes. There cleanedUpTo 8 stands behind endOffset, and generation 4 behind each segment's baseOffset.
+/// A log with offset gaps uses version 2, which adds cleanedUpTo 8 after endOffset, and generation 4 after each segment's baseOffset.
 extension Manifest {
     private static let magic: UInt32 = 0x4D4D_414E
     private static let versions: ClosedRange<UInt16> = 1...2
@@ -49,7 +49,7 @@ extension Manifest {
         return writer.finishedWithChecksum()
     }
 
-    /// A manifest longer than this is taken as damaged.
+    /// A larger manifest is treated as corrupt.
     private static let fileBytesMax = 1 << 30
 
     init(readingFrom disk: any Disk, directory: String) throws(RecordLogError) {
@@ -60,7 +60,7 @@ extension Manifest {
         try self.init(decoding: bytes, file: path)
     }
 
-    /// - Throws: unless it is undamaged, of a known version and consistent in itself.
+    /// - Throws: if the manifest is corrupt, has an unknown version, or is inconsistent.
     init(decoding bytes: [UInt8], file: String) throws(RecordLogError) {
         guard var reader = ByteReader(checksummed: bytes) else { throw .manifestCorrupt(file: file, reason: "its checksum does not match") }
         guard reader.read(UInt32.self) == Self.magic, let version = reader.read(UInt16.self), reader.read(UInt16.self) != nil else {
@@ -98,7 +98,7 @@ extension Manifest {
         self.hasHoles = hasHoles
     }
 
-    /// How many entries follow; nil if there are not that many bytes left.
+    /// Reads the number of entries that follow. Nil if the remaining bytes cannot hold that many.
     private static func count(_ reader: inout ByteReader, of bytes: Int) -> Int? {
         guard let count = reader.read(UInt32.self), Int(count) * bytes <= reader.left else { return nil }
         return Int(count)

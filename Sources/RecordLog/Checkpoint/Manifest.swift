@@ -1,6 +1,5 @@
-/// What a partition's log is, as of one checkpoint. Everything it names is durable before it is written.
+/// The state of a partition's log at a checkpoint. Every segment that it lists is durable before the manifest is written.
 struct Manifest: Hashable, Sendable {
-    /// A segment as the manifest has it.
     struct SegmentEntry: Hashable, Sendable {
         var id: SegmentID
         var endOffset: Int64
@@ -17,7 +16,7 @@ struct Manifest: Hashable, Sendable {
     var segments: [SegmentEntry]
     var epochs: EpochTable
     var marks: AppliedMarks
-    /// Whatever the owner needs to go on from here: producer state, for one.
+    /// Opaque state that the log's owner needs to resume from this checkpoint, such as producer state.
     var ownerState: [UInt8]
     /// See ``PartitionLog/cleanedUpTo``.
     var cleanedUpTo: Int64 = 0

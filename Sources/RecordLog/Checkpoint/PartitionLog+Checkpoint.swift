@@ -2,13 +2,13 @@ import Environment
 public import NIOCore
 
 extension PartitionLog {
-    /// Captures what a checkpoint has to make durable, and the manifest that says so. Appends may go on while it runs.
+    /// Captures the files that a checkpoint must sync, and the new manifest. Appends may continue while the job runs.
     ///
     /// - Parameters:
     ///   - applied: the last Raft entry whose effect is in the log and in `ownerState`.
-    ///   - ownerState: given back by ``open(_:directory:configuration:replayableFrom:)``; at most 2 GiB, and better a few kB.
-    /// - Precondition: no other checkpoint of this log is under way.
-    /// - Throws: only if the directory of a partition without records cannot be made, or the file of a segment cannot be opened.
+    ///   - ownerState: returned by ``open(_:directory:configuration:replayableFrom:)``; at most 2 GiB, and preferably a few kB.
+    /// - Precondition: no other checkpoint of this log is in progress.
+    /// - Throws: only if the directory of an empty partition cannot be created, or a segment file cannot be opened.
     public func beginCheckpoint(applied: AppliedPosition, ownerState: ByteBuffer) throws(RecordLogError) -> CheckpointJob {
         invariant(!checkpointInFlight, "only one checkpoint of a log may run at a time")
         if !hasDirectory {
@@ -21,7 +21,7 @@ extension PartitionLog {
         for segment in segments {
             if segment.isDirty { job.files.append(try file(of: segment)) }
             job.sizes.append((segment.id, segment.size))
-            // What was not appended to since the last start has one already, or is never read.
+            // Skip a clean segment whose index is not loaded: it has an index file already, or is not being read.
             if segment.index != nil || segment.isDirty, wantsIndexFile(segment) { job.unindexed.append(SegmentReader(segment, of: self)) }
         }
         job.obsolete = obsolete
@@ -30,7 +30,7 @@ extension PartitionLog {
         return job
     }
 
-    /// Takes note of a checkpoint that has run.
+    /// Records the result of a checkpoint.
     public func finishCheckpoint(_ result: CheckpointResult) {
         invariant(checkpointInFlight, "a checkpoint must begin before it finishes")
         checkpointInFlight = false
@@ -50,7 +50,7 @@ extension PartitionLog {
         if !result.removed.isEmpty { obsolete.removeAll(where: result.removed.contains) }
     }
 
-    /// What a checkpoint would write down now.
+    /// The manifest that a checkpoint would write now.
     func manifest(applied: AppliedPosition, ownerState: ByteBuffer) -> Manifest {
         Manifest(
             applied: applied, startOffset: startOffset, endOffset: endOffset,
@@ -58,7 +58,7 @@ extension PartitionLog {
             epochs: epochs, marks: marks, ownerState: Array(ownerState.readableBytesView), cleanedUpTo: cleanedUpTo, hasHoles: hasHoles)
     }
 
-    /// A sealed segment's index is written once; that of the last one when enough has come that a scan would be felt.
+    /// A sealed segment's index is written once. The active segment's index is written when scanning the unindexed part would be slow.
     private func wantsIndexFile(_ segment: Segment) -> Bool {
         let fresh = segment.size - segment.indexFileCovers
         return segment === segments.last ? fresh >= Segment.indexFileLagMax : fresh > 0

@@ -1,8 +1,8 @@
 import KafkaRecords
 
-/// Where records of aborted transactions lie: nobody is to see them, so compaction takes them away.
+/// The offset ranges of aborted transactions. Compaction removes their records.
 public struct AbortedRanges: Sendable {
-    /// Of each producer, ascending.
+    /// The ranges of each producer, in ascending order.
     private var ranges: [Int64: [ClosedRange<Int64>]] = [:]
 
     public init() {}
@@ -12,7 +12,7 @@ public struct AbortedRanges: Sendable {
         for span in spans { add(producer: span.producerID, span.firstOffset...span.markerOffset) }
     }
 
-    /// Those of one producer come in ascending order.
+    /// A producer's ranges must be added in ascending order.
     public mutating func add(producer: Int64, _ offsets: ClosedRange<Int64>) { ranges[producer, default: []].append(offsets) }
 
     func contains(_ batch: RecordBatchHeader) -> Bool {

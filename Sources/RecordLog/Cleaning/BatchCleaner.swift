@@ -2,14 +2,14 @@ import Environment
 import KafkaRecords
 import NIOCore
 
-/// What compaction leaves of record batches, on a disk or in the archive. First it learns the keys of the batches that were never cleaned; then it gets all
-/// batches in order, from the log's start.
+/// Decides which records compaction retains, on disk or in the archive. The first pass collects the keys of the batches that were never
+/// compacted. The second pass filters all batches in order, from the start of the log.
 struct BatchCleaner {
     private let rules: CleaningRules
     private let cleanedUpTo: Int64
     private let mutant: Mutant?
     private var keys: KeyOffsets
-    /// Producers with records of a transaction whose marker has not come yet.
+    /// Producers that have records in a transaction whose marker has not been seen yet.
     private var writing: Set<Int64> = []
     /// Aborted transactions that the rules may not list: those within the archived object whose batches come next.
     var alsoAborted = AbortedRanges()
@@ -21,7 +21,8 @@ struct BatchCleaner {
 
     private func isAborted(_ batch: RecordBatchHeader) -> Bool { rules.aborted.contains(batch) || alsoAborted.contains(batch) }
 
-    /// - Returns: the offset of the first record for whose key there was no memory: this cleaning ends there. Nil if all were learned.
+    /// Collects the keys of a batch.
+    /// - Returns: the offset of the first record whose key did not fit in memory, where this compaction ends. Nil if all keys fit.
     mutating func learn(_ batch: RecordBatch) throws(RecordsError) -> Int64? {
         guard batch.header.nextOffset > cleanedUpTo, !batch.header.isControl, !isAborted(batch.header) else { return nil }
         var end: Int64?
@@ -33,9 +34,9 @@ struct BatchCleaner {
         return end
     }
 
-    /// - Returns: nil if nothing stays of it.
+    /// The batch with only its retained records, or nil if it has none.
     mutating func rest(of batch: RecordBatch) throws(RecordsError) -> ByteBuffer? {
-        // A marker's time begins when its transaction has no records here any more.
+        // A marker gets its delete horizon only once no records of its transaction are left.
         let endsRecords = batch.header.isControl && writing.remove(batch.header.producerID) != nil
         if batch.header.isTransactional, !batch.header.isControl { writing.insert(batch.header.producerID) }
         if isAborted(batch.header) { return nil }
@@ -46,10 +47,11 @@ struct BatchCleaner {
             checksHorizon: mutant != .tombstoneStopsCompaction
         ) { record in
             let mayGo = tombstonesGo && record.offset < rules.tombstonesGoBelow
-            // The end of a transaction: there are no records of it on any replica that could be taken for others' then.
-            // Its time may have begun on a disk while its records stood in the archive alone: with them it stays, or a restore would abort them.
+            // A marker may be removed only when no replica has records of its transaction, which would otherwise join the next transaction.
+            // The delete horizon may have been set on disk while the records were only in the archive. Keep the marker as long as they
+            // exist, or a restore would abort them.
             if batch.header.isControl { return endsRecords || !mayGo }
-            // From a time when the topic was not compacted: as in Kafka it has no place in it.
+            // A record without a key predates compaction of the topic. Remove it, as Kafka does.
             guard let key = record.key else { return false }
             if let newest = keys.newest(key), newest > record.offset { return false }
             if mutant == .newestRecordCleaned, keys.newest(key) != nil { return false }

@@ -2,17 +2,17 @@ import Environment
 import KafkaRecords
 import NIOCore
 
-/// Reads all batches of a segment, whole, in order, a large piece of the file at a time. Each one's checksum is looked at.
+/// Reads all batches of a segment in order, in large chunks, and verifies their checksums.
 struct BatchStream {
     private let file: any DiskFile
     /// Bytes of the file that belong to the segment.
     private let size: Int64
     private let endOffset: Int64
-    /// What has been read and not given yet.
+    /// Bytes that have been read from the file but not yet returned.
     private var piece = ByteBuffer()
-    /// Where in the file the next bytes are read.
+    /// The file position of the next read.
     private var position: Int64 = 0
-    /// The least that the next batch may have.
+    /// The lowest base offset that the next batch may have.
     private var offset: Int64
 
     private static let pieceBytes = 1 << 20

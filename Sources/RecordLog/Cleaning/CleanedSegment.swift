@@ -2,24 +2,24 @@ import Environment
 import KafkaRecords
 import NIOCore
 
-/// The next generation of some segments, while it is written. As long as it would be the same as the one segment that it is made of, nothing is.
+/// Writes the next generation of one or more segments. No file is created while the output is identical to its only source segment.
 struct CleanedSegment {
     private let disk: any Disk
     private let directory: String
     private let id: SegmentID
-    /// Of what is in it; `id` alone is right from the beginning.
+    /// Describes the batches appended so far. Only `id` is final from the start.
     private(set) var entry: Manifest.SegmentEntry
     private(set) var index: SegmentIndex
     private(set) var file: (any DiskFile)?
-    /// The one segment that this begins like, and how many bytes of it are not written here yet.
+    /// The source segment while the output is still identical to it, and the size of the identical prefix, which is not written yet.
     private var source: (file: any DiskFile, size: Int64)?
     private var waiting = ByteBuffer()
     private var written: Int64 = 0
 
-    /// So much is written out at a time: more would hold up the journal's syncs.
+    /// Bytes written back to the disk at a time. Larger writes would delay the journal's syncs.
     private static let writeBytes = 1 << 18
 
-    /// - Parameter source: the only segment that goes into it; nil if there are several.
+    /// - Parameter source: the file of the only source segment, or nil to write the output from the start.
     init(_ disk: any Disk, directory: String, id: SegmentID, indexInterval: Int, source: (any DiskFile)?) {
         self.disk = disk
         self.directory = directory
@@ -30,7 +30,7 @@ struct CleanedSegment {
             id: id, endOffset: id.baseOffset, size: 0, firstTimestamp: -1, maxTimestamp: -1, maxTimestampOffset: -1)
     }
 
-    /// Whether it has everything that its source has, so far.
+    /// Whether the output is identical to its source so far.
     var isSame: Bool { source != nil }
 
     mutating func append(_ batch: ByteBuffer, isSame: Bool) throws(RecordLogError) {
@@ -44,7 +44,7 @@ struct CleanedSegment {
         if waiting.readableBytes >= Self.writeBytes { try write() }
     }
 
-    /// From here on it has something else than its source.
+    /// Marks the output as different from its source, and copies the identical prefix.
     mutating func differ() throws(RecordLogError) {
         guard let (file, size) = source else { return }
         source = nil
@@ -57,13 +57,13 @@ struct CleanedSegment {
         }
     }
 
-    /// Makes it durable, but for its name.
+    /// Writes the remaining bytes and syncs the file, but not its directory entry.
     mutating func finish() throws(RecordLogError) {
         try write()
         if let file { try onDisk { () throws(DiskError) in try file.sync() } }
     }
 
-    /// Removes what there is of it.
+    /// Removes the file, if it was created.
     func discard() throws(DiskError) { if file != nil { try disk.removeIfThere(path) } }
 
     private var path: String { "\(directory)/\(SegmentFiles.log(id))" }
@@ -102,7 +102,7 @@ struct CleanedSegment {
         let path = path
         return try onDisk { () throws(DiskError) in
             let file = try disk.open(path, .create)
-            // Left of a cleaning that came to nothing.
+            // An aborted compaction may have left a file with this name.
             if try file.size() > 0 { try file.truncate(to: 0) }
             self.file = file
             return file

@@ -2,22 +2,22 @@ import Environment
 import KafkaRecords
 import NIOCore
 
-/// The part of a cleaning that reads and writes files. Made on the core by ``PartitionLog/beginCleaning(upTo:_:)``, run on a lane of its own, its result
-/// brought back to ``PartitionLog/finishCleaning(_:)``.
+/// The blocking part of a compaction. ``PartitionLog/beginCleaning(upTo:_:)`` creates it on the core, a dedicated worker thread runs it,
+/// and ``PartitionLog/finishCleaning(_:)`` receives the result.
 ///
-/// First it learns the newest record of every key in the part that was never cleaned. Then it writes the segments anew without what is older than that, the
-/// oldest first; small ones become one. The old ones stay as they are: whoever reads them reads on, and a crash finds them.
+/// The job first finds the newest offset of each key in the dirty part of the log. It then rewrites the segments without the superseded
+/// records, oldest first, and merges small segments. The old files are not modified, so they remain valid for readers and after a crash.
 public struct CleaningJob: Sendable {
     let disk: any Disk
     let directory: String
-    /// Sealed ones, from the log's start on.
+    /// Sealed segments, from the start of the log.
     let segments: [SegmentReader]
     let cleanedUpTo: Int64
     let rules: CleaningRules
     let stop: CleaningStop
     let mutant: Mutant?
 
-    /// Does it. Blocks, for long.
+    /// Blocks, possibly for a long time.
     public func run() -> CleaningResult {
         var result = CleaningResult()
         do throws(RecordLogError) {
@@ -36,13 +36,13 @@ public struct CleaningJob: Sendable {
             guard !stop.isSet else { return result }
             result.cleanedUpTo = end
         } catch {
-            // Segments that were deleted meanwhile are no fault.
+            // A missing file is not a failure if its segment was deleted meanwhile.
             if case .disk(let disk) = error, disk.kind == .notFound { result.missingFile = error } else { result.failure = error }
         }
         return result
     }
 
-    /// - Returns: where the part ends whose keys are learned: where the log did, or where memory did.
+    /// - Returns: the offset up to which keys were collected: the end of the segments, or the record at which the key table was full.
     private func learnKeys(_ cleaner: inout BatchCleaner) throws(RecordLogError) -> Int64 {
         for segment in segments where segment.endOffset > cleanedUpTo {
             var segment = segment
@@ -54,7 +54,7 @@ public struct CleaningJob: Sendable {
         return segments.last?.endOffset ?? cleanedUpTo
     }
 
-    /// Successive segments that together are no larger than one may be.
+    /// Groups consecutive segments whose total size fits in one segment.
     private func groups(below end: Int64) -> [[SegmentReader]] {
         var groups: [[SegmentReader]] = []
         var size: Int64 = 0
@@ -72,7 +72,7 @@ public struct CleaningJob: Sendable {
         return groups
     }
 
-    /// - Returns: nil if all stays as it is.
+    /// - Returns: nil if the segment is unchanged, or the job was stopped.
     private func clean(_ group: [SegmentReader], _ cleaner: inout BatchCleaner) throws(RecordLogError) -> CleaningResult.Group? {
         let id = SegmentID(baseOffset: group[0].baseOffset, generation: group.reduce(0) { max($0, $1.id.generation) } + 1)
         var first = group[0]
@@ -119,12 +119,12 @@ public struct CleaningJob: Sendable {
     }
 }
 
-/// How a cleaning went.
+/// The result of a compaction.
 public struct CleaningResult: Sendable {
-    /// Successive segments, and what takes their place.
+    /// Consecutive segments, and the segment that replaces them.
     struct Group: Sendable {
         var sources: [SegmentID]
-        /// Nil: nothing is left of them.
+        /// Nil if no record was retained.
         var entry: Manifest.SegmentEntry?
         var index: SegmentIndex
         var file: (any DiskFile)?
@@ -133,9 +133,9 @@ public struct CleaningResult: Sendable {
     var groups: [Group] = []
     /// A file was not found. That is damage if its segment is still part of the log.
     var missingFile: RecordLogError?
-    /// Nil if it did not come to its end.
+    /// Nil if the compaction did not complete.
     var cleanedUpTo: Int64?
     public internal(set) var bytesRead: Int64 = 0
-    /// What came between. Segments that were cleaned before it are of use all the same.
+    /// The error that interrupted the compaction. The segments that were compacted before it are still usable.
     public internal(set) var failure: RecordLogError?
 }

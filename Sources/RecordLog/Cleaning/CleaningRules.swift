@@ -1,22 +1,22 @@
 import Synchronization
 
-/// What a cleaning may take, and what it may use.
+/// What a compaction may remove, and the resources that it may use.
 public struct CleaningRules: Sendable {
     /// Milliseconds since the epoch.
     public var now: Int64
-    /// Tombstones stay for so long after the first cleaning that met them (Kafka: `delete.retention.ms`).
+    /// How long a tombstone is retained after the first compaction that sees it (Kafka: `delete.retention.ms`).
     public var tombstoneMilliseconds: Int64
-    /// No tombstone at this offset or beyond goes yet, however old: another replica may still have what it deletes.
+    /// Tombstones at or after this offset are retained regardless of age: another replica may still have the records that they delete.
     public var tombstonesGoBelow: Int64
-    /// Their records go.
+    /// The records of these transactions are removed.
     public var aborted = AbortedRanges()
-    /// Small segments are united up to this size (Kafka: `segment.bytes`).
+    /// Small segments are merged up to this size (Kafka: `segment.bytes`).
     public var segmentBytes: Int64
-    /// For the table of keys. With more keys the oldest part of the log is cleaned now, and the rest next time.
+    /// Memory for the key table. If the keys do not fit, only the oldest part of the log is compacted, and the rest in a later run.
     public var keyBytesMax: Int
-    /// Bytes that a batch may decompress to.
+    /// The maximum decompressed size of a batch.
     public var batchBytesMax: Int
-    /// Bytes that stay free on the disk. If there is no room for a new segment beside them the cleaning ends.
+    /// Bytes that must stay free on the disk. The compaction stops if a new segment would leave less.
     public var freeBytesMin: Int64
 
     public init(
@@ -33,7 +33,7 @@ public struct CleaningRules: Sendable {
     }
 }
 
-/// Ends a cleaning early: its partition is going.
+/// A flag that stops a compaction early, for example because its partition is being deleted.
 final class CleaningStop: Sendable {
     private let stopped = Atomic(false)
 

@@ -1,11 +1,11 @@
-/// The offset of the newest record of each key, as far as they fit into some memory. A table with open addressing.
+/// Maps each key to the offset of its newest record. It is an open-addressing hash table with a memory limit.
 ///
-/// Keys stand there as 128 bits of a hash that is another one in each process: that two keys of a partition share it will not happen.
+/// A key is stored as a 128-bit hash that is seeded per process, so the chance of a collision is negligible.
 struct KeyOffsets {
     private struct Slot {
         var first: UInt64 = 0
         var second: UInt64 = 0
-        /// -1: free.
+        /// -1 marks a free slot.
         var offset: Int64 = -1
     }
 
@@ -15,16 +15,16 @@ struct KeyOffsets {
 
     private static let slotsMin = 1024
 
-    /// - Parameter bytesMax: of the table, also while it grows.
+    /// - Parameter bytesMax: the memory limit. It covers both the old and the new array while the table grows.
     init(bytesMax: Int) {
         self.bytesMax = bytesMax
         slots = Array(repeating: Slot(), count: Self.slotsMin)
     }
 
-    /// Notes a record; later ones of a key have larger offsets.
-    /// - Returns: false if there is no room for another key.
+    /// Stores a record's offset. Records must be passed in offset order.
+    /// - Returns: false if the key is new and the table is full.
     mutating func note(_ key: UnsafeRawBufferPointer, at offset: Int64) -> Bool {
-        // At three quarters a search still ends after few steps.
+        // A load factor of at most 3/4 keeps probe sequences short.
         if count >= slots.count / 4 * 3, !grow() { return replace(key, offset) }
         let (first, second) = Self.hash(key)
         let number = place(first, second)
@@ -33,14 +33,14 @@ struct KeyOffsets {
         return true
     }
 
-    /// The offset of the newest record of a key; nil if none was noted.
+    /// The offset of the key's newest record, or nil if the key is not in the table.
     func newest(_ key: UnsafeRawBufferPointer) -> Int64? {
         let (first, second) = Self.hash(key)
         let offset = slots[place(first, second)].offset
         return offset < 0 ? nil : offset
     }
 
-    /// In a full table a key that is there has its place.
+    /// Updates an existing key, which is possible even in a full table.
     private mutating func replace(_ key: UnsafeRawBufferPointer, _ offset: Int64) -> Bool {
         let (first, second) = Self.hash(key)
         let number = place(first, second)
@@ -49,7 +49,7 @@ struct KeyOffsets {
         return true
     }
 
-    /// Where a key stands, or would stand.
+    /// The slot that holds a key, or the free slot where it would be inserted.
     private func place(_ first: UInt64, _ second: UInt64) -> Int {
         let mask = slots.count - 1
         return slots.withUnsafeBufferPointer { slots in

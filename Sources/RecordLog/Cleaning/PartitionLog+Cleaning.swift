@@ -1,30 +1,30 @@
 import Environment
 
-// Of each key only the newest record stays (log compaction). Offsets stay as they are, with holes between them.
+// Log compaction retains only the newest record of each key. Records keep their offsets, which leaves gaps.
 
 extension PartitionLog {
-    /// How much there is to clean.
+    /// How much of the log needs compaction.
     public struct Dirt: Hashable, Sendable {
-        /// Bytes of what was cleaned before.
+        /// Bytes that are already compacted.
         public var cleanBytes: Int64 = 0
-        /// Bytes of what was not, and can be now.
+        /// Bytes that are not yet compacted, and are eligible now.
         public var dirtyBytes: Int64 = 0
-        /// The oldest time in what was not cleaned, in milliseconds since the epoch; -1 for none.
+        /// The first timestamp of the dirty part, in milliseconds since the epoch; -1 for none.
         public var since: Int64 = -1
-        /// Behind what can be cleaned now.
+        /// The end offset of the part that can be compacted now.
         public var end: Int64 = 0
 
         public init() {}
 
-        /// How much of it all is dirty, of one.
+        /// The dirty fraction, from 0 to 1.
         public var ratio: Double { dirtyBytes == 0 ? 0 : Double(dirtyBytes) / Double(cleanBytes + dirtyBytes) }
     }
 
-    /// Looks at what could be cleaned now: whole segments, never the last one.
+    /// Measures what can be compacted now: whole segments, except the active one.
     ///
     /// - Parameters:
-    ///   - youngest: no segment with a record of this time or later, in milliseconds since the epoch.
-    ///   - stable: no segment with a record at this offset or beyond.
+    ///   - youngest: stop at a segment that has this timestamp or a later one, in milliseconds since the epoch.
+    ///   - stable: stop at a segment that has a record at or after this offset.
     ///   - arrival: see ``Retention/arrival``.
     public func dirt(youngest: Int64, stable: Int64 = .max, arrival: (_ endOffset: Int64) -> Int64?) -> Dirt {
         var dirt = Dirt()
@@ -42,15 +42,14 @@ extension PartitionLog {
         return dirt
     }
 
-    /// Bytes of segments with records that were never cleaned.
+    /// The size of the segments that have records which were never compacted.
     public var dirtyByteCount: Int64 { segments.reduce(0) { $0 + ($1.endOffset > cleanedUpTo ? $1.size : 0) } }
 
     public var isCleaning: Bool { cleaning != nil }
 
-    /// Captures what is to be cleaned. The log goes on while that is done.
-    ///
+    /// Captures the segments to compact. The log remains usable while the job runs.
     /// - Parameter end: see ``Dirt/end``.
-    /// - Returns: nil if there is nothing, or another cleaning is under way.
+    /// - Returns: nil if there is nothing to compact, or another compaction is in progress.
     public func beginCleaning(upTo end: Int64, _ rules: CleaningRules) -> CleaningJob? {
         let sealed = segments.dropLast().prefix { $0.endOffset <= end }
         guard cleaning == nil, !sealed.isEmpty else { return nil }
@@ -61,12 +60,11 @@ extension PartitionLog {
             stop: stop, mutant: configuration.mutant)
     }
 
-    /// Has a cleaning that is under way end soon.
+    /// Signals a running compaction to stop.
     public func stopCleaning() { cleaning?.set() }
 
-    /// Puts what was cleaned in place. It is in force with the next checkpoint, which also removes the old files.
-    ///
-    /// - Returns: by how many bytes the log became smaller.
+    /// Swaps in the compacted segments. The next checkpoint makes the change durable, and removes the old files.
+    /// - Returns: the number of bytes by which the log shrank.
     @discardableResult
     public func finishCleaning(_ result: CleaningResult) -> Int64 {
         invariant(cleaning != nil, "a compaction must begin before it finishes")
@@ -82,7 +80,7 @@ extension PartitionLog {
     }
 
     private func put(_ group: CleaningResult.Group) {
-        // The first of them may have been deleted meanwhile: what came of those lies below the log's start.
+        // The first sources may have been deleted meanwhile. Their records in the new segment are below the log start offset.
         let left = group.sources.drop { id in segment(id) == nil }
         guard let first = left.first.flatMap({ id in segments.firstIndex { $0.id == id } }) else {
             if let entry = group.entry { obsolete.append(entry.id) }
@@ -103,7 +101,7 @@ extension PartitionLog {
         }
         segments.replaceSubrange(place, with: next)
         if let segment = next.first { releaseAllBut(segment) }
-        // Who reads from memory would get what is gone.
+        // The tail cache would still serve the removed records.
         tail.removeBelow(end)
         cursors = ReadCursors()
     }

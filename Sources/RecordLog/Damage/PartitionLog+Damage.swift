@@ -4,7 +4,7 @@ extension PartitionLog {
     /// The known damage, oldest segment first. Within a segment the most recently found comes last.
     public var damage: [SegmentDamage] { segments.flatMap(\.damage) }
 
-    /// Of each damaged segment, the place that was found last.
+    /// The most recently found damage of each damaged segment.
     public var newestDamage: [SegmentDamage] { segments.compactMap(\.damage.last) }
 
     public var isDamaged: Bool { segments.contains { !$0.damage.isEmpty } }
@@ -61,14 +61,14 @@ extension PartitionLog {
         segment.damage[place].hasNoHealthyCopy = hasNoHealthyCopy
     }
 
-    /// Captures a second look at damage: a read error may pass, and an operator may put the file back.
+    /// Prepares a second check of known damage: a read error may be transient, and an operator may restore the file.
     /// - Returns: nil if the segment is gone.
     public func recheck(_ damage: SegmentDamage) -> DamageRecheck? {
         guard let segment = segment(damage.segment) else { return nil }
         return DamageRecheck(reader: SegmentReader(segment, of: self).reopened, offsets: damage.offsets)
     }
 
-    /// The recheck found the records intact.
+    /// Forgets damage after a recheck has found the records intact.
     public func forget(_ damage: SegmentDamage) {
         guard let segment = segment(damage.segment) else { return }
         segment.damage.removeAll { $0.offsets == damage.offsets }

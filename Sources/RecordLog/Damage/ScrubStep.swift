@@ -2,7 +2,7 @@ import Environment
 
 /// Where the scrubber is in a partition's log.
 public struct ScrubPlace: Sendable {
-    /// The log's end when the scrubber began it. A busy partition would otherwise never end.
+    /// The log end offset when the pass began. Without this bound, a pass over a busy partition would never finish.
     let end: Int64
     /// Everything below this offset is verified.
     var offset: Int64
@@ -10,7 +10,7 @@ public struct ScrubPlace: Sendable {
     var resume: (segment: SegmentID, position: Int64)?
 }
 
-/// Verifies a piece of one segment. Made on the core by ``PartitionLog/scrubStep(at:)``, run on the thread that writes checkpoints.
+/// Verifies a piece of one segment. Created on the core by ``PartitionLog/scrubStep(at:)``, run on the thread that writes checkpoints.
 public struct ScrubStep: Sendable {
     var reader: SegmentReader
     var position: Int64
@@ -64,7 +64,7 @@ extension PartitionLog {
     }
 
     /// Records what a step found.
-    /// - Returns: an error that kept the step from verifying its segment, and is no damage.
+    /// - Returns: an error other than damage that kept the step from verifying its segment.
     public func finishScrubStep(_ step: ScrubStep) -> RecordLogError? {
         guard let segment = segment(step.reader.id) else { return nil }
         if step.hasRemovedIndex { (segment.indexFileCovers, segment.mayHaveIndexFile) = (0, false) }

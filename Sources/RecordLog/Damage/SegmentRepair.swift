@@ -2,10 +2,10 @@ import Environment
 import KafkaRecords
 public import NIOCore
 
-/// Writes the next generation of a damaged segment: the batches that are intact here, and the others from another copy.
+/// Writes the next generation of a damaged segment from its intact local batches, and from another copy for the rest.
 ///
-/// Made on the core by ``PartitionLog/beginRepair(of:)``. Its mutating functions block, and run on the compaction thread. It takes the place of a
-/// compaction, so the two never overlap, and a crash leaves the old generation or the new one.
+/// Created on the core by ``PartitionLog/beginRepair(of:)``. Its mutating functions block, and run on the compaction thread. A repair
+/// counts as a compaction, so the two never overlap. A crash leaves either the old or the new generation.
 public struct SegmentRepair: Sendable {
     public enum Step: Equatable, Sendable {
         /// Call ``SegmentRepair/copy()``.
@@ -16,7 +16,7 @@ public struct SegmentRepair: Sendable {
     }
 
     public private(set) var step = Step.copy
-    /// The offsets that came from another copy.
+    /// The number of offsets that came from another copy.
     public private(set) var fetchedOffsetCount: Int64 = 0
     /// The last damage that the copy ran into.
     public private(set) var lastDamage: RecordLogError?

@@ -1,29 +1,29 @@
 public import Environment
 
-/// The part of putting a snapshot in place that waits for the disk. Made on the core by ``PartitionLog/beginInstall(_:of:)``, run on a lane, its
-/// result brought back to ``PartitionLog/finishInstall(_:_:of:)``.
+/// The blocking part of installing a snapshot. ``PartitionLog/beginInstall(_:of:)`` creates it on the core, a worker thread runs it, and
+/// ``PartitionLog/finishInstall(_:_:of:)`` receives the result.
 ///
-/// Order: the bytes of all segments, old and new; the new manifest under another name; the new segments move into the partition's directory, where
-/// none of them takes the place of an old one; the manifest gets its name. A crash anywhere leaves the old manifest with all it names, or the new
-/// one.
+/// The job syncs the old and the new segments, and writes the manifest under a temporary name. It then moves the new segments into the
+/// partition's directory, without overwriting an old one, and renames the manifest. A crash at any point leaves either the old or the new
+/// manifest, with all the files that it lists.
 public struct InstallJob: Sendable {
     let disk: any Disk
-    /// Of the partition.
+    /// The partition's directory.
     let directory: String
-    /// Of the staged log.
+    /// The directory of the staged log.
     let stage: String
     var files: [any DiskFile] = []
-    /// The segments that move, if there are any.
+    /// The staged segments to move into the partition's directory.
     var moves: [SegmentID] = []
     /// The generation that they get, so that their file names differ from those of the segments that they replace.
     var generation: UInt32 = 0
     var manifest: [UInt8] = []
-    /// Segments that are gone with it.
+    /// Segments whose files are removed after the install.
     var obsolete: [SegmentID] = []
     var isFirst: Bool
     var mutant: Mutant?
 
-    /// Does it. Blocks.
+    /// Blocks.
     public func run() -> InstallResult {
         var result = InstallResult(generation: generation)
         do throws(DiskError) {
@@ -35,13 +35,13 @@ public struct InstallJob: Sendable {
             result.failure = error
             return result
         }
-        // From here on the stage is no log any more: what begins must end, or be sorted out by a start.
+        // The next steps dismantle the staged log. If one of them fails, only reopening the log can recover.
         result.isUndecided = true
         do throws(DiskError) {
             for base in moves {
                 let target = SegmentID(baseOffset: base.baseOffset, generation: generation)
                 try disk.rename("\(stage)/\(SegmentFiles.log(base))", to: path(SegmentFiles.log(target)))
-                // What an index from elsewhere says is not known to be about this file.
+                // A leftover index with this name may describe a different file.
                 for name in SegmentFiles.indexes(target) { try disk.removeIfThere(path(name)) }
             }
             if mutant != .installNotSynced {
@@ -72,13 +72,13 @@ public struct InstallJob: Sendable {
     private func path(_ name: String) -> String { "\(directory)/\(name)" }
 }
 
-/// How putting a snapshot in place went.
+/// The result of an ``InstallJob``.
 public struct InstallResult: Sendable {
-    /// The partition's manifest is the snapshot's.
+    /// The snapshot's manifest has durably replaced the partition's manifest.
     public internal(set) var isDurable = false
-    /// After a failure: the disk may hold the old or the new.
+    /// The job failed midway: the disk may hold either the old or the new state.
     public internal(set) var isUndecided = false
-    /// What went wrong, if anything. If ``isDurable`` all the same, only files to be removed were left.
+    /// The error, if any. If ``isDurable`` is true, only the removal of obsolete files failed.
     public internal(set) var failure: DiskError?
     var removed: [SegmentID] = []
     /// See ``InstallJob/generation``.

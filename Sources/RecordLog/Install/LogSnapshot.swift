@@ -1,13 +1,13 @@
 public import NIOCore
 
-/// What a partition's log is at one entry, but for its records: what a replica that is behind gets first.
+/// The state of a partition's log at one Raft entry, without the records. A lagging replica receives it before the records.
 public struct LogSnapshot: Hashable, Sendable {
-    /// The last Raft entry in it.
+    /// The last Raft entry that the snapshot includes.
     public var applied: AppliedPosition
     public var startOffset: Int64
     public var endOffset: Int64
     public var epochs: EpochTable
-    /// The first offset whose epoch is of interest: below ``startOffset`` if older records stand elsewhere.
+    /// The first offset whose leader epoch must be kept. It is below ``startOffset`` if older records are in the archive.
     public var epochStart: Int64
     /// See ``PartitionLog/Opened/ownerState``.
     public var ownerState: ByteBuffer

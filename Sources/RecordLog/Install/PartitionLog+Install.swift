@@ -1,13 +1,13 @@
 import Environment
 
 extension PartitionLog {
-    /// Captures what makes a snapshot the log's state: the records that this log lacks come from `stage`, a log of the same partition in a directory
-    /// of its own. Nothing may be appended to either before the job has run.
+    /// Prepares to install a snapshot. The records that this log lacks come from `stage`, a log of the same partition in a separate
+    /// directory. Nothing may be appended to either log until the job has run.
     ///
-    /// - Precondition: no checkpoint of either is under way; `stage` begins at this log's end (one that began earlier was cut by
-    ///   ``advanceStage(_:)``), or where the snapshot begins, if that is later; it ends where the snapshot ends. With
-    ///   ``LogSnapshot/replacesRecords``, `stage` begins where the snapshot begins, and no compaction is running.
-    /// - Throws: only if the directory of a partition without records cannot be made, or a segment cannot be opened.
+    /// - Precondition: neither log has a checkpoint in progress. `stage` begins at this log's end (see ``advanceStage(_:)``) or at the
+    ///   snapshot's start, whichever is later, and ends at the snapshot's end. With ``LogSnapshot/replacesRecords``, `stage` begins at the
+    ///   snapshot's start, and no compaction is running.
+    /// - Throws: only if the directory of an empty partition cannot be created, or a segment cannot be opened.
     public func beginInstall(_ snapshot: LogSnapshot, of stage: PartitionLog) throws(RecordLogError) -> InstallJob {
         invariant(!checkpointInFlight && !stage.checkpointInFlight, "a snapshot must not be installed while a checkpoint runs")
         invariant(!snapshot.replacesRecords || !isCleaning, "segments are not replaced while they are compacted")
@@ -43,13 +43,13 @@ extension PartitionLog {
         return job
     }
 
-    /// The snapshot is in place: this log has its state. `stage` is no log any more.
+    /// Adopts the state of the installed snapshot. `stage` must not be used afterwards.
     public func finishInstall(_ result: InstallResult, _ snapshot: LogSnapshot, of stage: PartitionLog) {
         invariant(result.isDurable, "an installed snapshot must be durable")
         let gone = segments.filter(snapshot.drops).map(\.id)
         segments.removeAll(where: snapshot.drops)
         for segment in stage.segments {
-            // Opened again under its new name.
+            // The file is reopened under its new name when needed.
             segment.id.generation = result.generation
             segment.file = nil
             segment.mayHaveIndexFile = false
@@ -71,23 +71,23 @@ extension PartitionLog {
         checkpointed = snapshot.applied
     }
 
-    /// This log may have got further by itself since `stage` was begun: what it has now is dropped there, whole segments only.
-    /// - Returns: false if `stage` holds a segment that begins before this log's end: it cannot be used.
+    /// Drops the staged segments whose records this log has received since staging began.
+    /// - Returns: false if `stage` is unusable, because one of its remaining segments begins before this log's end.
     public func advanceStage(_ stage: PartitionLog) -> Bool {
         stage.advanceLogStart(to: endOffset)
         return stage.segments.first.map { $0.baseOffset >= endOffset } ?? true
     }
 
-    /// From where on a stage has every record that there is; nil if it has none.
+    /// The offset from which a staged log has every existing record; nil if it is empty.
     public var coveredFrom: Int64? { segments.first.map { hasHoles ? startOffset : $0.baseOffset } }
 
-    /// Has a stage begin at an offset though the next record may lie beyond it: the log that it comes from was cleaned.
+    /// Starts a staged log at `offset`. Its first record may come later, because the source log is compacted.
     public func beginWithHoles(at offset: Int64) {
         hasHoles = true
         if segments.isEmpty { restart(at: max(offset, endOffset)) }
     }
 
-    /// Notes that there is no record up to an offset.
+    /// Advances the log end offset over a gap without records.
     public func noteHole(upTo offset: Int64) {
         hasHoles = true
         endOffset = max(endOffset, offset)

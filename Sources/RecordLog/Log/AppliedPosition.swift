@@ -1,4 +1,4 @@
-/// Where a Raft group's log has been applied to: the last entry's index, and its term.
+/// The index and term of the last applied entry of a Raft group.
 public struct AppliedPosition: Hashable, Sendable {
     public var index: UInt64
     public var term: UInt64

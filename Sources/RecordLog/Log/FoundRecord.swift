@@ -3,7 +3,7 @@ public struct FoundRecord: Hashable, Sendable {
     public var offset: Int64
     /// Milliseconds since the epoch.
     public var timestamp: Int64
-    /// Of the leader that wrote it.
+    /// The epoch of the leader that wrote the record.
     public var leaderEpoch: Int32
 
     public init(offset: Int64, timestamp: Int64, leaderEpoch: Int32) {

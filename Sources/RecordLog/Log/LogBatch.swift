@@ -1,17 +1,17 @@
 public import NIOCore
 
-/// One committed record batch (magic 2), validated, with its final base offset and leader epoch, on its way into the log.
+/// A committed and validated record batch (magic 2) to append to the log. Its base offset and leader epoch are final.
 public struct LogBatch: Sendable {
     /// The batch, or its first piece.
     public var bytes: ByteBuffer
-    /// Further pieces; empty as a rule.
+    /// The remaining pieces; usually empty.
     public var rest: [ByteBuffer] = []
     public var baseOffset: Int64
     public var lastOffset: Int64
-    /// The largest timestamp of its records in milliseconds, as its header says; -1 for none.
+    /// The maximum timestamp from the batch header, in milliseconds; -1 for none.
     public var maxTimestamp: Int64
     public var leaderEpoch: Int32
-    /// The Raft entry it came in.
+    /// The Raft entry that carried the batch.
     public var applied: AppliedPosition
 
     public init(

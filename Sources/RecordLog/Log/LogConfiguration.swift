@@ -1,15 +1,15 @@
 public import Environment
 
-/// How a partition's log cuts itself into segments. May change while it runs.
+/// The settings of a partition's log. They may change while the log is open.
 public struct LogConfiguration: Sendable {
-    /// Bytes of a segment (Kafka: `segment.bytes`). A batch that would not fit begins a new one; a batch larger than this has its own.
+    /// The maximum size of a segment (Kafka: `segment.bytes`). A batch that is larger than this gets a segment of its own.
     public var segmentBytes: Int64 = 1 << 30
-    /// A batch this much newer than the first of its segment begins a new one (Kafka: `segment.ms`).
+    /// A batch that is more than this much newer than the segment's first batch starts a new segment (Kafka: `segment.ms`).
     public var segmentTime: Duration = .seconds(7 * 24 * 3600)
-    /// Bytes between two entries of a segment's offset index (Kafka: `index.interval.bytes`). Segments that are there keep what they began with.
+    /// Bytes between two entries of a segment's offset index (Kafka: `index.interval.bytes`). Existing indexes keep their interval.
     public var indexIntervalBytes = 4096
     public var limits = RecordLogLimits()
-    /// A known fault, for tests.
+    /// A bug to inject, for tests.
     public var mutant: Mutant?
 
     public init() {}

@@ -1,19 +1,19 @@
 public import NIOCore
 
-/// Whole record batches of one segment, as a read found them.
+/// The result of a read: whole record batches from one segment.
 public struct LogRead: Sendable {
     public enum Body: Sendable {
-        /// Nothing to read: at the end, or the first batch is not allowed to go.
+        /// There are no batches below the limit, or the first batch exceeds the size limit.
         case empty
-        /// From the tail kept in memory: in order, each piece whole batches.
+        /// From the tail cache, in order. Each buffer holds whole batches.
         case memory([ByteBuffer])
         /// From a segment file: to be sent with `sendfile`, or read with ``SegmentRegion/readBytes(allocator:)``.
         case file(SegmentRegion)
     }
 
-    /// The base offset of the first batch: not above the offset asked for, unless compaction took what lay there. The offset asked for if empty.
+    /// The base offset of the first batch. It is above the requested offset only after compaction. An empty read has the requested offset.
     public var baseOffset: Int64
-    /// The offset to go on from: behind the last batch.
+    /// The offset after the last batch, where the next read starts.
     public var nextOffset: Int64
     public var byteCount: Int
     public var body: Body
@@ -27,7 +27,7 @@ public struct LogRead: Sendable {
 
     static func empty(at offset: Int64) -> LogRead { LogRead(baseOffset: offset, nextOffset: offset, byteCount: 0, body: .empty) }
 
-    /// The bytes in one buffer, read from the disk if they lie there. May block.
+    /// The batches in one buffer. May block to read them from the disk.
     public func bytes() throws(RecordLogError) -> ByteBuffer {
         switch body {
         case .empty: return ByteBuffer()

@@ -5,7 +5,7 @@ import NIOCore
 extension LogSearch {
     /// The first record, by offset, whose timestamp is at or after `timestamp` (ListOffsets by time).
     ///
-    /// - Returns: nil if there is none. It may lie beyond the high watermark: the caller knows that, not the log.
+    /// - Returns: nil if there is none. The record may be past the high watermark, which only the caller knows.
     public mutating func firstRecord(atOrAfter timestamp: Int64) throws(RecordLogError) -> FoundRecord? {
         for number in segments.indices where segments[number].maxTimestamp >= timestamp {
             let (segment, startOffset) = (segments[number], startOffset)
@@ -25,15 +25,15 @@ extension LogSearch {
         return nil
     }
 
-    /// The first record that has the largest timestamp of all that can be read (ListOffsets -3, KIP-734): if none has a timestamp, the first
-    /// of all, as in Kafka.
+    /// The first readable record with the largest timestamp (ListOffsets -3, KIP-734). If no record has a timestamp, this is the first
+    /// record, as in Kafka.
     ///
     /// - Returns: nil if there is no record.
     public mutating func recordWithMaxTimestamp() throws(RecordLogError) -> FoundRecord? {
         var newest: Int64 = -1
         for number in segments.indices {
             let segment = segments[number]
-            // What the segment says may be true of a record below the log's start.
+            // The segment's maximum timestamp may belong to a record below the log start offset.
             let isWhole = segment.maxTimestampOffset >= startOffset
             let timestamp = isWhole || segment.maxTimestamp <= newest ? segment.maxTimestamp : try readableMaxTimestamp(of: number)
             newest = max(newest, timestamp)
@@ -41,7 +41,7 @@ extension LogSearch {
         return try firstRecord(atOrAfter: newest >= 0 ? newest : .min)
     }
 
-    /// The largest timestamp of the records of a segment that are not below the log's start; -1 for none.
+    /// The largest timestamp among a segment's records at or after the log start offset; -1 for none.
     private mutating func readableMaxTimestamp(of number: Int) throws(RecordLogError) -> Int64 {
         let (segment, startOffset) = (segments[number], startOffset)
         let batchBytesMax = batchBytesMax
@@ -80,9 +80,9 @@ extension BatchScanner.Frame {
         return found.map { FoundRecord(offset: $0.offset, timestamp: $0.timestamp, leaderEpoch: epoch) }
     }
 
-    /// Looks into the batch's records.
+    /// Reads and verifies the batch, and passes it to `look`.
     ///
-    /// - Returns: false if it is not to be opened, since it would become too large: its header is as near as we come then.
+    /// - Returns: false if the batch exceeds the decompression limit. The caller must then make do with its header.
     @discardableResult
     fileprivate func open(
         _ file: any DiskFile, _ look: (RecordBatch) throws(RecordsError) -> Void

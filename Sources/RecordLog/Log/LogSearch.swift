@@ -2,21 +2,22 @@ import Environment
 import KafkaRecords
 import NIOCore
 
-/// A search in a log's files. It is taken on the log's core, runs on any thread, since it waits for the disk, and goes back to the log, which learns from it
-/// where things lie (``PartitionLog/adopt(_:)``).
+/// A search in a log's files. It is created on the log's core, and runs on another thread because it blocks on the disk. Afterwards,
+/// ``PartitionLog/adopt(_:)`` keeps the indexes and positions that it found.
 ///
-/// It finds what the log had when it was taken. Segments that are deleted meanwhile may be missing then: who gets an error looks at the log again.
+/// The search sees the log as of its creation. It may fail on a segment that was deleted since, so after an error the caller must check the
+/// log again.
 public struct LogSearch: Sendable {
     var segments: [SegmentReader]
     /// The first offset that can be read.
     let startOffset: Int64
     /// See ``RecordLogLimits/searchBytesMax``.
     let batchBytesMax: Int
-    /// Where the batch that is sought begins, if a read ended there.
+    /// The file position of the requested batch, if an earlier read ended there.
     var hint: Int64?
-    /// Whether the log can learn from it.
+    /// False if the segment is not part of the log, which then has nothing to adopt.
     private(set) var isOfLog = true
-    /// Where a read ended.
+    /// The offset that the last read started from, and where it ended.
     private(set) var ended: (from: Int64, at: ReadCursors.Cursor)?
 
     init(_ segments: [Segment], of log: PartitionLog) {
@@ -25,7 +26,7 @@ public struct LogSearch: Sendable {
         batchBytesMax = log.configuration.limits.searchBytesMax
     }
 
-    /// In a segment that is none of the log's.
+    /// Creates a search in a segment that is not part of the log, such as a ``ColdSegment``.
     init(_ reader: SegmentReader, startOffset: Int64, batchBytesMax: Int) {
         segments = [reader]
         self.startOffset = startOffset
@@ -45,7 +46,7 @@ public struct LogSearch: Sendable {
             index, file throws(RecordLogError) -> (first: BatchScanner.Frame, end: Int64, next: Int64, file: any DiskFile)? in
             guard let first = try segment.batch(at: offset, hint: hint, index, file) else { return nil }
             guard first.header.nextOffset <= limit else {
-                // An empty result says that there is no record below the limit, so it must not rest on a damaged header.
+                // An empty result means that there is no record below the limit, so it must not be based on a damaged header.
                 try segment.verify(first, in: file)
                 return nil
             }
@@ -71,7 +72,7 @@ public struct LogSearch: Sendable {
 }
 
 extension SegmentReader {
-    /// Where a read that begins with a batch ends: position and offset.
+    /// The file position and the offset at which a read that starts with `first` ends.
     fileprivate func end(
         ofReadFrom first: BatchScanner.Frame, upTo limit: Int64, maxBytes: Int, _ index: SegmentIndex, _ file: any DiskFile
     ) throws(RecordLogError) -> (Int64, Int64) {
@@ -80,7 +81,7 @@ extension SegmentReader {
         let endMax = first.position + Int64(maxBytes)
         if size <= endMax && endOffset <= limit { return (size, endOffset) }
         guard end < endMax else { return (end, next) }
-        // The index brings us near the end; from there, batch by batch.
+        // Use the index to skip close to the end, then scan batch by batch.
         if let hint = index.floor(position: endMax, relativeOffset: limit - baseOffset), Int64(hint.position) > end {
             end = Int64(hint.position)
             next = baseOffset + Int64(hint.relativeOffset)

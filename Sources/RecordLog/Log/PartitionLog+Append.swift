@@ -2,14 +2,14 @@ import Environment
 import NIOCore
 
 extension PartitionLog {
-    /// Writes committed batches behind the log's end (page cache; durable with the next checkpoint), each segment's in one call.
+    /// Appends committed batches, with one write per segment. They go to the page cache, and the next checkpoint makes them durable.
     ///
-    /// A new segment begins as Kafka begins one: when a batch would not fit into `segment.bytes`, or is more than `segment.ms` newer than the
-    /// segment's first, or its offset lies too far from the segment's base.
+    /// Segments roll as in Kafka: when a batch would exceed `segment.bytes`, is more than `segment.ms` newer than the segment's first
+    /// batch, or has an offset too far from the segment's base offset.
     ///
     /// - Precondition: the batches' offsets ascend from ``endOffset``; gaps are allowed.
-    /// - Throws: ``RecordLogError/disk(_:)``. Nothing has changed then, and the same append can be tried again: what part of it has reached
-    ///   a file lies beyond the log's end and is written over.
+    /// - Throws: ``RecordLogError/disk(_:)``. The log is then unchanged, and the append can be retried. Bytes that were already written lie
+    ///   past the log's end, and will be overwritten.
     public func append(_ batches: [LogBatch]) throws(RecordLogError) {
         if batches.isEmpty { return }
         try openLastSegment()
@@ -20,7 +20,7 @@ extension PartitionLog {
             collect(batches[run.batches], of: run.segment, into: &pieces)
             try write(pieces[first...], of: run)
         }
-        // Everything is written: from here on nothing fails.
+        // All writes have succeeded. Nothing below can fail.
         for run in runs { commit(batches[run.batches], to: run.segment) }
         for piece in pieces { tail.append(piece) }
         tail.trim(to: configuration.limits.tailBytesMax)
@@ -36,19 +36,19 @@ extension PartitionLog {
         }
     }
 
-    /// Successive batches for one segment.
+    /// Consecutive batches that go to one segment.
     private struct Run {
-        /// Part of the log only when all is written, if it is new.
+        /// A new segment joins the log only after all writes have succeeded.
         var segment: Segment
-        /// Where in the file the first one goes.
+        /// The file position of the first batch.
         var position: Int64
         var batches: Range<Int>
     }
 
-    /// Decides which batch goes where.
+    /// Assigns the batches to segments.
     private func runs(of batches: [LogBatch]) throws(RecordLogError) -> [Run] {
         var runs: [Run] = []
-        // The last segment, and how it will be when the batches before this one are in it.
+        // Track the active segment as it will be once the preceding batches are appended.
         var segment = segments.last
         var size = segment?.size ?? 0
         var firstTimestamp = segment?.firstTimestamp ?? -1
@@ -74,8 +74,8 @@ extension PartitionLog {
         return runs
     }
 
-    /// Makes tail pieces of batches: large ones as they came, small ones copied together, since a slice of a large network buffer would keep
-    /// all of it in memory.
+    /// Builds tail cache pieces. A batch that fills at least half of its buffer is kept as it is. Others are copied together, because a
+    /// small slice would keep a large network buffer in memory.
     private func collect(_ batches: ArraySlice<LogBatch>, of segment: Segment, into pieces: inout [TailPiece]) {
         var joining = false
         for batch in batches {
@@ -102,14 +102,14 @@ extension PartitionLog {
 
     private func write(_ pieces: ArraySlice<TailPiece>, of run: Run) throws(RecordLogError) {
         let file = run.position == 0 ? try create(run.segment) : try self.file(of: run.segment)
-        // The pointers stay valid: `pieces` keeps the storage, and nobody writes to it.
+        // The pointers stay valid: `pieces` retains the storage, and nothing modifies it.
         let raw = pieces.map { $0.bytes.withUnsafeReadableBytesWithStorageManagement { bytes, _ in bytes } }
         try withExtendedLifetime(pieces) { () throws(RecordLogError) in
             try onDisk { () throws(DiskError) in try file.write(at: run.position, raw) }
         }
     }
 
-    /// Makes the file of a new segment. What lies there is left of an append that failed.
+    /// Creates the file of a new segment. Truncates a file that a failed append has left.
     private func create(_ segment: Segment) throws(RecordLogError) -> any DiskFile {
         try onDisk { () throws(DiskError) in
             if hasDirectory, try !disk.exists(directory) { noteDirectoryLost() }

@@ -3,25 +3,25 @@ import KafkaRecords
 public import NIOCore
 
 extension PartitionLog {
-    /// A log as the last checkpoint left it, and from where the journal has to replay.
+    /// A log as of its last checkpoint, and the position from which to replay the journal.
     public struct Opened {
         public let log: PartitionLog
-        /// The last Raft entry whose effect is in the log and in ``ownerState``. The entries after it are to be applied again; they must
-        /// not be forgotten before another checkpoint has finished (see ``PartitionLog/checkpointed``).
+        /// The last Raft entry whose effect is in the log and in ``ownerState``. Later entries must be replayed. The journal must keep them
+        /// until another checkpoint has finished (see ``PartitionLog/checkpointed``).
         public let applied: AppliedPosition
         public let ownerState: ByteBuffer
     }
 
-    /// Opens the log of a partition, or makes a new one if its directory is not there (nothing is written before the first append or checkpoint).
+    /// Opens a partition's log, or returns an empty one if its directory does not exist. The first append or checkpoint creates it.
     ///
-    /// Reads the manifest and the files' sizes, no records: see ``verify()`` for those. What lies beyond the last checkpoint is cut off and
-    /// deleted, since the journal brings it again.
+    /// Only the manifest and the file sizes are read; ``verify()`` checks the records. Data written after the last checkpoint is truncated
+    /// or deleted, because the journal replays it.
     /// - Parameters:
-    ///   - directory: of this partition alone, below the data directory.
+    ///   - directory: the partition's own directory, relative to the data directory.
     ///   - replayableFrom: the first Raft index that the journal can replay for this group; 1 if it has everything.
-    ///   - toleratesDamage: a segment file that is missing or too short is recorded in ``damage``, and is no error.
-    /// - Throws: if a file has less than the last checkpoint made durable, if the manifest is damaged, or if it is older than the journal's
-    ///   first entry. Nothing has been cut or deleted then.
+    ///   - toleratesDamage: record a missing or short segment file in ``damage`` instead of throwing.
+    /// - Throws: if a file is shorter than its checkpointed size, if the manifest is damaged, or if the manifest is older than the
+    ///   journal's first entry. Nothing has been truncated or deleted in these cases.
     public static func open(
         _ disk: any Disk, directory: String, configuration: LogConfiguration, replayableFrom: UInt64 = 1, toleratesDamage: Bool = false
     ) throws(RecordLogError) -> Opened {
@@ -44,17 +44,17 @@ extension PartitionLog {
         return Opened(log: log, applied: manifest.applied, ownerState: ByteBuffer(bytes: manifest.ownerState))
     }
 
-    /// Deletes everything that belongs to a partition: its group is gone. Blocks; for a lane.
+    /// Deletes all files of a partition whose Raft group was removed. Blocks, so call it on a worker thread.
     ///
-    /// The manifest goes first: what a crash leaves is no log any more.
+    /// The manifest is removed first, so that a crash cannot leave a log that lacks some files.
     public static func remove(_ disk: any Disk, directory: String) throws(RecordLogError) {
         try onDisk { () throws(DiskError) in try disk.removeAll(of: directory) }
     }
 
-    /// Reads every batch and checks its checksum. Slow; for `martlet dump` and doubtful disks.
+    /// Reads every batch and verifies its checksum. This is slow; the simulator uses it to check for damage.
     ///
-    /// - Returns: how many batches there are.
-    /// - Throws: ``RecordLogError/corrupt(file:position:offset:reason:)`` for the first that is damaged.
+    /// - Returns: the number of batches.
+    /// - Throws: ``RecordLogError/corrupt(file:position:offset:reason:)`` for the first damaged batch.
     public func verify() throws(RecordLogError) -> Int {
         var count = 0
         for segment in segments {
@@ -89,10 +89,10 @@ extension PartitionLog {
         epochs = manifest.epochs
         marks = manifest.marks
         cleanedUpTo = manifest.cleanedUpTo
-        // As long as the name of the manifest may not be durable, an older one may come back.
+        // `durablyCleanedUpTo` stays 0: the manifest's rename may not be durable yet, so an older manifest could reappear.
         hasHoles = manifest.hasHoles
         segments.reserveCapacity(manifest.segments.count)
-        // All are looked at before anything is cut.
+        // Check all segments before truncating any.
         var longer: [(file: any DiskFile, size: Int64)] = []
         for entry in manifest.segments {
             let segment = Segment(entry)
@@ -125,7 +125,7 @@ extension PartitionLog {
         }
     }
 
-    /// Deletes files of ours that the manifest does not name.
+    /// Deletes this module's files that the manifest does not list.
     private func removeLeftovers(_ names: [String]) throws(RecordLogError) {
         var kept: Set<String> = [SegmentFiles.manifest]
         for segment in segments { kept.formUnion(SegmentFiles.all(segment.id)) }

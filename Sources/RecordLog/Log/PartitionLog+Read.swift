@@ -2,14 +2,15 @@ import Environment
 import KafkaRecords
 
 extension PartitionLog {
-    /// Whole batches from the one that holds `offset` on, of one segment: from memory if it is among the newest, else where they lie in a file.
+    /// Reads whole batches of one segment, starting with the batch that contains `offset`. Recent batches come from the tail cache. Older
+    /// ones are returned as a file region.
     ///
-    /// May read from the disk to find and verify them. Cores use ``readInMemory(from:upTo:maxBytes:minOneBatch:)``, and for the rest a
-    /// ``search(from:)`` on a lane.
+    /// May block on the disk to find and verify them. A core uses ``readInMemory(from:upTo:maxBytes:minOneBatch:)`` instead, and falls back
+    /// to a ``search(from:)`` on a worker thread.
     /// - Parameters:
-    ///   - limit: no batch that reaches to this offset or beyond: the high watermark, or the last stable offset.
-    ///   - maxBytes: no more than this.
-    ///   - minOneBatch: the first batch is given even if it alone has more bytes (KIP-74).
+    ///   - limit: return only batches that are entirely below this offset: the high watermark, or the last stable offset.
+    ///   - maxBytes: the maximum total size.
+    ///   - minOneBatch: return the first batch even if it exceeds `maxBytes` (KIP-74).
     /// - Returns: an empty read if there is nothing below the limit.
     /// - Throws: ``RecordLogError/offsetOutOfRange(_:start:end:)`` if `offset` is below ``startOffset`` or above ``endOffset``.
     public func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) throws(RecordLogError) -> LogRead {
@@ -19,7 +20,7 @@ extension PartitionLog {
         return try search.read(from: offset, upTo: min(limit, endOffset), maxBytes: maxBytes, minOneBatch: minOneBatch)
     }
 
-    /// The same without a look at the disk: nil if the records lie in a file.
+    /// Like ``read(from:upTo:maxBytes:minOneBatch:)``, but never blocks. Nil if the records are not in the tail cache.
     public func readInMemory(
         from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool
     ) throws(RecordLogError) -> LogRead? {
@@ -31,8 +32,8 @@ extension PartitionLog {
         return tail.read(from: offset, upTo: limit, maxBytes: max(0, maxBytes), minOneBatch: minOneBatch)
     }
 
-    /// For a read from an offset, or the time of its record.
-    /// - Parameter recentFrom: the batches from this offset on were appended moments ago. Those in the last segment are read without verification.
+    /// Creates a search for the batches from `offset`, or for the timestamp of the record there.
+    /// - Parameter recentFrom: batches from this offset on were just appended. Those in the last segment are read without verification.
     public func search(from offset: Int64, recentFrom: Int64 = .max) -> LogSearch {
         let segment = segment(holding: offset)
         var search = LogSearch(segment.map { [$0] } ?? [], of: self)
@@ -41,24 +42,24 @@ extension PartitionLog {
         return search
     }
 
-    /// For a record that is known by its time alone.
+    /// Creates a search by timestamp over all segments.
     public func searchByTime() -> LogSearch { LogSearch(segments, of: self) }
 
-    /// The first record, by offset, whose timestamp is at or after `timestamp`; see ``LogSearch/firstRecord(atOrAfter:)``. Reads from the disk.
+    /// Runs ``LogSearch/firstRecord(atOrAfter:)`` on the calling thread. Reads from the disk.
     public func firstRecord(atOrAfter timestamp: Int64) throws(RecordLogError) -> FoundRecord? {
         var search = searchByTime()
         defer { adopt(search) }
         return try search.firstRecord(atOrAfter: timestamp)
     }
 
-    /// The first record that has the largest timestamp; see ``LogSearch/recordWithMaxTimestamp()``. Reads from the disk.
+    /// Runs ``LogSearch/recordWithMaxTimestamp()`` on the calling thread. Reads from the disk.
     public func recordWithMaxTimestamp() throws(RecordLogError) -> FoundRecord? {
         var search = searchByTime()
         defer { adopt(search) }
         return try search.recordWithMaxTimestamp()
     }
 
-    /// Takes over what a search has learned of where things lie, so that the next one finds them at once. On the log's core.
+    /// Keeps the open files, indexes and read position of a search, to speed up the next one. Call it on the log's core.
     public func adopt(_ search: LogSearch) {
         guard search.isOfLog else { return }
         for reader in search.segments { adopt(reader) }

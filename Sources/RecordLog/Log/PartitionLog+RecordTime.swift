@@ -1,10 +1,10 @@
 import KafkaRecords
 
-/// When a record was written, by its own timestamp.
+/// A record's timestamp, or an approximation of it.
 public struct RecordTime: Hashable, Sendable {
-    /// Since the epoch; -1 if the record has none.
+    /// Milliseconds since the epoch; -1 if the record has no timestamp.
     public var milliseconds: Int64
-    /// False: it is that of an older record of the same segment.
+    /// False if the timestamp belongs to an earlier record of the same segment.
     public var isExact: Bool
 
     public init(milliseconds: Int64, isExact: Bool) {
@@ -14,10 +14,11 @@ public struct RecordTime: Hashable, Sendable {
 }
 
 extension PartitionLog {
-    /// The time of the first record at an offset or behind it, without opening its batch: in the midst of a batch it is that of the batch's newest.
+    /// The timestamp of the first record at or after `offset`. Only the batch header is read, so a record in the middle of a batch gets the
+    /// batch's maximum timestamp.
     ///
-    /// - Parameter readingFiles: whether what is not in memory may be looked for in its file: a few kB are read. If not, the segment's index tells an
-    ///   older time.
+    /// - Parameter readingFiles: whether a few kB may be read from the disk if the batch is not in memory. If false, the segment's index
+    ///   supplies the timestamp of an earlier record.
     /// - Returns: nil if there is no such record.
     public func time(ofRecordAt offset: Int64, readingFiles: Bool) throws(RecordLogError) -> RecordTime? {
         let offset = max(offset, startOffset)
@@ -39,7 +40,7 @@ extension RecordBatchHeader {
 }
 
 extension Segment {
-    /// The time of a record at or before an offset, as far as that is in memory.
+    /// The timestamp of a record at or before `offset`, without reading from the disk.
     fileprivate func timeNotAfter(_ offset: Int64) -> Int64 {
         let before = index?.floor(relativeOffset: offset - baseOffset)?.maxTimestampBefore ?? -1
         return before >= 0 ? before : firstTimestamp

@@ -1,12 +1,11 @@
 public import Environment
 
 extension PartitionLog {
-    /// Moves the log's start, as decided elsewhere (retention, DeleteRecords) and logged. Below ``startOffset`` it does nothing; above
-    /// ``endOffset`` it moves to the end.
+    /// Advances the log start offset, after retention or DeleteRecords. The offset is clamped to ``endOffset``, and never moves back.
     ///
-    /// Segments that lie wholly below leave the log at once, also the last one; their files go with the next checkpoint. Readers that hold a
-    /// ``SegmentRegion`` of them keep it.
-    /// - Parameter epochStart: the first offset whose epoch is still of interest, if older records stand elsewhere.
+    /// Segments that are entirely below it leave the log at once, including the active one. The next checkpoint removes their files. A
+    /// ``SegmentRegion`` of such a segment stays readable.
+    /// - Parameter epochStart: the first offset whose leader epoch must be kept, if older records are in the archive.
     public func advanceLogStart(to offset: Int64, epochStart: Int64? = nil) {
         let offset = min(offset, endOffset)
         guard offset > startOffset else { return }
@@ -17,7 +16,7 @@ extension PartitionLog {
         cursors.removeBelow(offset)
     }
 
-    /// Empties the log and lets it begin at `offset`: before a snapshot is installed whose log start lies beyond this log's end.
+    /// Empties the log and restarts it at `offset`. Used before installing a snapshot that starts past this log's end.
     ///
     /// - Precondition: `offset` is not below ``endOffset``.
     public func restart(at offset: Int64) {
@@ -31,24 +30,24 @@ extension PartitionLog {
         cursors = ReadCursors()
     }
 
-    /// Takes over the leader's epoch table when a snapshot is installed: the batches that follow bring nothing newer.
+    /// Adopts the leader's epoch table when a snapshot is installed. The snapshot's batches contain no newer epoch.
     /// - Parameter epochStart: see ``advanceLogStart(to:epochStart:)``.
     public func adoptEpochs(_ table: EpochTable, from epochStart: Int64? = nil) {
         epochs = table
         epochs.removeBelow(min(startOffset, epochStart ?? startOffset))
     }
 
-    /// Which segments retention takes, and when those were written that do not tell it themselves.
+    /// The retention limits, and a fallback time for segments without timestamps.
     public struct Retention {
         /// nil for no limit.
         public var time: Duration?
         /// nil for no limit.
         public var bytes: Int64?
-        /// A segment that reaches beyond this offset is not old, whatever its records say.
+        /// A segment that ends past this offset does not expire by time, regardless of its timestamps.
         public var oldBelow: Int64
-        /// One that reaches beyond this offset stays in any case.
+        /// A segment that ends past this offset is always retained.
         public var endMax = Int64.max
-        /// When the records below an offset had been written, for segments without any timestamp; nil if that is not known.
+        /// When the records below an offset had been appended, or nil if unknown. Used for segments without timestamps.
         public var arrival: (_ endOffset: Int64) -> Int64?
 
         public init(time: Duration?, bytes: Int64?, oldBelow: Int64 = .max, arrival: @escaping (Int64) -> Int64? = { _ in nil }) {
@@ -58,7 +57,7 @@ extension PartitionLog {
             self.arrival = arrival
         }
 
-        /// Whether a segment is old.
+        /// Whether a segment has exceeded the retention time.
         /// - Parameter newest: its largest timestamp; -1 for none.
         public func isExpired(newest: Int64, endOffset: Int64, at now: WallTime) -> Bool {
             guard let time, endOffset <= oldBelow, let newest = newest >= 0 ? newest : arrival(endOffset) else { return false }
@@ -67,10 +66,10 @@ extension PartitionLog {
         }
     }
 
-    /// Where the log would start if `retention.ms` and `retention.bytes` were applied now: a decision only, to be logged and carried out by
-    /// ``advanceLogStart(to:)``. Whole segments, oldest first, also the last one, as Kafka does.
+    /// The log start offset that `retention.ms` and `retention.bytes` call for now. The caller logs it, and then applies it with
+    /// ``advanceLogStart(to:)``. As in Kafka, whole segments are deleted, oldest first, including the active one.
     ///
-    /// - Returns: nil if nothing is to go.
+    /// - Returns: nil if there is nothing to delete.
     public func retentionCandidate(at now: WallTime, _ retention: Retention) -> Int64? {
         var start = startOffset
         var excess = retention.bytes.map { byteCount - max(0, $0) } ?? 0
@@ -85,11 +84,10 @@ extension PartitionLog {
         return start > startOffset ? start : nil
     }
 
-    /// Where the last segment ends that has no timestamp at all; nil if every one has.
+    /// The end offset of the last segment without any timestamp; nil if there is no such segment.
     public var untimedEnd: Int64? { segments.last { $0.maxTimestamp < 0 }?.endOffset }
 
-    /// Has the next batch begin a new segment if the last one has no timestamps, and is older than `segment.ms` allows: others see that by themselves.
-    ///
+    /// Rolls an active segment without timestamps if it is older than `segment.ms`. Other segments roll by their timestamps.
     /// - Parameter arrival: see ``Retention/arrival``.
     public func closeUntimed(at time: Int64, arrival: (Int64) -> Int64?) {
         guard let last = segments.last, last.maxTimestamp < 0, let first = arrival(last.baseOffset + 1) else { return }

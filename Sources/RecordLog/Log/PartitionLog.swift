@@ -1,53 +1,53 @@
 import Environment
 
-/// The log of one partition: committed record batches in segment files, with an index for each, and its newest part in memory.
+/// The log of one partition: committed record batches in segment files, with an index per segment, and the newest batches in memory.
 ///
-/// It is the state machine of a Raft group: what is appended has been committed, so nothing is ever taken back at the end, and a reader never
-/// sees a rollback. Appends go to the page cache; a checkpoint makes them durable and writes down how far it got, and after a crash the journal
-/// replays what lies beyond it. Confined to the core of its group; ``CheckpointJob`` is the part that runs on a lane.
+/// It is the state machine of a Raft group. Only committed batches are appended, so the log is never truncated and a reader never sees a
+/// rollback. Appends go to the page cache. A checkpoint makes them durable and records its position, and after a crash the journal replays
+/// the later entries. The log is confined to its Raft group's core; ``CheckpointJob`` is the part that runs on a worker thread.
 ///
-/// Segments and offset marks are local: replicas hold the same batches in files that are cut differently.
+/// Segments and offset marks are local: replicas hold the same batches, but their segment boundaries may differ.
 public final class PartitionLog {
-    /// How it cuts itself into segments. May be changed at any time.
+    /// May be changed at any time.
     public var configuration: LogConfiguration
 
     let disk: any Disk
-    /// Below the data directory.
+    /// Relative to the data directory.
     public let directory: String
-    /// Ascending; the last one is written to. Empty as long as there is no record.
+    /// In offset order. The last one is the active segment. Empty while the log has no records.
     var segments: [Segment] = []
 
     /// The first offset that can be read.
     public internal(set) var startOffset: Int64 = 0
-    /// The offset the next record will have at least.
+    /// The log end offset. The next record has this offset or a higher one.
     public internal(set) var endOffset: Int64 = 0
-    /// Which leader epoch began where.
+    /// The start offset of each leader epoch.
     public internal(set) var epochs = EpochTable()
     /// Sparse pairs of offset and Raft entry.
     public internal(set) var marks = AppliedMarks()
-    /// What the last checkpoint finished since the log was opened covers: the journal may forget entries up to here.
+    /// The position of the last checkpoint that finished since the log was opened. The journal may discard entries up to here.
     ///
-    /// Nothing when it has just been opened: the manifest then found may have been written by a process that died before its name was durable,
-    /// and would be gone after a power failure.
+    /// It is `none` right after opening. The previous process may have died before the manifest's rename was durable, so a power failure
+    /// could still lose that manifest.
     public internal(set) var checkpointed = AppliedPosition.none
 
     var tail = TailCache()
-    /// Where the last reads from files ended, to begin the next ones there.
+    /// Where recent file reads ended, so that the next reads need no index lookup.
     var cursors = ReadCursors()
-    /// Files of segments that are gone from the log, but not yet from the disk: a checkpoint without them must be durable first.
+    /// Segments that have left the log. Their files are removed once a checkpoint without them is durable.
     var obsolete: [SegmentID] = []
     var checkpointInFlight = false
 
-    /// Of each key that has a record below this offset only the newest such record is left.
+    /// The log is compacted below this offset: each key has at most one record there.
     public internal(set) var cleanedUpTo: Int64 = 0
-    /// The same as of the last checkpoint: a crash does not bring back what was cleaned below it.
+    /// ``cleanedUpTo`` as of the last checkpoint. A crash cannot bring back the records that were removed below it.
     public internal(set) var durablyCleanedUpTo: Int64 = 0
     /// Offsets may be missing between batches.
     var hasHoles = false
-    /// A cleaning that is under way.
+    /// The stop flag of the running compaction, erasure or repair; nil if none is running.
     var cleaning: CleaningStop?
 
-    /// Whether the name of the partition's directory is known to be durable.
+    /// Whether the partition's directory entry is known to be durable.
     var isDirectoryDurable = false
     var hasDirectory = false
     /// A manifest was found at the start, or has been written since.
@@ -62,7 +62,7 @@ public final class PartitionLog {
         self.configuration = configuration
     }
 
-    /// Bytes of all batches held.
+    /// The total size of all segments.
     public var byteCount: Int64 {
         var sum: Int64 = 0
         for segment in segments { sum += segment.size }
@@ -71,10 +71,10 @@ public final class PartitionLog {
 
     public var segmentCount: Int { segments.count }
 
-    /// The segment that is written to; nil if there is no record.
+    /// The active segment; nil if the log has no records.
     public var lastSegment: (baseOffset: Int64, size: Int64)? { segments.last.map { ($0.baseOffset, $0.size) } }
 
-    /// Has the next batch start a new segment, if the last one starts below an offset.
+    /// Rolls the active segment at the next append, if it starts below `offset`.
     public func closeLastSegment(ifStartingBelow offset: Int64) {
         if let last = segments.last, last.baseOffset < offset { last.isClosed = true }
     }
@@ -92,23 +92,23 @@ public final class PartitionLog {
     /// Bytes of the newest batches in memory.
     public var tailByteCount: Int { tail.byteCount }
 
-    /// Drops the oldest batches from memory (not from the log) until at most `bytes` are held, for instance of a partition that nobody reads.
+    /// Shrinks the tail cache to at most `bytes`, for example for a partition without consumers. The log keeps the batches.
     public func trimTail(to bytes: Int) { tail.trim(to: bytes) }
 
-    /// Closes files and forgets indexes that no append or checkpoint needs. They come back when they are needed.
+    /// Closes the files and drops the indexes that no append or checkpoint needs. They are reloaded on demand.
     public func releaseIdle() {
         for segment in segments where !segment.isDirty { segment.release() }
         cursors = ReadCursors()
     }
 
-    /// Notes that leader epoch `epoch` begins at the end of the log, though nothing of it has been appended yet.
+    /// Records that a leader epoch begins at the log end offset, before any of its batches is appended.
     ///
-    /// To be called when the first entry of a term is applied, so that every replica has the same table.
+    /// Call it when the first entry of a term is applied, so that every replica has the same table.
     public func beginEpoch(_ epoch: Int32) { epochs.begin(epoch, at: endOffset) }
 
     func path(_ name: String) -> String { "\(directory)/\(name)" }
 
-    /// The file of a segment, opened if it is not.
+    /// The file of a segment, which is opened if necessary.
     func file(of segment: Segment) throws(RecordLogError) -> any DiskFile {
         if let file = segment.file { return file }
         let path = path(SegmentFiles.log(segment.id))
@@ -118,7 +118,7 @@ public final class PartitionLog {
         return file
     }
 
-    /// Keeps few sealed segments open: whoever reads old data reads one after another.
+    /// Limits the number of open sealed segments. A few are enough, because consumers of old data read them in sequence.
     func releaseAllBut(_ kept: Segment) {
         var open = 0
         for segment in segments.reversed() where segment !== kept && segment !== segments.last && !segment.isDirty && segment.file != nil {

@@ -1,4 +1,4 @@
-/// Remembers where the last few reads ended, so that a consumer that goes through old segments needs no search for each fetch.
+/// Remembers where the last few reads ended, so that a consumer of old segments does not need an index lookup for each fetch.
 struct ReadCursors {
     struct Cursor {
         var segment: SegmentID
@@ -9,7 +9,7 @@ struct ReadCursors {
     private var cursors: [Cursor] = []
     private var next = 0
 
-    /// Consumers remembered. At the limit the oldest is forgotten.
+    /// The maximum number of cursors. At the limit the oldest is replaced.
     static let countMax = 8
 
     /// The position in a segment at which the batch with `offset`, or the next one, begins; nil if not remembered.
@@ -18,7 +18,7 @@ struct ReadCursors {
         return nil
     }
 
-    /// - Parameter from: where the read began: the cursor that stood there moves on.
+    /// - Parameter from: the offset at which the read began. An existing cursor at that offset is advanced.
     mutating func moved(from: Int64, to cursor: Cursor) {
         if let number = cursors.firstIndex(where: { $0.segment == cursor.segment && ($0.offset == from || $0.offset == cursor.offset) }) {
             cursors[number] = cursor

@@ -6,7 +6,7 @@ public struct SegmentRegion: Sendable {
     public let file: any DiskFile
     /// Bytes from the beginning of the file.
     public let position: Int64
-    /// Bytes.
+    /// The size in bytes.
     public let count: Int
 
     public init(file: any DiskFile, position: Int64, count: Int) {
@@ -24,9 +24,9 @@ public struct SegmentRegion: Sendable {
         return buffer
     }
 
-    /// Reads the region behind the bytes of `buffer`. May block.
+    /// Reads the region and appends it to `buffer`. May block.
     ///
-    /// - Throws: as ``readBytes(allocator:)``; the buffer then is as it was.
+    /// - Throws: as ``readBytes(allocator:)``. The buffer is then unchanged.
     public func append(to buffer: inout ByteBuffer) throws(RecordLogError) {
         var failure: DiskError?
         var done = 0

@@ -2,13 +2,13 @@ import CChecksums
 import Environment
 import KafkaRecords
 
-/// Goes through the batches of a segment file from one where a batch begins, reading little more than their headers.
+/// Iterates over the batches of a segment file from a batch boundary. It reads little more than their headers.
 struct BatchScanner {
-    /// Where a batch lies, and its header.
+    /// A batch's position and header.
     struct Frame {
         var position: Int64
         var header: RecordBatchHeader
-        /// The least base offset that the batch could have, by what precedes it.
+        /// The lowest base offset that the batch could have, given the batches before it.
         var leastOffset: Int64
 
         var size: Int { header.sizeInBytes }
@@ -19,13 +19,13 @@ struct BatchScanner {
     /// Bytes of the file that belong to the segment.
     private let limit: Int64
     private let endOffset: Int64
-    /// Sums of an offset below and a delta do not overflow.
+    /// Below this limit, adding an offset delta to an offset cannot overflow.
     private static let endOffsetMax = Int64.max - Int64(Int32.max) - 1
     /// Where the next batch begins.
     private(set) var position: Int64
     /// The least offset the next batch may have.
     private(set) var offset: Int64
-    /// Some bytes of the file from `chunkStart` on.
+    /// Buffers the file's bytes from `chunkStart` on.
     private var chunk: [UInt8]
     private var chunkStart: Int64 = 0
     private var chunkCount = 0
@@ -48,7 +48,7 @@ struct BatchScanner {
 
     /// The next batch; nil at the end of the segment.
     ///
-    /// - Throws: ``RecordLogError/corrupt(file:position:offset:reason:)`` if no batch lies there that could belong to this segment.
+    /// - Throws: ``RecordLogError/corrupt(file:position:offset:reason:)`` if the header is invalid, or does not fit this segment.
     mutating func next() throws(RecordLogError) -> Frame? {
         guard position < limit else { return nil }
         let start = try fill()
@@ -75,7 +75,7 @@ struct BatchScanner {
         return frame
     }
 
-    /// The checksum of a batch as it is in the file.
+    /// Computes a batch's checksum from the bytes in the file.
     mutating func checksum(of frame: Frame) throws(RecordLogError) -> UInt32 {
         var checksum: UInt32 = 0
         var next = frame.position + Self.uncheckedBytes
@@ -101,9 +101,9 @@ struct BatchScanner {
     /// Bytes at the start of a batch that its checksum does not cover, the checksum included.
     private static let uncheckedBytes: Int64 = 21
 
-    /// Reads on if the header of the next batch is not in the chunk.
+    /// Loads the next batch's header unless the chunk already holds it.
     ///
-    /// - Returns: where in the chunk it begins.
+    /// - Returns: the header's position in the chunk.
     private mutating func fill() throws(RecordLogError) -> Int {
         if position >= chunkStart, position + Int64(RecordBatchHeader.byteCount) <= chunkStart + Int64(chunkCount) {
             return Int(position - chunkStart)
@@ -135,7 +135,7 @@ struct BatchScanner {
 }
 
 extension BatchScanner {
-    /// Goes through a segment from a place that its index names; nil: from its beginning.
+    /// Scans a segment from an index entry, or from its start if `hint` is nil.
     init(_ file: any DiskFile, of segment: SegmentReader, from hint: SegmentIndex.Entry?) {
         self.init(
             file, of: segment, from: Int64(hint?.position ?? 0), offset: segment.baseOffset + Int64(hint?.relativeOffset ?? 0))

@@ -1,5 +1,5 @@
 extension PartitionLog {
-    /// The number of the last segment that begins at or before an offset; nil if none does.
+    /// The index in `segments` of the last segment that begins at or before `offset`; nil if none does.
     func segmentNumber(for offset: Int64) -> Int? {
         var low = 0
         var high = segments.count
@@ -15,20 +15,20 @@ extension PartitionLog {
         segments[(segmentNumber(for: offset) ?? 0)...].first { $0.endOffset > offset }
     }
 
-    /// Nil if it is gone, also to its next generation.
+    /// Nil if the segment was deleted, or replaced by a newer generation.
     func segment(_ id: SegmentID) -> Segment? {
         guard let number = segmentNumber(for: id.baseOffset), segments[number].id == id else { return nil }
         return segments[number]
     }
 
-    /// Takes over what a search has learned of a segment, if the segment is still there.
+    /// Keeps the file and the index that a reader has loaded, and records the damage that it found, if the segment still exists.
     func adopt(_ reader: SegmentReader) {
         guard let segment = segment(reader.id) else { return }
         if segment.file == nil, let file = reader.file {
             segment.file = file
             if segment !== segments.last { releaseAllBut(segment) }
         }
-        // Appends may have gone on with an index that has more.
+        // Appends may have extended the segment's own index meanwhile.
         if let index = reader.index, index.coveredBytes >= segment.index?.coveredBytes ?? 0 { segment.index = index }
         segment.mayHaveIndexFile = reader.mayHaveIndexFile
         segment.indexFileCovers = reader.indexFileCovers

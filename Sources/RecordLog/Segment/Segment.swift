@@ -4,27 +4,27 @@ import Environment
 final class Segment {
     /// Names the file.
     var id: SegmentID
-    /// Behind the last batch.
+    /// The offset after the last batch.
     var endOffset: Int64
-    /// Bytes of the file that belong to the log. What may lie beyond is left of a write that failed, and is written over.
+    /// Bytes of the file that belong to the log. Any further bytes are left from a failed write, and will be overwritten.
     var size: Int64 = 0
-    /// Bytes that the last checkpoint made durable and wrote down.
+    /// The size that the last checkpoint synced and recorded in the manifest.
     var durableSize: Int64 = 0
     /// The largest timestamp of the first batch; -1 if it had none.
     var firstTimestamp: Int64 = -1
     /// The largest timestamp; -1 for none.
     var maxTimestamp: Int64 = -1
-    /// The base offset of the first batch that has it.
+    /// The base offset of the first batch that has `maxTimestamp`.
     var maxTimestampOffset: Int64 = -1
-    /// Open while something is not durable (a failed write-back is told only to those who had the file open), or in use.
+    /// Open while in use or dirty. The kernel reports a failed write-back only to descriptors that were open at the time.
     var file: (any DiskFile)?
-    /// Nil until it is needed; may lack what was appended since.
+    /// Loaded on demand. It may not cover the latest appends.
     var index: SegmentIndex?
-    /// Bytes covered by the index file, as far as is known.
+    /// Bytes of the segment that the index file is known to cover.
     var indexFileCovers: Int64 = 0
-    /// The next batch begins a new one.
+    /// The next batch starts a new segment.
     var isClosed = false
-    /// Whether to look for an index file; and whether the index came from there.
+    /// False if the index file is known to be missing or unusable. While it is true, a loaded index may have come from that file.
     var mayHaveIndexFile = true
     /// The most recently found comes last.
     var damage: [SegmentDamage] = []
@@ -51,14 +51,14 @@ final class Segment {
         return batch.maxTimestamp - firstTimestamp > configuration.segmentTime.milliseconds
     }
 
-    /// Takes note of a batch that has been written behind the others.
+    /// Updates the segment's metadata for a batch that has been appended to the file.
     func commit(_ batch: LogBatch, size batchSize: Int) {
         if size == 0 { firstTimestamp = batch.maxTimestamp }
         if batch.maxTimestamp > maxTimestamp {
             maxTimestamp = batch.maxTimestamp
             maxTimestampOffset = batch.baseOffset
         }
-        // One that lacks something is completed on a lane, by who needs it.
+        // An incomplete index is left alone. The next search that needs it completes it on a worker thread.
         if index?.coveredBytes == size {
             index?.note(relativeOffset: batch.baseOffset - baseOffset, size: batchSize, maxTimestamp: batch.maxTimestamp)
         }
@@ -68,10 +68,10 @@ final class Segment {
 }
 
 extension Segment {
-    /// Bytes of the last segment that its index file may lack: so much is scanned at most to complete it.
+    /// The active segment's index file is rewritten when it lags by this many bytes. This bounds the scan that completes the index.
     static let indexFileLagMax: Int64 = 4 << 20
 
-    /// Closes the file, and forgets the index if it is easily had again.
+    /// Closes the file, and drops the index if it is cheap to reload.
     func release() {
         file = nil
         if size - indexFileCovers < Self.indexFileLagMax { index = nil }

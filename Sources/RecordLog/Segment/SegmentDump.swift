@@ -1,9 +1,9 @@
 public import Environment
 public import KafkaRecords
 
-/// Goes through all batches of a segment file and checks each one's checksum: for `martlet dump segment`, and to verify a log.
+/// Iterates over all batches of a segment file and verifies their checksums, for `martlet dump segment` and to verify a log.
 public struct SegmentDump {
-    /// One batch as it lies in the file.
+    /// One batch of the file.
     public struct Batch: Sendable {
         /// Bytes from the beginning of the file.
         public let position: Int64
@@ -15,11 +15,11 @@ public struct SegmentDump {
 
     /// - Parameters:
     ///   - size: bytes of the file that belong to the segment; nil for all.
-    ///   - baseOffset: the least offset of the first batch.
-    ///   - endOffset: behind the last batch, if that is known.
+    ///   - baseOffset: the lowest offset that the first batch may have.
+    ///   - endOffset: the offset after the last batch, if known.
     public init(_ file: any DiskFile, size: Int64? = nil, baseOffset: Int64 = 0, endOffset: Int64 = .max) throws(RecordLogError) {
         let all = try onDisk { () throws(DiskError) in try file.size() }
-        // A size beyond the end is not cut down: that bytes are missing is to be found.
+        // Do not clamp `size` to the file's size: the scan must detect missing bytes.
         let limit = size ?? all
         scanner = BatchScanner(file, from: 0, offset: baseOffset, limit: limit, endOffset: endOffset, chunkBytes: 64 << 10)
     }

@@ -1,4 +1,5 @@
-/// Which segment: the least offset that its first batch can have, and how often it was written anew. Cleaning makes the next generation of a segment, or one of several.
+/// Identifies a segment by its base offset, which is the lowest offset that its first batch can have, and by its generation. Compaction
+/// replaces one or more segments with a segment of the next generation.
 struct SegmentID: Hashable, Sendable {
     var baseOffset: Int64
     var generation: UInt32 = 0
@@ -7,13 +8,13 @@ struct SegmentID: Hashable, Sendable {
 /// The names of a partition's files.
 enum SegmentFiles {
     static let manifest = "manifest"
-    /// Left by a crash in the midst of ``Environment/Disk/replace(_:with:)``.
+    /// Left by a crash during ``Environment/Disk/replace(_:with:)``.
     static let manifestTemporary = manifest + ".tmp"
     static let logSuffix = ".log"
     static let indexSuffix = ".index"
     static let abortIndexSuffix = ".txnindex"
 
-    /// `00000000000000000042.log`, as Kafka names them: in the order of their offsets. The third generation is `00000000000000000042.3.log`.
+    /// `00000000000000000042.log`, as in Kafka, so that names sort by offset. Generation 3 is `00000000000000000042.3.log`.
     static func log(_ segment: SegmentID) -> String { name(segment) + logSuffix }
     static func index(_ segment: SegmentID) -> String { name(segment) + indexSuffix }
     static func abortIndex(_ segment: SegmentID) -> String { name(segment) + abortIndexSuffix }
@@ -30,7 +31,7 @@ enum SegmentFiles {
         return segment.generation == 0 ? name : "\(name).\(segment.generation)"
     }
 
-    /// Whether a name is one that this room gives.
+    /// Whether this module creates files with such a name.
     static func isOurs(_ name: String) -> Bool {
         name == manifest || name == manifestTemporary || [logSuffix, indexSuffix, abortIndexSuffix].contains(where: name.hasSuffix)
     }

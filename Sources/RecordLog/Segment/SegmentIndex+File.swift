@@ -1,16 +1,16 @@
 /// The index file `<base offset>.index`, big-endian:
 ///
 ///     0 magic "MSIX" | 4 version 2 | 6 reserved 2 | 8 baseOffset 8 | 16 coveredBytes 8 | 24 maxTimestamp 8 | 32 interval 4 | 36 count 4
-///     40 entries: relativeOffset 4, position 4, maxTimestampBefore 8 | CRC-32C of all before 4
+///     40 entries: relativeOffset 4, position 4, maxTimestampBefore 8 | CRC-32C of all preceding bytes 4
 ///
-/// It is a cache: whatever does not read is made anew from the segment.
+/// The file is a cache. If it cannot be decoded, it is rebuilt from the segment.
 extension SegmentIndex {
     private static let magic: UInt32 = 0x4D53_4958
     private static let version: UInt16 = 1
     private static let headerBytes = 40
     private static let entryBytes = 16
 
-    /// The longest such file.
+    /// The maximum size of an index file.
     static let fileBytesMax = headerBytes + countMax * entryBytes + 4
 
     func encoded(baseOffset: Int64) -> [UInt8] {
@@ -31,7 +31,7 @@ extension SegmentIndex {
         return writer.finishedWithChecksum()
     }
 
-    /// - Returns: nil if the bytes are no undamaged index of the segment that begins at `baseOffset`.
+    /// - Returns: nil unless the bytes are an intact index of the segment that begins at `baseOffset`.
     init?(decoding bytes: [UInt8], baseOffset: Int64) {
         guard var reader = ByteReader(checksummed: bytes) else { return nil }
         guard reader.read(UInt32.self) == Self.magic, reader.read(UInt16.self) == Self.version, reader.read(UInt16.self) != nil,

@@ -1,11 +1,11 @@
-/// Where the batches of a segment lie: a sparse table from offset to position, and from timestamp to position.
+/// A sparse index of a segment, from offset to file position and from timestamp to file position.
 ///
-/// A cache of the segment file, kept in memory for the segments in use and written beside them at checkpoints. It gives places to begin a scan
-/// at; what stands there is read from the file. Its memory is bounded: at the limit every second entry goes and the interval doubles.
+/// It is derived from the segment file, kept in memory while the segment is in use, and written next to it at checkpoints. An entry is only
+/// the starting point of a scan. Memory is bounded: at the limit, every second entry is dropped and the interval doubles.
 struct SegmentIndex: Hashable, Sendable {
     /// A batch of the segment.
     struct Entry: Hashable, Sendable {
-        /// Less the segment's base offset.
+        /// The batch's base offset minus the segment's base offset.
         var relativeOffset: UInt32
         var position: UInt32
         /// The largest timestamp of the batches before this one; -1 for none.
@@ -14,9 +14,9 @@ struct SegmentIndex: Hashable, Sendable {
 
     /// Ascending in offset and position; the timestamps never descend.
     private(set) var entries: [Entry] = []
-    /// Bytes of the segment that have been gone through.
+    /// Bytes of the segment that have been indexed.
     private(set) var coveredBytes: Int64 = 0
-    /// The largest timestamp of the batches gone through; -1 for none.
+    /// The largest timestamp of the indexed batches; -1 for none.
     private(set) var maxTimestamp: Int64 = -1
     /// Bytes between two entries.
     private(set) var interval: Int
@@ -38,7 +38,7 @@ struct SegmentIndex: Hashable, Sendable {
         self.interval = interval
     }
 
-    /// Takes note of the next batch. The caller makes sure that the numbers fit (a segment begins anew before they do not).
+    /// Indexes the next batch. The caller rolls the segment before offsets or positions exceed 32 bits.
     mutating func note(relativeOffset: Int64, size: Int, maxTimestamp: Int64) {
         if coveredBytes - Int64(entries.last?.position ?? 0) >= Int64(interval), let offset = UInt32(exactly: relativeOffset),
             let position = UInt32(exactly: coveredBytes)
@@ -53,21 +53,19 @@ struct SegmentIndex: Hashable, Sendable {
         self.maxTimestamp = max(self.maxTimestamp, maxTimestamp)
     }
 
-    /// Forgets what lies at or beyond `size` bytes: the file was cut there. Another scan may be needed from the last entry left.
-    ///
-    /// - Parameter maxTimestamp: of the batches before `size`, as the manifest has it.
+    /// Drops the entries at or past `size` bytes, because the file was truncated there. The part after the last entry must be rescanned.
     mutating func cut(to size: Int64) {
         guard coveredBytes > size else { return }
         while let last = entries.last, Int64(last.position) >= size { entries.removeLast() }
-        // Whether a batch ends at `size` is not known here: go back to a place where one begins.
+        // `size` may not be a batch boundary, so go back to the last known one.
         coveredBytes = Int64(entries.last?.position ?? 0)
         maxTimestamp = entries.popLast()?.maxTimestampBefore ?? -1
     }
 
-    /// The last entry whose batch begins at or before an offset; nil: begin at the beginning.
+    /// The last entry whose batch begins at or before an offset. Nil means that the scan starts at the beginning of the segment.
     func floor(relativeOffset: Int64) -> Entry? { last { Int64($0.relativeOffset) <= relativeOffset } }
 
-    /// The last entry before which no batch reaches the timestamp.
+    /// The last entry whose preceding batches all have timestamps below `timestamp`.
     func floor(timestamp: Int64) -> Entry? { last { $0.maxTimestampBefore < timestamp } }
 
     /// The last entry at or before both a position and an offset.
@@ -75,7 +73,7 @@ struct SegmentIndex: Hashable, Sendable {
         last { Int64($0.position) <= position && Int64($0.relativeOffset) <= relativeOffset }
     }
 
-    /// The last entry for which a condition holds that holds for all before it.
+    /// Binary search for the last entry that satisfies `holds`, which must be true for a prefix of the entries.
     private func last(where holds: (Entry) -> Bool) -> Entry? {
         var low = 0
         var high = entries.count

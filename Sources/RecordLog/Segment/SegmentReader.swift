@@ -1,13 +1,13 @@
 import Environment
 import KafkaRecords
 
-/// What a search needs of one segment: taken on the partition's core, used on any thread. Appends and deletions meanwhile do not touch it. What it learns
-/// (the open file, the index) goes back to the segment by ``PartitionLog/adopt(_:)``.
+/// A view of one segment for searches. It is created on the partition's core and used on any thread. Later appends and deletions do not
+/// change it. ``PartitionLog/adopt(_:)`` passes the file and the index that it has loaded back to the segment.
 struct SegmentReader: Sendable {
     let disk: any Disk
     let directory: String
     let id: SegmentID
-    /// Behind the last batch.
+    /// The offset after the last batch.
     let endOffset: Int64
     /// Bytes of the file that belong to the segment.
     let size: Int64
@@ -20,7 +20,7 @@ struct SegmentReader: Sendable {
     private(set) var mayHaveIndexFile: Bool
     /// Which leader epoch each batch must have. Empty if that is not known.
     private(set) var epochs = EpochTable()
-    /// Where the known damage begins.
+    /// The first offset of each known damaged range.
     private(set) var damagedOffsets: [Int64] = []
     /// Batches from this offset on are not verified while they are in the page cache.
     var trustedFrom = Int64.max
@@ -46,7 +46,7 @@ struct SegmentReader: Sendable {
         verifies = log.configuration.mutant != .damagedRecordsServed
     }
 
-    /// Of a copy that has no name on the disk.
+    /// Creates a reader for the unlinked local copy of an archived object.
     init(_ object: ArchiveObject, in file: any DiskFile, of disk: any Disk) {
         self.disk = disk
         directory = file.path
@@ -54,7 +54,7 @@ struct SegmentReader: Sendable {
         endOffset = object.segment.endOffset
         size = object.segment.size
         maxTimestamp = object.segment.maxTimestamp
-        // Where that stands is not known: if the log begins behind this, it is looked for anew.
+        // The real offset is unknown. This lower bound forces a scan for the maximum if the log starts inside the object.
         maxTimestampOffset = object.segment.baseOffset
         indexInterval = object.index.interval
         self.file = file
@@ -73,7 +73,7 @@ struct SegmentReader: Sendable {
         return reader
     }
 
-    /// Verifies the batches from `first` up to a byte.
+    /// Verifies the batches from `first` up to the file position `end`.
     mutating func verify(from first: BatchScanner.Frame, upTo end: Int64, in file: any DiskFile) throws(RecordLogError) {
         let count = end - first.position
         if first.header.baseOffset >= trustedFrom, file.isInMemory(from: first.position, count: Int(count)) { return }
@@ -92,8 +92,8 @@ struct SegmentReader: Sendable {
         try verifier.verify(upTo: first.position + bytes)
     }
 
-    /// Searches the segment with the help of its index. An index that leads to a place where no batch lies is made anew, once: only if the
-    /// segment itself does not read is it damaged.
+    /// Runs a search with the segment's index. If an index from a file leads to an invalid batch, the index is rebuilt and the search is
+    /// retried once. The segment counts as damaged only if that fails too.
     mutating func searching<Value>(
         _ search: (SegmentIndex, any DiskFile) throws(RecordLogError) -> Value
     ) throws(RecordLogError) -> Value {
@@ -114,7 +114,7 @@ struct SegmentReader: Sendable {
         }
     }
 
-    /// The index, as it is to be written beside the segment.
+    /// The contents of the segment's index file.
     mutating func encodedIndex() throws(RecordLogError) -> [UInt8] {
         let baseOffset = baseOffset
         return try searching { index, _ throws(RecordLogError) in index.encoded(baseOffset: baseOffset) }
@@ -157,7 +157,7 @@ struct SegmentReader: Sendable {
         return file
     }
 
-    /// The index, up to the segment's end.
+    /// Returns an index that covers the whole segment, loading or extending it as needed.
     private mutating func completeIndex(in file: any DiskFile) throws(RecordLogError) -> SegmentIndex {
         if let index, index.coveredBytes == size { return index }
         if index == nil { _ = try readIndexFile() }
@@ -166,7 +166,7 @@ struct SegmentReader: Sendable {
         return complete
     }
 
-    /// Goes through the part of the segment that its index lacks.
+    /// Extends an index by scanning the part of the segment that it does not cover.
     private func complete(_ known: SegmentIndex, in file: any DiskFile) throws(RecordLogError) -> SegmentIndex {
         var index = known
         let offset = baseOffset + Int64(index.entries.last?.relativeOffset ?? 0)
@@ -177,7 +177,7 @@ struct SegmentReader: Sendable {
         return index
     }
 
-    /// - Returns: nil if there is none, or it is damaged.
+    /// - Returns: nil if the index file is missing or damaged.
     mutating func readIndexFile() throws(RecordLogError) -> SegmentIndex? {
         guard mayHaveIndexFile else { return nil }
         var index: SegmentIndex?

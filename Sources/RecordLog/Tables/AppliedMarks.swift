@@ -1,4 +1,4 @@
-/// Sparse pairs of an offset and the Raft entry whose application made it the log's end, to find one from the other.
+/// A sparse mapping between log end offsets and the Raft entries that produced them, for lookups in either direction.
 public struct AppliedMarks: Hashable, Sendable {
     public struct Mark: Hashable, Sendable {
         /// The log end once the entry was applied.
@@ -30,7 +30,7 @@ public struct AppliedMarks: Hashable, Sendable {
         self.entries = entries
     }
 
-    /// Notes an entry that added `bytes` to the log; kept only if the last mark lies far enough behind.
+    /// Accounts for an entry that added `bytes` to the log. The mark is stored if it is the first, or `interval` bytes after the last one.
     mutating func note(_ mark: Mark, bytes: Int) {
         bytesSinceLast += Int64(bytes)
         guard entries.isEmpty || bytesSinceLast >= interval, mark.applied.index > entries.last?.applied.index ?? 0 else { return }
@@ -48,7 +48,7 @@ public struct AppliedMarks: Hashable, Sendable {
     /// The newest mark whose entry is not above `index`.
     public func last(notAboveIndex index: UInt64) -> Mark? { entries.last { $0.applied.index <= index } }
 
-    /// Forgets marks below a new log start, but the newest of them.
+    /// Drops the marks at or below a new log start offset, except the newest of them.
     mutating func removeBelow(_ offset: Int64) {
         guard let floor = entries.lastIndex(where: { $0.endOffset <= offset }) else { return }
         entries.removeFirst(floor)

@@ -1,4 +1,4 @@
-/// Which leader epoch began at which offset (KIP-101), for OffsetForLeaderEpoch and for consumers that detect truncation (KIP-320).
+/// The start offset of each leader epoch (KIP-101), for OffsetForLeaderEpoch and for consumers that detect truncation (KIP-320).
 public struct EpochTable: Hashable, Sendable {
     public struct Entry: Hashable, Sendable {
         public var epoch: Int32
@@ -25,23 +25,23 @@ public struct EpochTable: Hashable, Sendable {
     /// The epoch of the newest leader known.
     public var latest: Int32? { entries.last?.epoch }
 
-    /// Notes that `epoch` begins at `offset`. An epoch that is not newer than the latest is known already.
+    /// Records that `epoch` begins at `offset`. Ignores an epoch that is not newer than the latest.
     public mutating func begin(_ epoch: Int32, at offset: Int64) {
         guard epoch >= 0, epoch > entries.last?.epoch ?? -1 else { return }
-        // An epoch in which nothing was written has no offsets: the newer one takes its place, as an ordered table needs one start each.
+        // Replace an epoch in which nothing was written, so that each start offset belongs to one epoch.
         if let last = entries.last, last.startOffset >= offset { entries.removeLast() }
         entries.append(Entry(epoch: epoch, startOffset: offset))
     }
 
-    /// What OffsetForLeaderEpoch answers: the largest epoch not above `epoch` and the offset at which it ended; nil if that is not known.
+    /// The result of OffsetForLeaderEpoch: the largest epoch not above `epoch`, and its end offset. Nil if unknown.
     ///
-    /// - Parameter logEnd: where the latest epoch ends.
+    /// - Parameter logEnd: the end offset of the latest epoch.
     public func end(of epoch: Int32, logEnd: Int64) -> (epoch: Int32, endOffset: Int64)? {
         guard epoch >= 0, let last = entries.last else { return nil }
         if epoch == last.epoch { return (epoch, logEnd) }
-        // A newer epoch than any known has not been seen here yet.
+        // The end of an epoch newer than the latest is unknown.
         guard let next = entries.firstIndex(where: { $0.epoch > epoch }) else { return nil }
-        // Older than all that is left: whatever it wrote lies below the first entry.
+        // An epoch older than all entries ends where the first entry begins.
         let floor = next > 0 ? entries[next - 1].epoch : epoch
         return (floor, entries[next].startOffset)
     }
@@ -49,7 +49,7 @@ public struct EpochTable: Hashable, Sendable {
     /// The epoch in which the record at `offset` was written; nil if unknown.
     public func epoch(at offset: Int64) -> Int32? { entries.last { $0.startOffset <= offset }?.epoch }
 
-    /// Forgets what lies below a new log start. The epoch in which the new start lies stays, from there.
+    /// Drops the epochs that end at or before a new log start offset. The epoch that contains this offset now starts there.
     public mutating func removeBelow(_ offset: Int64) {
         guard let floor = entries.lastIndex(where: { $0.startOffset <= offset }) else { return }
         entries.removeFirst(floor)

@@ -1,6 +1,6 @@
-/// The little of a batch's header that is needed to walk over batches that are known to be whole and valid.
+/// The header fields needed to iterate over batches that are known to be complete and valid.
 struct BatchPrefix {
-    /// Up to and with the last offset delta.
+    /// The header's size up to and including the last offset delta.
     static let byteCount = 27
 
     let baseOffset: Int64

@@ -1,18 +1,18 @@
 import KafkaRecords
 import NIOCore
 
-/// The newest batches of a partition in memory, so that consumers at its end cause no disk reads. Always a gapless end of the log.
+/// Keeps a partition's newest batches in memory, so that caught-up consumers cause no disk reads. Always a contiguous suffix of the log.
 struct TailCache {
     private var pieces: [TailPiece] = []
-    /// Pieces before this one are gone; the array is tidied when they are half of it.
+    /// The index of the first live piece. The array is compacted when more than half of it has been evicted.
     private var head = 0
     /// Bytes held.
     private(set) var byteCount = 0
 
-    /// A piece smaller than this is united with its neighbour, so that many small appends do not end in answers of many pieces.
+    /// Adjacent pieces are merged up to this size, so that many small appends do not produce responses with many buffers.
     static let unitedBytesMax = 32 << 10
 
-    /// The first offset held; nil if nothing is.
+    /// The first cached offset; nil if the cache is empty.
     var startOffset: Int64? { head < pieces.count ? pieces[head].baseOffset : nil }
 
     mutating func append(_ piece: TailPiece) {
@@ -38,7 +38,7 @@ struct TailCache {
         }
     }
 
-    /// Drops what lies wholly below an offset.
+    /// Drops the pieces that are entirely below `offset`.
     mutating func removeBelow(_ offset: Int64) {
         var gone = 0
         for piece in pieces[head...] {
@@ -48,9 +48,9 @@ struct TailCache {
         trim(to: byteCount - gone)
     }
 
-    /// The batches from the one that holds `offset`, of one segment.
+    /// Reads batches of one segment, starting with the batch that contains `offset`.
     ///
-    /// - Returns: nil if `offset` is not held.
+    /// - Returns: nil if `offset` is not cached.
     func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) -> LogRead? {
         guard let start = startOffset, offset >= start else { return nil }
         let low = piece(at: offset)
@@ -80,7 +80,7 @@ struct TailCache {
         return number < pieces.count ? pieces[number].header(ofBatchAt: offset) : nil
     }
 
-    /// The number of the first piece that reaches beyond an offset.
+    /// The index of the first piece that ends after `offset`.
     private func piece(at offset: Int64) -> Int {
         var low = head
         var high = pieces.count
@@ -91,8 +91,8 @@ struct TailCache {
         return low
     }
 
-    /// Unites the last pieces while they are small, each with one at most twice its size: every byte is copied a few times at most, and the
-    /// number of pieces stays small. Readers keep the pieces they were given.
+    /// Merges the last piece into its predecessor while that is at most twice as large and the result is small. Each byte is copied only a
+    /// few times, and the number of pieces stays low. Buffers that readers already hold are not modified.
     private mutating func unite() {
         while pieces.count - head >= 2 {
             let last = pieces[pieces.count - 1]

@@ -2,20 +2,20 @@ import Environment
 import KafkaRecords
 import NIOCore
 
-/// Whole, successive batches of one segment in memory.
+/// Consecutive whole batches of one segment, in memory.
 struct TailPiece {
-    /// Of the segment they lie in.
+    /// The base offset of their segment.
     var segment: Int64
-    /// Of the first batch.
+    /// The base offset of the first batch.
     var baseOffset: Int64
-    /// Behind the last batch.
+    /// The offset after the last batch.
     var endOffset: Int64
     var bytes: ByteBuffer
 
-    /// The batches from the one that holds `offset` (or comes next) that end at or below `limit` and fit into `room` bytes.
+    /// The batches that end at or below `limit` and fit in `room` bytes, starting with the batch that contains or follows `offset`.
     ///
-    /// - Parameter first: the first batch may be larger than the room.
-    /// - Returns: their bytes, the first one's base offset and the offset behind the last; nil if there is none.
+    /// - Parameter first: whether the first batch may exceed `room`.
+    /// - Returns: their bytes, their base offset and the offset after them; nil if there are none.
     func batches(from offset: Int64, upTo limit: Int64, room: Int, first: Bool) -> (bytes: ByteBuffer, base: Int64, next: Int64)? {
         if offset <= baseOffset && endOffset <= limit && bytes.readableBytes <= room { return (bytes, baseOffset, endOffset) }
         var start: (position: Int, base: Int64)?
@@ -43,7 +43,7 @@ struct TailPiece {
         return (slice, start.base, next)
     }
 
-    /// The header of the batch that holds an offset, or else of the next one; nil if none reaches so far.
+    /// The header of the batch that contains or follows `offset`; nil if the piece ends before it.
     func header(ofBatchAt offset: Int64) -> RecordBatchHeader? {
         bytes.withUnsafeReadableBytes { raw in
             var position = 0
