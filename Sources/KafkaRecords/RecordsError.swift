@@ -1,30 +1,30 @@
-/// What can be wrong with record data, with the answer Kafka has for it.
+/// An error in record data.
 ///
-/// Closed: the door turns it into a wire code through ``errorCode``, ``message`` and ``faults``, nothing else decides.
+/// The gateway builds its response only from ``errorCode``, ``message`` and ``faults``, so the mapping to Kafka's errors is all here.
 public enum RecordsError: Error, Hashable, Sendable {
-    /// There are fewer bytes than the data says it has: read more, or it was cut. `needed` is how many there must be at least.
+    /// The data is shorter than it declares: it is truncated, or more must be read. `needed` is the minimum total size.
     case incomplete(needed: Int)
-    /// The bytes are not what was sent: a checksum or a length that cannot be.
+    /// The data is corrupt: a checksum does not match, or a length is impossible.
     case corrupt(String)
-    /// The bytes arrived well, but what they say is not allowed.
+    /// The data arrived intact, but its content is not allowed.
     case invalid(String)
-    /// Good or not, this version of the request must not carry it: a format, or a number of batches.
+    /// This version of the request does not allow the message format or the number of batches, whether or not the data is valid.
     case misplaced(String)
-    /// Single records break a rule of the topic. Never empty.
+    /// Individual records violate a rule of the topic. The array is never empty.
     case rejected([RecordFault])
-    /// Single records have a timestamp too far from now. Never empty.
+    /// Individual records have a timestamp too far from the current time. The array is never empty.
     case timestampsOutOfRange([RecordFault])
-    /// A batch has more bytes than the topic takes, or decompresses to more than the limit.
+    /// A batch is larger than the topic accepts, or decompresses to more than the limit.
     case tooLarge(size: Int, limit: Int)
-    /// A codec that does not exist, or that the client's version must not use.
+    /// The codec is unknown, or is not allowed in this version of the request.
     case unsupportedCompression(String)
-    /// A message format that cannot carry the data.
+    /// The message format cannot represent the data.
     case unsupportedFormat(String)
 }
 
-/// A record of a batch that was refused (KIP-467).
+/// A rejected record of a batch (KIP-467).
 public struct RecordFault: Hashable, Sendable {
-    /// Which record, from 0 in the order of the batch.
+    /// The record's position in the batch, from 0.
     public var index: Int32
     public var message: String
 
@@ -47,7 +47,8 @@ extension RecordsError {
         }
     }
 
-    /// Whether the request was well formed and what it says is at fault: Kafka looks at the log before it tells so, and answers with the log's start.
+    /// Whether the request was well formed, and only the records' content is invalid. Kafka finds such errors after it has looked up the
+    /// log, so its response includes the log start offset.
     public var isOfRecords: Bool {
         switch self {
         case .invalid, .rejected, .timestampsOutOfRange: true
@@ -55,7 +56,7 @@ extension RecordsError {
         }
     }
 
-    /// The records refused one by one (Produce v8, `RecordErrors`); empty if the batch as a whole is.
+    /// The individually rejected records (Produce v8, `RecordErrors`); empty if the error concerns the whole batch.
     public var faults: [RecordFault] {
         switch self {
         case .rejected(let faults), .timestampsOutOfRange(let faults): faults
@@ -63,7 +64,7 @@ extension RecordsError {
         }
     }
 
-    /// What to tell a person (Produce v8, `ErrorMessage`).
+    /// The human-readable message (Produce v8, `ErrorMessage`).
     public var message: String {
         switch self {
         case .incomplete(let needed): "The record data is truncated: at least \(needed) bytes are needed"

@@ -1,17 +1,17 @@
 public import NIOCore
 
-/// What a control batch says.
+/// The content of a control batch.
 public enum ControlMarker: Hashable, Sendable {
-    /// The producer's open transaction is void (KIP-98).
+    /// Aborts the producer's open transaction (KIP-98).
     case abort(coordinatorEpoch: Int32)
-    /// The producer's open transaction holds.
+    /// Commits the producer's open transaction.
     case commit(coordinatorEpoch: Int32)
-    /// A kind of marker that means nothing to transactions.
+    /// A control record that is not a transaction marker.
     case other(type: Int16)
 }
 
 extension RecordBatch {
-    /// The batch of one record that ends a producer's transaction.
+    /// Builds the control batch that commits or aborts a producer's transaction.
     ///
     /// - Parameters:
     ///   - marker: commit or abort; `.other` cannot be written.
@@ -35,20 +35,20 @@ extension RecordBatch {
         options.isTransactional = true
         options.isControl = true
         var builder = RecordBatchBuilder(options)
-        // Both begin with their version, 0.
+        // The key and the value both begin with their version, 0.
         let key = ByteBuffer(bytes: [0, 0] + bigEndian(type))
         let value = ByteBuffer(bytes: [0, 0] + bigEndian(epoch))
         try builder.append(key: key, value: value, timestamp: timestamp)
         return try builder.finish()
     }
 
-    /// What the batch says, if it is a control batch; else nil.
+    /// The batch's marker, or nil if it is not a control batch.
     ///
-    /// - Throws: `.invalid` if its record is no marker, and as ``forEachRecord(limit:_:)``.
+    /// - Throws: `.invalid` if its record is not a marker, and as ``forEachRecord(limit:_:)``.
     public func controlMarker() throws(RecordsError) -> ControlMarker? {
         guard header.isControl else { return nil }
         var marker: ControlMarker?
-        // A marker is never compressed; a page is more than it can need.
+        // A marker is never compressed, and is far smaller than this limit.
         try forEachRecord(limit: 4096) { record in
             guard let key = record.key, key.count >= 4 else { return false }
             let type = key.int16(at: 2)

@@ -1,15 +1,15 @@
 public import NIOCore
 
 extension RecordBatch {
-    /// The batch without some of its records, as compaction leaves it. What stays keeps its offset, time and headers; the batch keeps its offsets, its codec and the
-    /// numbers of its producer.
+    /// Filters the batch's records for compaction. A retained record keeps its offset, timestamp and headers. The batch keeps its offset
+    /// range, its codec, and its producer id, epoch and sequence.
     ///
     /// - Parameters:
-    ///   - limit: bytes that the records may decompress to.
-    ///   - horizon: from when on tombstones and markers may go, in milliseconds since the epoch, if the batch does not say so yet (KIP-534); nil: it is not to say so.
-    ///     A horizon too far from a record's timestamp for a 64-bit delta is not set, so the batch keeps its tombstones.
+    ///   - limit: the maximum decompressed size of the records.
+    ///   - horizon: the delete horizon (KIP-534) to set if the batch has tombstones or markers and no horizon yet, in milliseconds since
+    ///     the epoch; nil to set none. A horizon too far from a record's timestamp for a 64-bit delta is not set, so tombstones stay.
     ///   - checksHorizon: false sets such a horizon anyway, which fails. Only for tests that inject this bug.
-    /// - Returns: nil if no record stays; the batch's own bytes if nothing changes.
+    /// - Returns: nil if no record is retained; the batch's own bytes if nothing changes.
     /// - Throws: as ``forEachRecord(limit:_:)``.
     public func cleaned(
         limit: Int, horizon: Int64?, checksHorizon: Bool = true, _ stays: (RecordView) -> Bool

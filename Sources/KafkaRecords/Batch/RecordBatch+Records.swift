@@ -4,10 +4,10 @@ extension RecordBatch {
     /// Visits the records in order, without a copy if the batch is not compressed. Return false from `body` to stop.
     ///
     /// - Parameters:
-    ///   - limit: bytes that the records may decompress to.
-    ///   - body: gets views that end with the call.
-    /// - Throws: `.tooLarge` beyond the limit, `.unsupportedCompression` for an unknown codec, `.invalid` for anything else that is wrong,
-    ///   also behind records that were visited.
+    ///   - limit: the maximum decompressed size of the records.
+    ///   - body: receives a view that is valid only during the call.
+    /// - Throws: `.tooLarge` above the limit, `.unsupportedCompression` for an unknown codec, `.invalid` for any other defect. Some records
+    ///   may have been visited by then.
     public func forEachRecord(limit: Int, _ body: (RecordView) -> Bool) throws(RecordsError) {
         try withRecordBytes(limit: limit) { (bytes) throws(RecordsError) in
             var reader = RecordReader(bytes)
@@ -23,14 +23,14 @@ extension RecordBatch {
         }
     }
 
-    /// All records, with fields that are slices.
+    /// All records. Their keys, values and headers are slices of one buffer.
     ///
-    /// - Parameter limit: bytes that the records may decompress to.
+    /// - Parameter limit: the maximum decompressed size of the records.
     /// - Throws: as ``forEachRecord(limit:_:)``.
     public func records(limit: Int) throws(RecordsError) -> [Record] {
         let source = try decompressedRecords(limit: limit)
         var records: [Record] = []
-        // The count is the sender's word until the bytes have been seen.
+        // The declared count is untrusted, so bound the allocation by the actual size.
         records.reserveCapacity(min(Int(header.recordCount), source.readableBytes / RecordBatchHeader.recordBytesMin))
         func slice(_ range: Range<Int>) -> ByteBuffer {
             source.getSlice(at: source.readerIndex + range.lowerBound, length: range.count) ?? ByteBuffer()
@@ -59,10 +59,10 @@ extension RecordBatch {
         }
     }
 
-    /// The bytes behind the header, decompressed: a slice of the batch if they are not compressed.
+    /// The decompressed bytes after the header. For an uncompressed batch, this is a slice of the batch.
     func decompressedRecords(limit: Int) throws(RecordsError) -> ByteBuffer { try unpacked(limit: limit).records }
 
-    /// The same, and whether every client can read the batch as it is compressed.
+    /// The decompressed records, and whether every client can decode the batch's compressed form.
     func unpacked(limit: Int) throws(RecordsError) -> (records: ByteBuffer, isReadByAll: Bool) {
         guard let codec = header.codec else { throw header.unknownCodec }
         let payload = bytes.getSlice(
@@ -77,7 +77,7 @@ extension RecordBatch {
         limit: Int, _ body: (UnsafeRawBufferPointer) throws(RecordsError) -> Result
     ) throws(RecordsError) -> Result {
         if header.codec == CompressionCodec.none {
-            // Not through a slice: that would be a retain and a release for nothing.
+            // Avoid a slice, which would cost a retain and a release.
             return try bytes.withBytes { (bytes) throws(RecordsError) in
                 try body(UnsafeRawBufferPointer(rebasing: bytes[RecordBatchHeader.byteCount...]))
             }
@@ -90,7 +90,7 @@ extension RecordBatchHeader {
     /// The timestamp of a record with this delta.
     func timestamp(delta: Int64) throws(RecordsError) -> Int64 {
         if timestampType == .logAppendTime { return maxTimestamp }
-        // The base is the delete horizon if there is one; the deltas still count from it (KIP-534).
+        // If the batch has a delete horizon, it is stored as the base timestamp, and the deltas are relative to it (KIP-534).
         let (timestamp, overflow) = baseTimestamp.addingReportingOverflow(delta)
         guard !overflow else { throw .invalid("A record's timestamp overflows a 64-bit integer") }
         return timestamp

@@ -1,4 +1,4 @@
-/// A record's place in the log and in time (ListOffsets).
+/// A record's offset and timestamp (ListOffsets).
 public struct TimestampedOffset: Hashable, Sendable {
     public var offset: Int64
     /// Milliseconds since the epoch.
@@ -11,9 +11,9 @@ public struct TimestampedOffset: Hashable, Sendable {
 }
 
 extension RecordBatch {
-    /// The first record with a timestamp of `timestamp` or later, at `startOffset` or behind; nil if there is none in this batch.
+    /// The first record at or after `startOffset` whose timestamp is `timestamp` or later; nil if this batch has none.
     ///
-    /// - Parameter limit: bytes that the records may decompress to.
+    /// - Parameter limit: the maximum decompressed size of the records.
     /// - Throws: as ``forEachRecord(limit:_:)``.
     public func firstRecord(
         atOrAfter timestamp: Int64, from startOffset: Int64 = .min, limit: Int
@@ -22,9 +22,9 @@ extension RecordBatch {
         return try first(limit: limit) { $0.timestamp >= timestamp && $0.offset >= startOffset }
     }
 
-    /// The first of the records that have the batch's largest timestamp; nil for a batch without records.
+    /// The first record that has the batch's largest timestamp; nil for a batch without records.
     ///
-    /// - Parameter limit: bytes that the records may decompress to.
+    /// - Parameter limit: the maximum decompressed size of the records.
     /// - Throws: as ``forEachRecord(limit:_:)``.
     public func recordOfMaxTimestamp(limit: Int) throws(RecordsError) -> TimestampedOffset? {
         var best: TimestampedOffset?
@@ -32,7 +32,7 @@ extension RecordBatch {
             if best.map({ $0.timestamp < record.timestamp }) ?? true {
                 best = TimestampedOffset(offset: record.offset, timestamp: record.timestamp)
             }
-            // The header tells the largest, so there is no need to go on behind it.
+            // Stop at the first record that reaches the header's maximum timestamp.
             return record.timestamp < header.maxTimestamp
         }
         return best

@@ -1,16 +1,16 @@
 public import NIOCore
 
-/// A record batch of magic 2 where it lies: its header, parsed, and its bytes.
+/// A record batch of magic 2: its parsed header, and its bytes as a slice of the original buffer.
 public struct RecordBatch: Sendable {
-    /// As it stands in ``bytes``.
+    /// Parsed from ``bytes``.
     public let header: RecordBatchHeader
-    /// Exactly the batch: readable from its first byte to its last.
+    /// The readable bytes are exactly the batch, including its header.
     public let bytes: ByteBuffer
 
-    /// The batch at `index` (absolute; the reader index if nil), as a slice. What follows it is not looked at; the checksum and the
-    /// records are not checked.
+    /// Parses the batch at `index` (absolute; the reader index if nil), without a copy. Ignores any bytes after the batch. Does not verify
+    /// the checksum or the records.
     ///
-    /// - Throws: as `RecordBatchHeader.init(parsing:)`, and ``RecordsError/incomplete(needed:)`` if the batch is not all there.
+    /// - Throws: as `RecordBatchHeader.init(parsing:)`, and ``RecordsError/incomplete(needed:)`` if the batch is truncated.
     public init(parsing buffer: ByteBuffer, at index: Int? = nil) throws(RecordsError) {
         let start = index ?? buffer.readerIndex
         header = try RecordBatchHeader(parsing: buffer, at: start)
@@ -18,9 +18,9 @@ public struct RecordBatch: Sendable {
         self.bytes = bytes
     }
 
-    /// The batches that lie one after another in `buffer`, as slices. A last one that is cut short is left out: so a broker answers Fetch.
+    /// The consecutive batches in `buffer`, as slices. A truncated last batch is ignored, because a Fetch response may end with one.
     ///
-    /// - Throws: as `RecordBatchHeader.init(parsing:)`, but not for a cut.
+    /// - Throws: as `RecordBatchHeader.init(parsing:)`, except for truncation.
     public static func all(in buffer: ByteBuffer) throws(RecordsError) -> [RecordBatch] {
         var batches: [RecordBatch] = []
         var index = buffer.readerIndex

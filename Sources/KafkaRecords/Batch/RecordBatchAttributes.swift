@@ -1,4 +1,4 @@
-/// The attribute bits of a record batch (magic 2). Bits without meaning are kept as they came.
+/// The attribute bits of a record batch (magic 2). Unused bits are preserved.
 public struct RecordBatchAttributes: Hashable, Sendable {
     public var rawValue: Int16
 
@@ -15,7 +15,7 @@ public struct RecordBatchAttributes: Hashable, Sendable {
         if hasDeleteHorizon { rawValue |= Self.deleteHorizonBit }
     }
 
-    /// Bits 0...2. Nil if they name no codec that exists.
+    /// Bits 0...2. Nil for an unknown codec.
     public var codec: CompressionCodec? { CompressionCodec(rawValue: UInt8(truncatingIfNeeded: rawValue & Self.codecBits)) }
 
     /// Bit 3.
@@ -35,7 +35,7 @@ public struct RecordBatchAttributes: Hashable, Sendable {
     /// Bit 5: the record is a marker written by a broker, not for applications.
     public var isControl: Bool { rawValue & Self.controlBit != 0 }
 
-    /// Bit 6: the base timestamp is the time from which tombstones of this batch may go (KIP-534).
+    /// Bit 6: the base timestamp is the time after which compaction may remove this batch's tombstones (KIP-534).
     public var hasDeleteHorizon: Bool { rawValue & Self.deleteHorizonBit != 0 }
 
     static let codecBits: Int16 = 0b0000_0111
@@ -45,7 +45,7 @@ public struct RecordBatchAttributes: Hashable, Sendable {
     static let deleteHorizonBit: Int16 = 0b0100_0000
 }
 
-/// Who gave a record its timestamp (`message.timestamp.type`, KIP-32).
+/// Whether the producer or the broker set a record's timestamp (`message.timestamp.type`, KIP-32).
 public enum TimestampType: Sendable {
     case createTime
     case logAppendTime

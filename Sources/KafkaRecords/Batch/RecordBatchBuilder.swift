@@ -1,18 +1,18 @@
 public import NIOCore
 
-/// Makes one record batch of magic 2, record by record.
+/// Builds one record batch of magic 2, record by record.
 public struct RecordBatchBuilder: Sendable {
-    /// What stands in the header besides what the records give.
+    /// The header fields that are not derived from the records.
     public struct Options: Sendable {
         public var codec: CompressionCodec = .none
         /// Nil for the library's default; see ``CompressionCodec/compress(_:into:level:legacyChecksum:)``.
         public var compressionLevel: Int32?
-        /// Producers send 0; the leader decides.
+        /// Producers send 0, and the leader assigns the real offset.
         public var baseOffset: Int64 = 0
         public var partitionLeaderEpoch: Int32 = -1
         /// `.logAppendTime` needs ``maxTimestamp``.
         public var timestampType: TimestampType = .createTime
-        /// Nil: the largest of the records'.
+        /// Nil to use the largest record timestamp.
         public var maxTimestamp: Int64?
         /// -1, -1, -1 for a producer that is not idempotent.
         public var producerID: Int64 = -1
@@ -20,7 +20,7 @@ public struct RecordBatchBuilder: Sendable {
         public var baseSequence: Int32 = -1
         public var isTransactional = false
         public var isControl = false
-        /// From when on tombstones of the batch may go (KIP-534); nil: that is not known yet. Stands where otherwise the time of the first record does.
+        /// The time after which tombstones may be removed (KIP-534), or nil if not yet known. It is stored as the base timestamp.
         public var deleteHorizon: Int64?
         /// The base of the records' timestamp deltas if there is no delete horizon; nil: the first record's timestamp.
         var baseTimestamp: Int64?
@@ -30,13 +30,13 @@ public struct RecordBatchBuilder: Sendable {
 
     public var options: Options
     public private(set) var recordCount: Int32 = 0
-    /// The header's place and the records, not compressed.
+    /// Space for the header, followed by the uncompressed records.
     private var buffer: ByteBuffer
     private var baseTimestamp: Int64 = -1
     private var maxTimestamp: Int64 = -1
     private var lastOffsetDelta: Int32 = -1
 
-    /// A batch's size is told in 32 bits, and a record's too; some are left for the header and the compression's own.
+    /// Batch and record sizes are 32-bit fields. This limit leaves a margin for the header and for compression overhead.
     private static let bytesMax = 1 << 30
 
     /// - Parameter capacity: bytes to reserve, if it can be guessed.
@@ -82,7 +82,7 @@ public struct RecordBatchBuilder: Sendable {
         }
     }
 
-    /// Adds a record with its headers as they stand in another batch.
+    /// Adds a record whose headers are already encoded, for example in another batch.
     mutating func append(
         offsetDelta: Int32, timestamp: Int64, key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?, headerCount: Int,
         headerBytes: UnsafeRawBufferPointer
@@ -91,7 +91,7 @@ public struct RecordBatchBuilder: Sendable {
         let (timestampDelta, overflow) = timestamp.subtractingReportingOverflow(base)
         guard !overflow else { throw .invalid("Timestamps of one batch are too far apart") }
 
-        // Each is at most an allocation, so these sums cannot overflow.
+        // Each length is the size of a buffer in memory, so these sums cannot overflow.
         let keyBytes = Varint.byteCount(key.map { Int64($0.count) } ?? -1) + (key?.count ?? 0)
         let valueBytes = Varint.byteCount(value.map { Int64($0.count) } ?? -1) + (value?.count ?? 0)
         let length =
@@ -122,9 +122,9 @@ public struct RecordBatchBuilder: Sendable {
         recordCount += 1
     }
 
-    /// The batch, with all lengths, counts and its checksum.
+    /// Returns the complete batch, with its lengths, counts and checksum.
     ///
-    /// - Parameter lastOffsetDelta: for a batch that lost its last records, the delta it must keep.
+    /// - Parameter lastOffsetDelta: the original delta, which a batch must keep when compaction removes its last records.
     /// - Throws: `.invalid` if there is no record, or if the codec fails.
     public func finish(lastOffsetDelta kept: Int32? = nil) throws(RecordsError) -> ByteBuffer {
         guard recordCount > 0 else { throw .invalid("A batch without records") }
@@ -142,7 +142,7 @@ public struct RecordBatchBuilder: Sendable {
         return batch
     }
 
-    /// A batch without records, as Kafka's compaction leaves some: readers go on behind its offset.
+    /// A batch without records, as Kafka's compaction can leave. It makes consumers advance past `offset`.
     public static func empty(at offset: Int64, leaderEpoch: Int32) -> ByteBuffer {
         var options = Options()
         (options.baseOffset, options.partitionLeaderEpoch) = (offset, leaderEpoch)

@@ -13,9 +13,9 @@ extension RecordBatchHeader {
         return martlet_crc32c(0, start + checksummedFrom, batch.count - checksummedFrom)
     }
 
-    /// Whether the bytes of this header's batch match its checksum.
+    /// Whether the bytes of this header's batch match its checksum. False if the batch is truncated.
     ///
-    /// - Parameter batch: begins at the batch this header was read from and may go on behind it. False if the batch is not all there.
+    /// - Parameter batch: begins with the batch that this header was parsed from. Further bytes are ignored.
     public func matchesChecksum(of batch: UnsafeRawBufferPointer) -> Bool {
         guard batch.count >= sizeInBytes else { return false }
         return Self.checksum(of: UnsafeRawBufferPointer(rebasing: batch[..<sizeInBytes])) == crc

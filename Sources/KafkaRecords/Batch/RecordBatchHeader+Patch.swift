@@ -1,12 +1,12 @@
 public import NIOCore
 
-/// Writing a leader's decisions into a batch where it lies. The base offset and the leader epoch are outside the checksum for this very
-/// purpose, so the batch of a producer travels on as it came.
+/// Patches the fields that the leader assigns into a batch, in place. The checksum deliberately excludes the base offset and the leader
+/// epoch, so a producer's batch needs no other change.
 extension RecordBatchHeader {
-    /// Gives the batch at `index` (absolute; the reader index if nil) its offset and leader epoch.
+    /// Sets the base offset and leader epoch of the batch at `index` (absolute; the reader index if nil).
     ///
-    /// Copies the buffer's storage first if anything else refers to it (another buffer, a slice).
-    /// - Precondition: at least 16 bytes are readable from `index`: a header was parsed there.
+    /// Copies the buffer's storage first if another buffer or slice shares it.
+    /// - Precondition: at least 16 bytes are readable from `index`, as they are after a header was parsed there.
     public static func patch(_ buffer: inout ByteBuffer, at index: Int? = nil, baseOffset: Int64, leaderEpoch: Int32) {
         let start = index ?? buffer.readerIndex
         precondition(start >= buffer.readerIndex && start + 16 <= buffer.writerIndex, "no batch header at the index to patch")
@@ -16,12 +16,12 @@ extension RecordBatchHeader {
         }
     }
 
-    /// The same through storage that may be shared, without a copy: every buffer that refers to these bytes sees the change.
+    /// Like `patch`, but never copies shared storage: every buffer that refers to these bytes sees the change.
     ///
-    /// Only for the owner of a batch, once, before it is shared: the core that leads the partition calls it on a slice of a request's frame
-    /// (or on a received entry) *before* any other thread, the journal or a reader gets a buffer over those bytes. Other slices of the same
-    /// frame may live on other threads, as long as none of them covers the patched 16 bytes.
-    /// - Precondition: at least 16 bytes are readable from `index`: a header was parsed there.
+    /// Only the batch's owner may call it, once. The core that leads the partition calls it on a slice of a request frame (or on a received
+    /// entry) *before* any other thread, the journal or a reader gets a buffer over those bytes. Other threads may hold slices of the same
+    /// frame, as long as none of them covers the patched 16 bytes.
+    /// - Precondition: at least 16 bytes are readable from `index`, as they are after a header was parsed there.
     public static func unsafePatch(shared buffer: ByteBuffer, at index: Int? = nil, baseOffset: Int64, leaderEpoch: Int32) {
         let start = index ?? buffer.readerIndex
         precondition(start >= buffer.readerIndex && start + 16 <= buffer.writerIndex, "no batch header at the index to patch")
@@ -37,7 +37,7 @@ extension RecordBatchHeader {
         batch.storeBytes(of: leaderEpoch.bigEndian, toByteOffset: 12, as: Int32.self)
     }
 
-    /// Sets the timestamp type and the largest timestamp of a batch, and its checksum anew: they are covered by it.
+    /// Sets a batch's timestamp type and maximum timestamp, and recomputes the checksum, which covers both.
     ///
     /// - Parameter batch: exactly one batch, whose header has been parsed.
     public static func writeTimestamps(into batch: UnsafeMutableRawBufferPointer, type: TimestampType, maxTimestamp: Int64) {

@@ -1,7 +1,7 @@
 public import NIOCore
 
 extension RecordBatchHeader {
-    /// Whether record data begins with a batch of a transaction, without a look at anything else: false for what is no batch of magic 2.
+    /// Whether `records` begins with a transactional batch of magic 2. Reads only the magic and the attributes, and validates nothing.
     public static func isTransactional(peeking records: ByteBuffer) -> Bool {
         records.withUnsafeReadableBytes { bytes in
             guard bytes.count >= attributesEnd, bytes.int8(at: 16) == 2 else { return false }

@@ -5,19 +5,19 @@ public import NIOCore
 ///     0 baseOffset 8 | 8 batchLength 4 | 12 partitionLeaderEpoch 4 | 16 magic 1 | 17 crc 4 | 21 attributes 2 | 23 lastOffsetDelta 4
 ///     27 baseTimestamp 8 | 35 maxTimestamp 8 | 43 producerId 8 | 51 producerEpoch 2 | 53 baseSequence 4 | 57 recordCount 4 | 61 records
 ///
-/// A value of this type is consistent in itself: lengths and counts are possible ones, so that sums of them cannot overflow. What a client may
-/// send is narrower still (see `ProducedRecords`). The base offset and leader epoch are outside the checksum and may be any number.
+/// Parsing checks that the lengths and counts are consistent, so their sums cannot overflow. `ProducedRecords` applies stricter rules to
+/// batches from clients. The checksum does not cover the base offset and the leader epoch, and they may have any value.
 public struct RecordBatchHeader: Hashable, Sendable {
     public var baseOffset: Int64
-    /// Bytes of the batch behind this field: 12 fewer than ``sizeInBytes``.
+    /// The size of the batch after this field: 12 bytes less than ``sizeInBytes``.
     public private(set) var batchLength: Int32
     public var partitionLeaderEpoch: Int32
-    /// CRC-32C of everything from the attributes to the end of the batch, as it stands there.
+    /// The stored CRC-32C of the bytes from the attributes to the end of the batch.
     public private(set) var crc: UInt32
     public private(set) var attributes: RecordBatchAttributes
-    /// Offset of the last record, less the base offset. Larger than ``recordCount`` - 1 only where compaction took records out.
+    /// The last offset minus the base offset. It exceeds ``recordCount`` - 1 only if compaction has removed records.
     public private(set) var lastOffsetDelta: Int32
-    /// Milliseconds since the epoch, the origin of the records' timestamp deltas; -1 for none. The delete horizon, if the bit is set.
+    /// The base of the records' timestamp deltas, in milliseconds since the epoch; -1 for none. With ``hasDeleteHorizon``, that horizon.
     public private(set) var baseTimestamp: Int64
     public private(set) var maxTimestamp: Int64
     /// -1 if the producer is not idempotent.
@@ -29,16 +29,16 @@ public struct RecordBatchHeader: Hashable, Sendable {
 
     /// Bytes of the header.
     public static let byteCount = 61
-    /// Bytes in front of what ``batchLength`` counts.
+    /// The size of the base offset and length fields, which ``batchLength`` excludes.
     public static let prefixByteCount = 12
-    /// The least a record can have: its length, attributes, two deltas, two null lengths and no headers.
+    /// The minimum size of a record: one byte each for its length, attributes, two deltas, two null lengths and header count.
     static let recordBytesMin = 7
 
-    /// Reads and checks a header. The rest of the batch need not be there.
+    /// Parses and validates a header. The rest of the batch may be missing.
     ///
-    /// - Parameter bytes: begins at the batch and may go on behind it.
-    /// - Throws: ``RecordsError/incomplete(needed:)`` for fewer than 61 bytes, `.corrupt` for another magic or a length that cannot be,
-    ///   `.invalid` for counts that contradict each other.
+    /// - Parameter bytes: begins with the batch. Further bytes are ignored.
+    /// - Throws: ``RecordsError/incomplete(needed:)`` for fewer than 61 bytes, `.corrupt` for another magic or an impossible length,
+    ///   `.invalid` for inconsistent counts.
     public init(parsing bytes: UnsafeRawBufferPointer) throws(RecordsError) {
         guard bytes.count >= Self.byteCount else { throw .incomplete(needed: Self.byteCount) }
         let magic = bytes.int8(at: 16)
@@ -83,20 +83,20 @@ extension RecordBatchHeader {
     /// Bytes of the whole batch, header included.
     public var sizeInBytes: Int { Int(batchLength) + Self.prefixByteCount }
 
-    /// Nil if the bits name no codec that exists.
+    /// Nil for an unknown codec.
     public var codec: CompressionCodec? { attributes.codec }
     public var timestampType: TimestampType { attributes.timestampType }
     public var isTransactional: Bool { attributes.isTransactional }
     public var isControl: Bool { attributes.isControl }
     public var hasDeleteHorizon: Bool { attributes.hasDeleteHorizon }
-    /// Whether the producer numbers its records (KIP-98).
+    /// Whether the batch has a producer id, and therefore sequence numbers (KIP-98).
     public var isIdempotent: Bool { producerID >= 0 }
 
-    /// Wraps around if the base offset, which no checksum covers, is near the largest number.
+    /// Wraps around if the base offset, which no checksum covers, is near `Int64.max`.
     public var lastOffset: Int64 { baseOffset &+ Int64(lastOffsetDelta) }
-    /// The offset behind the batch.
+    /// The offset after the batch.
     public var nextOffset: Int64 { lastOffset &+ 1 }
-    /// Sequence number of the last record; -1 if the producer is not idempotent. After the largest number they go on at 0.
+    /// The sequence number of the last record; -1 if the producer is not idempotent. Sequence numbers wrap to 0 after `Int32.max`.
     public var lastSequence: Int32 {
         guard baseSequence >= 0 else { return -1 }
         return Int32(truncatingIfNeeded: (Int64(baseSequence) + Int64(lastOffsetDelta)) & Int64(Int32.max))

@@ -1,6 +1,6 @@
-/// Reads numbers and runs of bytes one after another, never beyond the end.
+/// Reads numbers and byte ranges in sequence, with bounds checks.
 ///
-/// It is used within one `withBytes` call, so that the memory stays.
+/// Use it only within one `withBytes` call, which keeps the memory valid.
 struct ByteCursor {
     let bytes: UnsafeRawBufferPointer
     private(set) var position = 0
@@ -32,14 +32,14 @@ struct ByteCursor {
         return bytes.int64(at: position)
     }
 
-    /// A zigzag number of up to five bytes.
+    /// A zigzag varint of up to five bytes.
     @inline(__always)
     mutating func varint() throws(RecordsError) -> Int32 {
         let raw = UInt32(truncatingIfNeeded: try unsigned(bytesMax: 5))
         return Int32(bitPattern: raw >> 1) ^ -Int32(bitPattern: raw & 1)
     }
 
-    /// A zigzag number of up to ten bytes.
+    /// A zigzag varint of up to ten bytes.
     @inline(__always)
     mutating func varlong() throws(RecordsError) -> Int64 {
         let raw = try unsigned(bytesMax: 10)
@@ -67,11 +67,11 @@ struct ByteCursor {
         throw .invalid("A number in a record has more than \(bytesMax) bytes")
     }
 
-    /// A run of bytes after its length as varint; nil for length -1.
+    /// Reads a varint length, and returns the range of that many bytes; nil for length -1.
     @inline(__always)
     mutating func varbytes() throws(RecordsError) -> Range<Int>? { try run(Int(varint())) }
 
-    /// A run of `count` bytes; nil for -1.
+    /// Consumes `count` bytes and returns their range; nil for -1.
     @inline(__always)
     mutating func run(_ count: Int) throws(RecordsError) -> Range<Int>? {
         guard count >= 0 else {

@@ -1,4 +1,4 @@
-/// Writes into memory whose size was computed before.
+/// Writes into memory whose size the caller has computed in advance.
 struct ByteWriter {
     private let space: UnsafeMutableRawBufferPointer
     private(set) var position = 0
@@ -10,7 +10,7 @@ struct ByteWriter {
     @inline(__always) mutating func int32(_ value: Int32) { store(value.bigEndian) }
     @inline(__always) mutating func int64(_ value: Int64) { store(value.bigEndian) }
 
-    /// A zigzag number, short or long: the same bytes.
+    /// Writes a zigzag varint. The 32-bit and 64-bit forms have the same encoding.
     @inline(__always)
     mutating func varint(_ value: Int64) {
         var rest = Varint.zigzag(value)
@@ -31,7 +31,7 @@ struct ByteWriter {
 
     @inline(__always)
     private mutating func store<Number: FixedWidthInteger & BitwiseCopyable>(_ value: Number) {
-        // The size pass of the caller is what makes this in bounds; a mistake there must not write elsewhere.
+        // Trap rather than write out of bounds if the caller miscalculated the size.
         precondition(position + MemoryLayout<Number>.size <= space.count, "the size computed before writing is too small")
         space.storeBytes(of: value, toByteOffset: position, as: Number.self)
         position += MemoryLayout<Number>.size

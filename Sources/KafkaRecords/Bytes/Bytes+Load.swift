@@ -1,6 +1,6 @@
 internal import NIOCore
 
-/// Big-endian numbers at a byte offset, checked by the buffer's bounds only in debug builds: callers compare lengths first.
+/// Loads big-endian numbers at a byte offset. Only debug builds check the bounds, so callers must check lengths first.
 extension UnsafeRawBufferPointer {
     @inline(__always) func int8(at offset: Int) -> Int8 { loadUnaligned(fromByteOffset: offset, as: Int8.self) }
     @inline(__always) func int16(at offset: Int) -> Int16 { Int16(bigEndian: loadUnaligned(fromByteOffset: offset, as: Int16.self)) }

@@ -4,10 +4,10 @@ extension CompressionCodec {
     /// Appends the compressed form of `bytes` to `output`, in the framing that Kafka's own clients write.
     ///
     /// - Parameters:
-    ///   - bytes: what to compress.
+    ///   - bytes: the data to compress.
     ///   - level: gzip 1...9, zstd -131072...22, lz4 0...12; nil for the library's default. Snappy has none.
-    ///   - legacyChecksum: with lz4 the header checksum of message format 0 (KAFKA-3160), which also covers the magic number.
-    /// - Throws: `.invalid` if the library cannot compress it (out of memory, or a level it does not have).
+    ///   - legacyChecksum: for lz4, write the header checksum of message format 0 (KAFKA-3160), which also covers the magic number.
+    /// - Throws: `.invalid` if the library fails, because it is out of memory or does not support the level.
     public func compress(
         _ bytes: UnsafeRawBufferPointer, into output: inout ByteBuffer, level: Int32? = nil, legacyChecksum: Bool = false
     ) throws(RecordsError) {
@@ -20,20 +20,20 @@ extension CompressionCodec {
         }
     }
 
-    /// What `bytes` were before they were compressed. Memory grows with what comes out, not with what a header promises.
+    /// Decompresses `bytes`. Memory grows with the actual output, not with a size that a header declares.
     ///
     /// - Parameters:
     ///   - bytes: exactly the compressed data.
-    ///   - limit: bytes of the result, at most 1 GiB; more is an error.
-    ///   - acceptsLegacyChecksum: with lz4 the header checksum of message format 0 (KAFKA-3160) is as good as the right one.
-    /// - Throws: `.tooLarge` beyond the limit, `.invalid` if the bytes are not what the codec makes, or are cut.
+    ///   - limit: the maximum size of the result, capped at 1 GiB.
+    ///   - acceptsLegacyChecksum: for lz4, also accept the header checksum of message format 0 (KAFKA-3160).
+    /// - Throws: `.tooLarge` above the limit, `.invalid` if the data is malformed or truncated.
     public func decompress(
         _ bytes: UnsafeRawBufferPointer, limit: Int, acceptsLegacyChecksum: Bool = false
     ) throws(RecordsError) -> ByteBuffer {
         try decompressed(bytes, limit: limit, acceptsLegacyChecksum: acceptsLegacyChecksum).buffer
     }
 
-    /// The same, with what the decoder has seen of the framing.
+    /// Like `decompress`, but also reports whether every client can read the framing.
     func decompressed(
         _ bytes: UnsafeRawBufferPointer, limit: Int, acceptsLegacyChecksum: Bool = false
     ) throws(RecordsError) -> DecompressedBytes {
@@ -48,6 +48,6 @@ extension CompressionCodec {
         return sink
     }
 
-    /// The fault of bytes that are not what the codec makes.
+    /// The error for data that this codec cannot decode.
     func undecodable(_ why: String) -> RecordsError { .invalid("The records cannot be decompressed with \(self): \(why)") }
 }

@@ -1,5 +1,5 @@
-/// How the records of a batch, or the messages inside a wrapper message, are compressed. The raw value is what stands in the lowest three
-/// bits of the attributes.
+/// The compression of a batch's records, or of the messages inside a wrapper message. The raw value is stored in the lowest three bits of
+/// the attributes.
 public enum CompressionCodec: UInt8, CaseIterable, Sendable {
     case none = 0
     case gzip = 1

@@ -1,17 +1,17 @@
 internal import NIOCore
 
-/// Where a decoder writes: grows by doubling as bytes come, and refuses more than its limit.
+/// A decoder's output buffer. It grows by doubling, and rejects output above its limit.
 struct DecompressedBytes {
     private(set) var buffer = ByteBuffer()
-    /// Whether every client reads the compressed bytes as they are. Our decoders read more framings than Kafka's Java client and older releases of
-    /// others: such a client would fail at a batch of them for ever.
+    /// Whether every client can decode the compressed input. These decoders accept more framings than Kafka's Java client and older
+    /// releases of other clients do. Such a client would be stuck on the batch forever.
     var isReadByAll = true
     private let limit: Int
 
-    /// Room offered to a decoder at a time, at least.
+    /// The minimum free space to offer a decoder per call.
     private static let stepBytes = 4096
 
-    /// The most any limit allows: a buffer cannot hold 4 GiB, and grows in powers of two.
+    /// The cap on any limit: a buffer cannot hold 4 GiB, and grows in powers of two.
     private static let limitMax = 1 << 30
 
     /// - Parameter compressedCount: bytes of input, from which the first allocation is guessed.
@@ -21,12 +21,12 @@ struct DecompressedBytes {
         buffer.reserveCapacity(min(self.limit, overflow ? compressedCount : max(guess, Self.stepBytes)))
     }
 
-    /// Bytes that may still come.
+    /// Bytes left until the limit.
     var room: Int { limit - buffer.readableBytes }
 
-    /// Offers a decoder room for at least one byte; it returns how many it wrote.
+    /// Passes free space of at least `count` bytes to `body`, which returns the number of bytes that it wrote.
     ///
-    /// One byte more than the limit is offered, so that a decoder can show that there is more: that is the error.
+    /// The space may extend one byte past the limit, so that oversized output can be detected.
     mutating func write(atLeast count: Int = 1, _ body: (UnsafeMutableRawBufferPointer) -> Int) throws(RecordsError) {
         guard count <= room + 1 else { throw .tooLarge(size: buffer.readableBytes + count, limit: limit) }
         let offered = room + 1

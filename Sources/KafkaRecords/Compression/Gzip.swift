@@ -31,8 +31,8 @@ enum Gzip {
         guard status == Z_STREAM_END else { throw .invalid("gzip failed with status \(status)") }
     }
 
-    /// Reads all members, one after another. Bytes behind the last that do not begin another are ignored, as Java's reader does. That one misses a
-    /// further member where the first ends near the end of its buffer, so what has more than one is not for all clients.
+    /// Decodes all concatenated gzip members. Trailing bytes that do not begin a member are ignored, as in Java. Java's decoder misses the
+    /// next member if one ends near the end of its buffer, so input with several members clears `isReadByAll`.
     static func decompress(_ bytes: UnsafeRawBufferPointer, into sink: inout DecompressedBytes) throws(RecordsError) {
         var stream = z_stream()
         guard inflateInit2_(&stream, windowBits, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else {
@@ -56,7 +56,7 @@ enum Gzip {
             }
             switch status {
             case Z_OK:
-                // All input taken, room left, and not at the end: no more can come.
+                // The input is exhausted and the decoder makes no progress, but the stream has not ended.
                 if stream.avail_in == 0, written == 0 { throw CompressionCodec.gzip.undecodable("the data is truncated") }
             case Z_STREAM_END:
                 let rest = bytes.suffix(Int(stream.avail_in))
@@ -69,7 +69,7 @@ enum Gzip {
         }
     }
 
-    /// zlib's pointer to its input is not const, but it does not write there.
+    /// zlib's input pointer is not const, but zlib does not write through it.
     private static func pointer(_ bytes: UnsafeRawBufferPointer) -> UnsafeMutablePointer<UInt8>? {
         UnsafeMutableRawPointer(mutating: bytes.baseAddress)?.assumingMemoryBound(to: UInt8.self)
     }

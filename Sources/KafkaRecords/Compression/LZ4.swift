@@ -3,16 +3,16 @@ internal import NIOCore
 
 /// The LZ4 frame format.
 ///
-/// Kafka's Java client used to compute the header checksum over the magic number too (KAFKA-3160). Message format 0 kept that for ever, and
-/// some clients write the right one there, so both are read where old formats may stand.
+/// Kafka's Java client used to include the magic number in the header checksum (KAFKA-3160), and message format 0 still does. Some clients
+/// write the correct checksum there, so both are accepted in the legacy message formats.
 enum LZ4 {
-    /// Where the checksum stands in a frame that does not tell its content's size, as the ones written here.
+    /// The position of the header checksum in a frame without a content size, such as those that `compress` writes.
     private static let plainChecksumIndex = 6
 
     static func compress(
         _ bytes: UnsafeRawBufferPointer, into output: inout ByteBuffer, level: Int32?, legacyChecksum: Bool
     ) throws(RecordsError) {
-        // Blocks that do not refer to each other: Kafka's Java reader takes no others. And of 64 KiB, as it writes them.
+        // Kafka's Java client reads only independent blocks. Use 64 KiB blocks, as it does.
         var preferences = LZ4F_preferences_t()
         preferences.frameInfo.blockSizeID = LZ4F_max64KB
         preferences.frameInfo.blockMode = LZ4F_blockIndependent
@@ -42,7 +42,7 @@ enum LZ4 {
 
         var rest = bytes[...]
         if acceptsLegacyChecksum, let header = correctedHeader(bytes) {
-            // The library is given the header with the checksum it expects. A header alone makes no output.
+            // Feed liblz4 a copy of the header with the correct checksum. A header alone produces no output.
             let hint = header.withUnsafeBytes { header in
                 var taken = header.count
                 var none = 0
@@ -65,14 +65,14 @@ enum LZ4 {
             guard LZ4F_isError(hint) == 0 else { throw CompressionCodec.lz4.undecodable(message(hint)) }
             rest = rest.dropFirst(taken)
             if hint == 0 { break }
-            // Nothing taken and nothing made: it waits for bytes that are not there.
+            // No progress means that the decoder needs more input than there is.
             if taken == 0, written == 0 { throw CompressionCodec.lz4.undecodable("the data is truncated") }
         }
         guard rest.isEmpty else { throw CompressionCodec.lz4.undecodable("\(rest.count) trailing bytes after the frame") }
         if !isReadByJava(bytes) { sink.isReadByAll = false }
     }
 
-    /// The frame's header with the right checksum in place of the legacy one; nil if it has not the legacy one.
+    /// A copy of the frame's header with the legacy checksum corrected; nil if the header does not have the legacy checksum.
     private static func correctedHeader(_ bytes: UnsafeRawBufferPointer) -> [UInt8]? {
         guard bytes.count > plainChecksumIndex else { return nil }
         let flags = bytes[4]
@@ -85,7 +85,7 @@ enum LZ4 {
         return Array(bytes[..<checksumIndex]) + [right]
     }
 
-    /// The second byte of xxHash32 (seed 0) of fewer than 16 bytes, which is all that a frame header has.
+    /// The second byte of xxHash32 (seed 0). Handles only inputs below 16 bytes, which is enough for a frame header.
     private static func headerChecksum(_ bytes: UnsafeRawBufferPointer) -> UInt8 {
         let primes: (UInt32, UInt32, UInt32, UInt32, UInt32) = (2_654_435_761, 2_246_822_519, 3_266_489_917, 668_265_263, 374_761_393)
         func rotated(_ value: UInt32, _ bits: UInt32) -> UInt32 { value << bits | value >> (32 - bits) }

@@ -1,15 +1,15 @@
 internal import CSnappy
 internal import NIOCore
 
-/// Snappy, raw or in the framing of xerial's snappy-java, which Kafka's Java client writes: 16 bytes of header (magic, version,
-/// lowest compatible version), then blocks of raw snappy, each after its length in four bytes.
+/// Snappy, either raw or in the framing of xerial's snappy-java, which Kafka's Java client writes. That framing has a 16-byte header
+/// (magic, version, lowest compatible version), followed by raw snappy blocks, each with a four-byte length prefix.
 enum Snappy {
     /// 0x82 "SNAPPY" 0x00
     private static let magic: [UInt8] = [0x82, 0x53, 0x4E, 0x41, 0x50, 0x50, 0x59, 0x00]
     private static let headerBytes = 16
-    /// Uncompressed bytes of a block, as Java writes them.
+    /// The uncompressed size of a block, as in snappy-java.
     private static let blockBytes = 32 << 10
-    /// A copy takes three bytes and makes up to 64, so no honest length is more than this many times the compressed one.
+    /// The highest possible compression ratio, rounded up: a three-byte copy instruction yields at most 64 bytes.
     private static let ratioMax = 22
 
     static func compress(_ bytes: UnsafeRawBufferPointer, into output: inout ByteBuffer) throws(RecordsError) {
@@ -39,11 +39,11 @@ enum Snappy {
         guard beginsFrame(bytes[...]) else { return try decompressBlock(bytes, into: &sink) }
         var rest = bytes[...]
         while !rest.isEmpty {
-            // Java's writer begins again with a header when it appends to a stream. Its older readers take that for a broken block.
+            // snappy-java repeats the header when it appends to a stream. Its older releases reject that as a corrupt block.
             if beginsFrame(rest) {
                 guard rest.count >= headerBytes else { throw CompressionCodec.snappy.undecodable("the header is truncated") }
                 let header = UnsafeRawBufferPointer(rebasing: rest)
-                // Java reads no version before 1.
+                // snappy-java rejects versions below 1.
                 if rest.startIndex > bytes.startIndex || header.int32(at: 8) < 1 || header.int32(at: 12) < 1 { sink.isReadByAll = false }
                 rest = rest.dropFirst(headerBytes)
                 continue

@@ -3,7 +3,7 @@ internal import NIOCore
 
 /// Zstandard (RFC 8878).
 enum Zstd {
-    /// What a frame begins with.
+    /// The magic number of a frame.
     private static let magic: [UInt8] = [0x28, 0xB5, 0x2F, 0xFD]
 
     static func compress(_ bytes: UnsafeRawBufferPointer, into output: inout ByteBuffer, level: Int32?) throws(RecordsError) {
@@ -15,8 +15,9 @@ enum Zstd {
         guard ZSTD_isError(status) == 0 else { throw .invalid("zstd failed with \(message(status))") }
     }
 
-    /// Reads all frames, one after another, whether or not they tell their content's size. A window above 128 MiB is refused (the library's
-    /// default). Some clients read only the first frame, and take one that is to be skipped for it.
+    /// Decodes all concatenated frames, with or without a declared content size. A window above 128 MiB is rejected (the library's
+    /// default). Some clients decode only the first frame, even a skippable one, so anything but a single ordinary frame clears
+    /// `isReadByAll`.
     static func decompress(_ bytes: UnsafeRawBufferPointer, into sink: inout DecompressedBytes) throws(RecordsError) {
         guard let context = ZSTD_createDCtx() else { throw CompressionCodec.zstd.undecodable("out of memory") }
         defer { ZSTD_freeDCtx(context) }
@@ -40,7 +41,7 @@ enum Zstd {
                 if input.pos == input.size { return }
                 sink.isReadByAll = false
             }
-            // Nothing taken, nothing made, and room there was: it waits for bytes that are not there.
+            // No progress despite free output space means that the decoder needs more input than there is.
             if input.pos == before, written == 0, !filled { throw CompressionCodec.zstd.undecodable("the data is truncated") }
         }
     }

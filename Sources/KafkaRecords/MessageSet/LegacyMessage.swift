@@ -1,6 +1,6 @@
 internal import CZlib
 
-/// One message of magic 0 or 1, where it lies, with its checksum checked.
+/// A view of one message of magic 0 or 1, whose checksum has been verified.
 struct LegacyMessage {
     var offset: Int64
     var format: MessageSet.Format
@@ -10,7 +10,7 @@ struct LegacyMessage {
     var key: UnsafeRawBufferPointer?
     var value: UnsafeRawBufferPointer?
 
-    /// Nil if the bits name no codec that these formats have.
+    /// Nil for a codec that these formats do not support.
     var codec: CompressionCodec? {
         guard let codec = CompressionCodec(rawValue: UInt8(attributes & 0b111)), codec != .zstd else { return nil }
         return codec
@@ -19,9 +19,9 @@ struct LegacyMessage {
     /// Bit 3, only in magic 1.
     var timestampType: TimestampType { format == .magic1 && attributes & 0b1000 != 0 ? .logAppendTime : .createTime }
 
-    /// Offset and size.
+    /// The size of the offset and size fields.
     static let prefixByteCount = 12
-    /// Behind the size: checksum, magic, attributes, two lengths.
+    /// The minimum value of the size field: checksum, magic, attributes and two lengths.
     static let sizeMin = 14
 
     /// Reads and checks the message at the cursor.

@@ -1,20 +1,20 @@
 public import NIOCore
 
 extension MessageSet {
-    /// Batches of magic 2 as a message set, for clients of Fetch v0-v3.
+    /// Converts batches of magic 2 to a message set, for clients of Fetch v0-v3.
     ///
-    /// What the old format cannot carry is left out: control batches, headers, and with magic 0 timestamps. Offsets stay. A compressed batch
-    /// becomes a wrapper of the same codec.
+    /// Control batches and headers are dropped, and with magic 0 so are timestamps. Offsets are preserved. A compressed batch becomes a
+    /// wrapper message with the same codec.
     ///
     /// - Parameters:
-    ///   - batches: one after another; a last one that is cut short is left out.
+    ///   - batches: consecutive batches. A truncated last batch is ignored.
     ///   - format: `.magic0` for Fetch v0 and v1, `.magic1` for v2 and v3.
-    ///   - startOffset: records before it are left out, so that a fetch may begin amid a batch.
-    ///   - limit: bytes that the records of one batch may decompress to.
-    /// - Returns: the set. It may be empty although `batches` is not. It ends early, after the batch with which the compressed batches have
-    ///   decompressed to 16 MiB: the client fetches the rest with its next request.
-    /// - Throws: `.unsupportedCompression` if the first batch that has to be converted is compressed with zstd (before a later one the set
-    ///   ends); as `RecordBatch.forEachRecord(limit:_:)` for broken batches.
+    ///   - startOffset: earlier records are dropped, so that a fetch can begin inside a batch.
+    ///   - limit: the maximum decompressed size of one batch's records.
+    /// - Returns: the message set, which may be empty even if `batches` is not. It ends early once the compressed batches have decompressed
+    ///   to 16 MiB in total. The client fetches the rest with its next request.
+    /// - Throws: `.unsupportedCompression` if the first batch to convert uses zstd (a later zstd batch just ends the set). For malformed
+    ///   batches, as `RecordBatch.forEachRecord(limit:_:)`.
     public static func downConverted(
         _ batches: ByteBuffer, to format: Format, from startOffset: Int64, limit: Int
     ) throws(RecordsError) -> ByteBuffer {
@@ -40,7 +40,7 @@ extension MessageSet {
 
     private static let decompressedBytesMax = 16 << 20
 
-    /// - Returns: bytes of the messages in the wrapper.
+    /// - Returns: the uncompressed size of the messages in the wrapper.
     private static func writeWrapper(
         of batch: RecordBatch, codec: CompressionCodec, from startOffset: Int64, to format: Format, limit: Int, into set: inout ByteBuffer
     ) throws(RecordsError) -> Int {
@@ -86,7 +86,7 @@ extension MessageSet {
         return last
     }
 
-    /// A set's size is told in 32 bits, and a buffer cannot grow without end.
+    /// The maximum size of a converted set. Its size field has 32 bits, and the buffer's growth must be bounded.
     private static let bytesMax = 1 << 30
 
     private static func write(

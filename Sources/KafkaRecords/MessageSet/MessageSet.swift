@@ -1,13 +1,12 @@
 public import NIOCore
 
-/// The record formats before KIP-98: messages one after another, each
+/// The record formats before KIP-98. A message set is a sequence of messages with this layout:
 ///
 ///     offset 8 | size 4 | crc 4 | magic 1 | attributes 1 | timestamp 8 (magic 1 only) | key length 4, key | value length 4, value
 ///
-/// big-endian, with CRC-32 from the magic to the end. A compressed set is the value of one wrapper message, whose offset is that of the last
-/// message inside; inside, magic 0 has absolute offsets and magic 1 relative ones (KIP-31).
+/// Numbers are big-endian. The CRC-32 covers the magic and everything after it. A compressed set is the value of a wrapper message, which
+/// has the offset of the last inner message. Inner offsets are absolute in magic 0, and relative in magic 1 (KIP-31).
 public enum MessageSet {
-    /// Which of the two formats.
     public enum Format: Int8, Sendable {
         /// Kafka 0.8 and 0.9: no timestamps.
         case magic0 = 0
@@ -15,13 +14,13 @@ public enum MessageSet {
         case magic1 = 1
     }
 
-    /// All messages, unwrapped, with absolute offsets. Fields are copies or slices of what was decompressed.
+    /// All messages, unwrapped, with absolute offsets. Keys and values are copies.
     ///
     /// - Parameters:
-    ///   - set: messages of either format, whole to the last.
-    ///   - limit: bytes that all the wrappers together may decompress to.
-    /// - Throws: `.corrupt` for a checksum that does not match or a size that cannot be, `.incomplete` for a cut, `.tooLarge` beyond the limit,
-    ///   `.unsupportedCompression` for codecs these formats do not have, `.invalid` for anything else.
+    ///   - set: complete messages of either format.
+    ///   - limit: the maximum decompressed size of all wrappers together.
+    /// - Throws: `.corrupt` for a wrong checksum or an impossible size, `.incomplete` for a truncated set, `.tooLarge` above the limit,
+    ///   `.unsupportedCompression` for a codec that these formats lack, `.invalid` for anything else.
     public static func records(in set: ByteBuffer, limit: Int) throws(RecordsError) -> [Record] {
         var records: [Record] = []
         try MessageSetReader.visit(set, limit: limit) { (message, offset, timestamp) throws(RecordsError) in
@@ -33,10 +32,10 @@ public enum MessageSet {
         return records
     }
 
-    /// One batch of magic 2 with the messages of a set, in order, at offsets from 0 on, with the codec of the set's first wrapper.
+    /// Converts a message set to one batch of magic 2, with consecutive offsets from 0 and the codec of the set's first wrapper.
     ///
-    /// - Parameter limit: bytes that all the wrappers together may decompress to.
-    /// - Returns: the batch, and about how many bytes its records have without compression.
+    /// - Parameter limit: the maximum decompressed size of all wrappers together.
+    /// - Returns: the batch, and the approximate uncompressed size of its records.
     /// - Throws: as ``records(in:limit:)``, and `.invalid` for a set without messages.
     static func upConverted(_ set: ByteBuffer, limit: Int) throws(RecordsError) -> (batch: ByteBuffer, recordBytes: Int) {
         var options = RecordBatchBuilder.Options()

@@ -1,8 +1,8 @@
 internal import NIOCore
 
-/// Goes through the messages of a set, and into its wrappers.
+/// Iterates over the messages of a set, including those inside compressed wrappers.
 enum MessageSetReader {
-    /// Visits every message that is no wrapper, with its absolute offset and its timestamp (its wrapper's if the log gave it).
+    /// Visits every message except the wrappers, with its absolute offset and its timestamp. With LogAppendTime, that is the wrapper's.
     static func visit(
         _ set: ByteBuffer, limit: Int, _ body: (LegacyMessage, Int64, Int64) throws(RecordsError) -> Void
     ) throws(RecordsError) {
@@ -35,7 +35,7 @@ enum MessageSetReader {
         }
     }
 
-    /// - Returns: bytes that the wrapper decompressed to.
+    /// - Returns: the decompressed size of the wrapper's value.
     private static func unwrap(
         _ wrapper: LegacyMessage, codec: CompressionCodec, limit: Int, _ body: (LegacyMessage, Int64, Int64) throws(RecordsError) -> Void
     ) throws(RecordsError) -> Int {
@@ -56,8 +56,8 @@ enum MessageSetReader {
         return inner.readableBytes
     }
 
-    /// What to add to the offsets inside: nothing in magic 0. In magic 1 the wrapper has the last one's offset; but librdkafka and
-    /// kafka-python produce wrappers that have 0, and their offsets inside count from there.
+    /// The value to add to the inner offsets, which is 0 in magic 0. In magic 1 the wrapper has the offset of the last inner message.
+    /// librdkafka and kafka-python produce wrappers with offset 0 instead, and their inner offsets count from 0.
     private static func base(of wrapper: LegacyMessage, _ inner: ByteBuffer) throws(RecordsError) -> Int64 {
         guard wrapper.format == .magic1, wrapper.offset != 0 else { return 0 }
         return try inner.withBytes { (bytes) throws(RecordsError) in

@@ -1,8 +1,8 @@
 public import NIOCore
 
-/// One record, with fields that are slices of the batch they came from (or of what it decompressed to).
+/// One record. Its fields are slices of its batch, or of the decompressed records.
 ///
-/// A small field kept for long keeps the whole batch in memory: copy it out.
+/// A slice keeps the whole batch in memory, so copy a small field before storing it for long.
 public struct Record: Hashable, Sendable {
     public var offset: Int64
     /// Milliseconds since the epoch; -1 for none.

@@ -1,4 +1,4 @@
-/// Goes through the records of a batch of magic 2, decompressed, one after another, and checks each.
+/// Parses and validates the decompressed records of a batch of magic 2, one at a time.
 ///
 ///     length varint | attributes 1 | timestampDelta varlong | offsetDelta varint | key | value | headerCount varint | headers
 struct RecordReader {
@@ -9,7 +9,7 @@ struct RecordReader {
         var value: Range<Int>?
         var headerCount: Int
         var headers: Range<Int>
-        /// Of all fields together.
+        /// The size of the record without its length prefix.
         var byteCount: Int
     }
 

@@ -1,7 +1,7 @@
-/// One record of a batch (magic 2), where it lies. Valid only within the call that handed it out.
+/// A view of one record in a batch (magic 2). Valid only within the call that supplied it.
 public struct RecordView {
     public let offset: Int64
-    /// Milliseconds since the epoch; the batch's largest if the log gave the timestamps. -1 for none.
+    /// Milliseconds since the epoch; -1 for none. With LogAppendTime, this is the batch's maximum timestamp.
     public let timestamp: Int64
     /// Nil if there is no key.
     public var key: UnsafeRawBufferPointer? { keyRange.map { bytes.at($0) } }
@@ -11,7 +11,7 @@ public struct RecordView {
 
     let keyRange: Range<Int>?
     let valueRange: Range<Int>?
-    /// The headers as they lie there, each checked.
+    /// The range of the encoded headers, which have been validated.
     let headersRange: Range<Int>
     let bytes: UnsafeRawBufferPointer
 

@@ -1,24 +1,26 @@
 public import NIOCore
 
-/// The `records` of a partition in a Produce request, on their way into the log.
+/// Validates the `records` field of a partition in a Produce request.
 ///
-/// What Kafka 4.2 accepts and refuses, with its codes; where an exception leaks there as code -1, this answers with the code that says why.
+/// It accepts and rejects the same data as Kafka 4.2, with the same error codes. Where Kafka leaks an exception as code -1, this returns a
+/// specific code instead.
 public enum ProducedRecords {
-    /// Checks everything, and makes of it the one batch that is to be stored.
+    /// Validates the records, and returns the single batch to store.
     ///
-    /// A good batch of magic 2 is returned as a slice of `records`, untouched: the base offset is still 0 and the leader epoch what the
-    /// client sent. It is copied only where its bytes must change: the topic gives timestamps, the client's largest timestamp or timestamp
-    /// type is wrong, the topic has a compression of its own, or some clients could not read the batch: its records are out of order, or compressed
-    /// in a framing that Kafka's Java client does not know. Message sets of magic 0 and 1 (Produce v0-v2) become one batch.
+    /// A valid batch of magic 2 is normally returned as an unmodified slice of `records`, with base offset 0 and the leader epoch that the
+    /// client sent. Message sets of magic 0 and 1 (Produce v0-v2) are converted to one batch. A batch is copied only if:
+    /// - the topic uses LogAppendTime, or the header's maximum timestamp or timestamp type is wrong;
+    /// - the topic requires a different codec;
+    /// - some clients could not read it, because its records are out of order or Kafka's Java client does not support its framing.
     ///
-    /// The caller still has to see to what needs state: sequence numbers, transactions and whether the client may have either.
+    /// The caller must do the checks that need state: sequence numbers, transactions, and whether the client may use them.
     ///
     /// - Parameters:
-    ///   - records: exactly the field.
-    ///   - version: of the Produce request.
-    ///   - policy: the topic's.
-    ///   - now: milliseconds since the epoch: the timestamp of the records if the topic gives them.
-    /// - Throws: what to answer; see ``RecordsError/errorCode``.
+    ///   - records: the content of the field.
+    ///   - version: the version of the Produce request.
+    ///   - policy: the topic's settings.
+    ///   - now: milliseconds since the epoch. With LogAppendTime, it becomes the records' timestamp.
+    /// - Throws: the error to return to the client; see ``RecordsError/errorCode``.
     public static func accept(
         _ records: ByteBuffer, version: Int16, policy: TopicRecordPolicy, now: Int64
     ) throws(RecordsError) -> RecordBatch {
@@ -29,8 +31,8 @@ public enum ProducedRecords {
         return batch
     }
 
-    /// The same, with a bound on the work.
-    /// - Returns: nil if the batch needs more work than is left. It is neither accepted nor rejected then.
+    /// Like ``accept(_:version:policy:now:)``, with a bound on the work.
+    /// - Returns: nil if the allowance ran out. The batch is then neither accepted nor rejected.
     public static func accept(
         _ records: ByteBuffer, version: Int16, policy: TopicRecordPolicy, now: Int64, within allowance: inout ValidationAllowance
     ) throws(RecordsError) -> RecordBatch? {
@@ -56,9 +58,9 @@ public enum ProducedRecords {
         return try stored(RecordBatch(parsing: converted.batch), policy: policy, now: now, &allowance)
     }
 
-    /// Bytes up to and with the magic number, which stands at the same place in all formats.
+    /// The size up to and including the magic byte, which has the same position in all formats.
     private static let magicEnd = 17
-    /// The least a message of magic 0 has behind its length: checksum, magic, attributes, two lengths.
+    /// The minimum length of a message of magic 0: checksum, magic, attributes and two lengths.
     private static let messageBytesMin: Int32 = 14
 
     private static func magic(of records: ByteBuffer) throws(RecordsError) -> Int8 {
@@ -81,13 +83,13 @@ public enum ProducedRecords {
         do throws(RecordsError) {
             batch = try RecordBatch(parsing: records)
         } catch .invalid(let contradiction) {
-            // A header may contradict itself because it was damaged on the way: then that is what the client is told.
+            // An inconsistent header may have been damaged in transit. Report it as corrupt if the checksum does not match either.
             throw hasValidChecksum(records) ? .invalid(contradiction) : .corrupt("Record is corrupt (\(contradiction))")
         }
         let header = batch.header
         guard header.sizeInBytes <= policy.batchBytesMax else { throw .tooLarge(size: header.sizeInBytes, limit: policy.batchBytesMax) }
         guard batch.hasValidChecksum else { throw .corrupt("Record is corrupt (stored crc = \(header.crc))") }
-        // Fewer bytes than tell a magic number are no batch, and Kafka does not mind them.
+        // Like Kafka, ignore trailing bytes that are too few to include a magic byte.
         guard records.readableBytes - header.sizeInBytes < magicEnd else {
             throw .misplaced("Produce requests with version \(version) are only allowed to contain exactly one record batch per partition")
         }
@@ -108,7 +110,7 @@ public enum ProducedRecords {
         return batch
     }
 
-    /// Whether the batch at the beginning of `records`, whatever its header says, matches its checksum. A batch that is cut has none to match.
+    /// Whether the first batch in `records` matches its checksum, even if its header is inconsistent. True for a truncated batch.
     private static func hasValidChecksum(_ records: ByteBuffer) -> Bool {
         records.withBytes { bytes in
             guard bytes.count >= RecordBatchHeader.byteCount else { return true }
@@ -119,7 +121,7 @@ public enum ProducedRecords {
         }
     }
 
-    /// Looks at every record, and gives the batch the form in which the topic stores it.
+    /// Validates every record, and converts the batch to the form in which the topic stores it.
     private static func stored(
         _ batch: RecordBatch, policy: TopicRecordPolicy, now: Int64, _ allowance: inout ValidationAllowance
     ) throws(RecordsError) -> RecordBatch? {
@@ -149,20 +151,21 @@ public enum ProducedRecords {
 
         guard allowance.take(payload.readableBytes * ValidationAllowance.compressionCost) else { return nil }
         let rebuilt = try rebuilt(header, records: payload, codec: codec, level: level, type: policy.timestampType, max: maxTimestamp)
-        // A client that kept to the limit is not refused for the little that another framing adds.
+        // Without a change of codec, allow for the overhead of reframing: the client's own batch was within the limit.
         let limit = codec == header.codec ? max(policy.batchBytesMax, header.sizeInBytes * 2) : policy.batchBytesMax
         guard rebuilt.header.sizeInBytes <= limit else { throw .tooLarge(size: rebuilt.header.sizeInBytes, limit: limit) }
         return rebuilt
     }
 
-    /// Decompresses no more than the batch's records may have, so that one that promises few of them and holds many bytes costs little.
+    /// Decompresses the records, up to the size that the declared record count allows. This bounds the cost of a batch that declares few
+    /// records but expands to many bytes.
     private static func unpacked(
         _ batch: RecordBatch, _ policy: TopicRecordPolicy, _ allowance: inout ValidationAllowance
     ) throws(RecordsError) -> (records: ByteBuffer, isReadByAll: Bool)? {
         guard batch.header.codec != CompressionCodec.none else { return try batch.unpacked(limit: policy.decompressedBytesMax) }
-        // Before each record stands its length, in up to five bytes.
+        // Each record has a length prefix of up to five bytes.
         let ofRecords = Int(batch.header.recordCount) * (policy.decompressedRecordBytesMax + 5)
-        // A decoder can spend its time on input that yields nothing.
+        // Charge for the input too: a decoder can spend time on input that produces no output.
         guard allowance.take(batch.header.sizeInBytes) else { return nil }
         do throws(RecordsError) {
             let unpacked = try allowance.attempt(limit: min(ofRecords, policy.decompressedBytesMax)) { (limit) throws(RecordsError) in
@@ -180,7 +183,7 @@ public enum ProducedRecords {
         }
     }
 
-    /// The same records, numbered in order, in a batch packed anew.
+    /// Builds a new batch from the same records, with consecutive offset deltas and the given codec.
     private static func rebuilt(
         _ header: RecordBatchHeader, records: ByteBuffer, codec: CompressionCodec, level: Int32?, type: TimestampType, max: Int64
     ) throws(RecordsError) -> RecordBatch {
@@ -199,7 +202,7 @@ public enum ProducedRecords {
             var reader = RecordReader(bytes)
             for index in 0..<header.recordCount {
                 let fields = try reader.next()
-                // The scan has been here: neither an overflow nor a broken record can come.
+                // `RecordScan` has already ruled out malformed records and timestamp overflows.
                 try builder.append(
                     offsetDelta: index, timestamp: header.baseTimestamp &+ fields.timestampDelta, key: fields.key.map { bytes.at($0) },
                     value: fields.value.map { bytes.at($0) }, headerCount: fields.headerCount, headerBytes: bytes.at(fields.headers))

@@ -1,20 +1,20 @@
-/// One pass over the records of a produced batch: every record is well formed, there are as many as the header says, and each keeps the
-/// topic's rules.
+/// Validates the records of a produced batch in one pass: each is well formed and follows the topic's rules, and their count matches the
+/// header.
 struct RecordScan {
     struct Rules {
         var requiresKeys: Bool
         var recordBytesMax: Int
-        /// Nil if the log gives the timestamps.
+        /// The allowed timestamps. Nil with LogAppendTime.
         var timestamps: ClosedRange<Int64>?
 
         init(_ policy: TopicRecordPolicy, of header: RecordBatchHeader, now: Int64) {
             requiresKeys = policy.requiresKeys
-            // What is not compressed has the size that its sender paid for.
+            // The limit guards against decompression bombs, so it does not apply to uncompressed batches.
             recordBytesMax = header.codec == CompressionCodec.none ? .max : policy.decompressedRecordBytesMax
             guard policy.timestampType == .createTime else { return }
             let (low, under) = now.subtractingReportingOverflow(max(0, policy.timestampBeforeMax))
             let (high, over) = now.addingReportingOverflow(max(0, policy.timestampAfterMax))
-            // The largest number is beyond every time: a producer with it could never be forgotten.
+            // Reject `Int64.max` even without a limit: the state of a producer with that timestamp would never expire.
             timestamps = (under ? .min : low)...(over ? .max - 1 : high)
         }
     }
@@ -23,10 +23,10 @@ struct RecordScan {
     /// Whether the records' offset deltas are 0, 1, 2, ...
     private(set) var isInOrder = true
 
-    /// Records of one batch that are told one by one. What is over is left out: an answer must not be larger than the question.
+    /// The maximum number of records reported for one batch, so that the response does not grow larger than the request.
     private static let faultsMax = 1000
 
-    /// - Throws: `.invalid` for a broken record or a wrong count, `.rejected` or `.timestampsOutOfRange` with all the records that break a rule.
+    /// - Throws: `.invalid` for a malformed record or a wrong count; `.rejected` or `.timestampsOutOfRange` with the offending records.
     init(_ bytes: UnsafeRawBufferPointer, of header: RecordBatchHeader, rules: Rules) throws(RecordsError) {
         var reader = RecordReader(bytes)
         var keyless: [RecordFault] = []
@@ -45,7 +45,7 @@ struct RecordScan {
             if rules.requiresKeys, fields.key == nil, keyless.count < Self.faultsMax {
                 keyless.append(RecordFault(index: index, message: "Compacted topic cannot accept message without key"))
             }
-            // -1 says that there is no timestamp.
+            // -1 means that there is no timestamp.
             if let range = rules.timestamps, !range.contains(timestamp), timestamp != -1, untimely.count < Self.faultsMax {
                 untimely.append(RecordFault(index: index, message: Self.untimely(timestamp, index: index, range: range)))
             }

@@ -1,8 +1,8 @@
-/// What a topic asks of the records produced to it: its configuration, as far as records are concerned.
+/// The topic settings that apply to produced records.
 public struct TopicRecordPolicy: Hashable, Sendable {
-    /// Bytes of a batch as it is stored (`max.message.bytes`).
+    /// The maximum size of a batch as it is stored (`max.message.bytes`).
     public var batchBytesMax = 1_048_588
-    /// Bytes that one record of a compressed batch may have, without the length before it (`max.decompressed.message.bytes`).
+    /// The maximum size of one record in a compressed batch, without its length prefix (`max.decompressed.message.bytes`).
     public var decompressedRecordBytesMax = Int(Int32.max) - 8
     /// `message.timestamp.type`
     public var timestampType = TimestampType.createTime
@@ -14,7 +14,7 @@ public struct TopicRecordPolicy: Hashable, Sendable {
     public var compression = TopicCompression.producer
     /// Whether every record must have a key (`cleanup.policy` has `compact`).
     public var requiresKeys = false
-    /// Bytes that the records of one batch may decompress to. A batch that makes more is refused as too large.
+    /// The maximum decompressed size of a batch's records. A larger batch is rejected as too large.
     public var decompressedBytesMax = 128 << 20
 
     public init() {}

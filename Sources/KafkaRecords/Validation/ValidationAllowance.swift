@@ -1,7 +1,7 @@
-/// How much work the validation of produced batches may still take.
+/// A budget for the work of validating produced batches.
 ///
-/// The unit is one decompressed byte. The size of a compressed batch says nothing about its cost, so validation stops when the allowance is
-/// used up, and the caller repeats it where it may take longer.
+/// The unit is one decompressed byte. The size of a compressed batch does not predict its cost, so validation stops when the allowance is
+/// used up. The caller then repeats it on a thread where it may take longer.
 public struct ValidationAllowance: Sendable {
     /// Compressing a byte costs about this many times as much as decompressing it.
     static let compressionCost = 8
@@ -11,14 +11,14 @@ public struct ValidationAllowance: Sendable {
     static let decoderCost = 4096
 
     public private(set) var left: Int
-    /// Bytes that the batches have decompressed to. A batch that fails to decompress counts with all that it was allowed.
+    /// The total decompressed size of the batches. A batch that fails to decompress counts with its full limit.
     public internal(set) var decompressedBytes = 0
 
     public init(_ work: Int) { left = work }
 
     public static var unlimited: ValidationAllowance { ValidationAllowance(.max) }
 
-    /// Takes work before it is done.
+    /// Deducts work before it is done.
     /// - Returns: false if too little is left.
     mutating func take(_ work: Int) -> Bool {
         guard work <= left else { return false }
@@ -28,9 +28,9 @@ public struct ValidationAllowance: Sendable {
 
     /// Runs a decoder with a limit that the allowance covers.
     /// - Parameters:
-    ///   - limit: bytes above which the batch is invalid.
+    ///   - limit: the decompressed size above which the batch is invalid.
     ///   - cost: the work for each decompressed byte.
-    ///   - decode: gets the limit to keep to.
+    ///   - decode: receives the limit that it must enforce.
     /// - Returns: nil if the allowance was used up first.
     mutating func attempt<Value>(
         limit: Int, cost: Int = 1, _ decode: (Int) throws(RecordsError) -> Value
@@ -47,6 +47,6 @@ public struct ValidationAllowance: Sendable {
         }
     }
 
-    /// Takes work that was done.
+    /// Deducts work that has already been done.
     mutating func spend(_ work: Int) { left -= min(left, work) }
 }
