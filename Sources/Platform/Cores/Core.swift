@@ -2,12 +2,12 @@ import Environment
 import NIOCore
 import Synchronization
 
-/// One core: its loop, its body, and its wakes.
+/// One core: an event loop, the `CoreBody` that runs on it, and the scheduling of its turns.
 final class Core: Sendable {
     let index: Int
     let loop: any EventLoop
     private let clock: any Environment.Clock
-    /// Whether a turn is due; set by whoever wakes, cleared by the turn before it looks at anything.
+    /// Whether a turn is pending. Set by `wake()`, and cleared at the start of a turn.
     private let isWoken = Atomic<Bool>(false)
     private let isStopped = Atomic<Bool>(false)
     /// Held while a turn is posted, so that a thread that has passed the check of `isStopped` cannot post after ``stop()``.
@@ -18,7 +18,7 @@ final class Core: Sendable {
 
     private struct Confined {
         var body: (any CoreBody)?
-        /// The timer that gives the next turn if nobody wakes the core before, and its time.
+        /// The timer that runs the next turn unless the core is woken earlier. `deadline` is when it fires.
         var timer: Scheduled<Void>?
         var deadline = Instant.distantFuture
     }
@@ -39,7 +39,7 @@ final class Core: Sendable {
         wake()
     }
 
-    /// No further turns. The body lives on with the core: sockets that close after this still call it.
+    /// Stops all turns. The body is kept, because sockets that close later still call it.
     func stop() {
         posting.withLock { _ in isStopped.store(true, ordering: .releasing) }
         confined.value.timer?.cancel()
@@ -49,33 +49,33 @@ final class Core: Sendable {
     func wake() {
         guard !isWoken.exchange(true, ordering: .acquiringAndReleasing) else { return }
         posting.withLock { _ in
-            // Lanes may bring news after the loop has ended.
+            // Worker threads may still call this after the loop has shut down.
             guard !isStopped.load(ordering: .acquiring) else { return }
-            // A turn may have come in between.
+            // Another turn may have run meanwhile, and cleared the flag.
             loop.execute { if self.isWoken.load(ordering: .acquiring) { self.turn() } }
         }
     }
 
-    /// Reading a socket and deciding on what it brought takes some 20 us: half a millisecond.
+    /// Reading a socket and handling its input takes about 20 us, so this many take about half a millisecond.
     private static let readsMax = 32
 
-    /// A socket of this core has been read; on the loop. The turn that answers comes after all that are readable have been. Where they are many (a
-    /// thousand members that join at once) there are turns in between, so that who is among them does not wait for all of them.
+    /// Counts a socket read. Call it on the loop. A turn normally runs after all readable sockets have been read. If there are many, as
+    /// when a thousand members join at once, extra turns run in between, so that the first clients need not wait for all the others.
     func hasRead() {
         if reads.wrappingAdd(1, ordering: .relaxed).newValue >= Self.readsMax { turn() }
     }
 
     private func turn() {
         reads.store(0, ordering: .relaxed)
-        // Before the body looks: what comes from here on gets another turn.
+        // Clear the flag before the body runs, so that any later wake-up causes another turn.
         isWoken.store(false, ordering: .sequentiallyConsistent)
         guard !isStopped.load(ordering: .acquiring), let body = confined.value.body else { return }
         guard let next = body.turn(at: clock.now) else { return }
         arm(next)
     }
 
-    /// A timer is set only for a time earlier than the one that stands: deadlines mostly move away (every heartbeat moves one), and a timer that
-    /// comes too early costs one turn that finds nothing to do.
+    /// Resets the timer only for an earlier deadline. Most deadlines move later (every heartbeat postpones one), and a timer that fires too
+    /// early costs only one idle turn.
     private func arm(_ deadline: Instant) {
         guard deadline < confined.value.deadline, deadline != .distantFuture else { return }
         confined.value.timer?.cancel()

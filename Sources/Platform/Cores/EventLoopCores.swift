@@ -3,15 +3,15 @@ public import NIOCore
 import NIOPosix
 import Synchronization
 
-/// The cores of a node as event loops: core i is loop i, a thread of its own.
+/// A node's cores: core i is event loop i, with its own thread.
 ///
-/// A core's body gets its turns on its loop, each after the sockets that were readable at that moment have been read: one turn serves all
-/// of them, or 32 where there are more. However many wakes come before a turn, from whatever threads, they cost one task of the loop.
+/// A turn runs on the core's loop after the currently readable sockets have been read, so one turn serves all of them, up to 32. All
+/// wake-ups before a turn, from any thread, are coalesced into one task on the loop.
 public final class EventLoopCores: CoreHost {
     private let group: MultiThreadedEventLoopGroup
     private let cores: [Core]
 
-    /// Starts the threads; the bodies come with ``start(_:)``.
+    /// Starts the threads. ``start(_:)`` creates the bodies.
     /// - Parameter count: at least 1.
     public init(count: Int, clock: any Environment.Clock = MachineClock()) {
         invariant(count > 0, "a node must have at least one core")
@@ -21,7 +21,7 @@ public final class EventLoopCores: CoreHost {
 
     public var coreCount: Int { cores.count }
 
-    /// Makes every core's body, each on its own loop, and gives it a first turn. Returns when all are made. Called once; not from a loop.
+    /// Creates each core's body on its loop, and schedules its first turn. Returns when all exist. Call it once, and not from a loop.
     public func start(_ makeBody: @escaping @Sendable (_ core: Int) throws -> any CoreBody) async throws {
         for core in cores {
             try await core.loop.submit { core.bind(try makeBody(core.index)) }.get()
@@ -30,7 +30,7 @@ public final class EventLoopCores: CoreHost {
 
     public func wake(core: Int) { cores[core].wake() }
 
-    /// A socket of the core has been read. Only on that core's loop.
+    /// Reports that a socket of the core has been read. Call it only on that core's loop.
     public func hasRead(core: Int) { cores[core].hasRead() }
 
     /// The body of a core; nil before ``start(_:)``. Only on that core's loop.
@@ -39,13 +39,13 @@ public final class EventLoopCores: CoreHost {
     /// The loop of a core.
     public func loop(of core: Int) -> any EventLoop { cores[core].loop }
 
-    /// The core whose loop this is, nil if it is none of them.
+    /// The core that runs on `loop`; nil if there is none.
     public func core(of loop: any EventLoop) -> Int? { cores.firstIndex { $0.loop === loop } }
 
     /// All loops.
     public var loops: any EventLoopGroup { group }
 
-    /// Ends all turns, then the threads. Sockets on the loops are closed.
+    /// Stops the turns, then the threads. Sockets on the loops are closed.
     public func shutdown() async throws {
         for core in cores { try await core.loop.submit { core.stop() }.get() }
         try await group.shutdownGracefully()

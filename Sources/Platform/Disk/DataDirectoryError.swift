@@ -5,7 +5,7 @@ import Glibc
 public enum DataDirectoryError: Error, Sendable, CustomStringConvertible {
     /// Another process has it open.
     case locked(directory: String)
-    /// It cannot be made, opened or locked.
+    /// It cannot be created, opened or locked.
     case unusable(directory: String, DiskError)
 
     public var description: String {

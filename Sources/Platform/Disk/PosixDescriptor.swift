@@ -17,7 +17,7 @@ final class PosixDescriptor: Sendable {
         PosixDescriptor(try openNumber(path, below: root, flags, operation: "open"))
     }
 
-    /// The bare descriptor, for calls that take it over.
+    /// Returns the raw descriptor, for calls that take ownership of it.
     static func openNumber(_ path: String, below root: Int32, _ flags: Int32, operation: String) throws(DiskError) -> Int32 {
         while true {
             // The data directory itself is the empty path.
@@ -29,7 +29,7 @@ final class PosixDescriptor: Sendable {
 }
 
 extension DiskError {
-    /// The error that `errno` now tells.
+    /// The error for the current `errno`.
     static func last(_ operation: String, _ path: String) -> DiskError { DiskError(errno: errno, operation: operation, path: path) }
 
     init(errno: Int32, operation: String, path: String) {

@@ -3,7 +3,7 @@ import Glibc
 
 /// Reading directories.
 enum PosixDirectory {
-    /// The names in a directory but `.` and `..`, sorted by bytes.
+    /// The names in a directory except `.` and `..`, sorted by bytes.
     static func names(in directory: String, below root: Int32) throws(DiskError) -> [String] {
         let number = try PosixDescriptor.openNumber(directory, below: root, O_RDONLY | O_DIRECTORY, operation: "list")
         guard let stream = fdopendir(number) else {

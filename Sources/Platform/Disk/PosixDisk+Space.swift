@@ -1,7 +1,7 @@
 public import Environment
 import Glibc
 
-// What the file system does with bytes that are written over.
+// Detects copy-on-write file systems, where overwriting a file needs new space.
 
 extension PosixDisk {
     public func keepsSpace(ofFilesIn path: String) throws(DiskError) -> Bool {
@@ -9,12 +9,12 @@ extension PosixDisk {
         switch try Self.fileSystem(of: directory) ?? "" {
         case "btrfs": return Self.writesInPlace(directory)
         case "zfs", "bcachefs", "f2fs", "nilfs2": return false
-        // XFS writes in place what no copy made with reflinks shares.
+        // XFS overwrites in place, unless a reflink copy shares the blocks.
         default: return true
         }
     }
 
-    /// The kind of file system that an open directory lies on; nil where the system does not tell.
+    /// The type of the file system that holds an open directory; nil if the system does not report it.
     static func fileSystem(of directory: PosixDescriptor) throws(DiskError) -> Substring? {
         guard access("/proc/self/mountinfo", R_OK) == 0 else { return nil }
         let about = try text("/proc/self/fdinfo/\(directory.number)").split { $0.isWhitespace }
@@ -26,7 +26,7 @@ extension PosixDisk {
         return mount[dash + 1]
     }
 
-    /// What was written to files, on whatever disk, and is still in memory alone.
+    /// The dirty page cache of the whole machine, across all disks.
     static func unwrittenBytes() throws(DiskError) -> Int64 {
         let kibibyte: Int64 = 1024
         return try text("/proc/meminfo").split(separator: "\n").reduce(0) { sum, line in
@@ -48,7 +48,7 @@ extension PosixDisk {
         }
     }
 
-    /// As `chattr +C` does: files that are made in the directory from now on are written in place.
+    /// Disables copy-on-write for new files in the directory, like `chattr +C`. Returns whether that succeeded.
     private static func writesInPlace(_ directory: PosixDescriptor) -> Bool {
         let (getFlags, setFlags, noCopy): (UInt, UInt, Int) = (0x8008_6601, 0x4008_6602, 0x0080_0000)
         var flags = 0

@@ -1,16 +1,16 @@
 public import Environment
 import Glibc
 
-/// ``Environment/Disk`` over one data directory of the machine.
+/// An ``Environment/Disk`` backed by a local data directory.
 ///
-/// All names are resolved below the directory that was opened (the empty one is the directory itself), which stays locked (`flock` on its file `lock`) until this value and its last
-/// file are gone: two processes that write one data directory would destroy it.
+/// Paths are relative to that directory, and the empty path is the directory itself. The directory stays locked (`flock` on its `lock`
+/// file) until this object and all its files are released, because two processes writing to it would corrupt it.
 public final class PosixDisk: Disk {
     /// The data directory as it was given.
     public let directory: String
     let root: PosixDescriptor
     private let lock: PosixDescriptor
-    /// Whether the file system counts what was written only once it leaves memory.
+    /// Whether the file system's free space reflects a write only after write-back, as in btrfs.
     private let countsLate: Bool
     private let reclaimer = SpaceReclaimer()
 
@@ -58,7 +58,7 @@ public final class PosixDisk: Disk {
     }
 
     public func remove(_ path: String) throws(DiskError) {
-        // Opened while it has its name.
+        // Open a large file before unlinking it, so that its space can be freed gradually.
         let large = SpaceReclaimer.largeFile(path, below: root.number)
         if unlinkat(root.number, path, 0) == 0 {
             if let large { reclaimer.free(large) }
@@ -79,21 +79,21 @@ public final class PosixDisk: Disk {
         }
     }
 
-    /// What an unprivileged process may still write: the reserve of the superuser is not counted.
+    /// The space available to an unprivileged process. It excludes the blocks reserved for root.
     public func freeBytes() throws(DiskError) -> Int64 {
         let free = try bytes(\.f_bavail)
-        // No more can be in memory than there is.
+        // Dirty pages cannot exceed the machine's memory, so they cannot fill a disk with more free space than that.
         guard countsLate, free < Self.memoryBytes else { return free }
-        // What others write to other disks is in this, too.
+        // A lower bound, because the dirty pages include writes to other disks.
         let atLeast = free - (try Self.unwrittenBytes())
         if atLeast >= Self.plenty { return atLeast }
         let writeAll: UInt = 0x9408  // BTRFS_IOC_SYNC
-        // Where it is refused, what there is at least will have to do.
+        // If the sync fails, fall back to the lower bound.
         if ioctl(root.number, writeAll, Int32(0)) != 0 { return max(0, atLeast) }
         return try bytes(\.f_bavail)
     }
 
-    /// With so much there is no need to know it exactly.
+    /// Above this much free space, the lower bound is accurate enough.
     private static let plenty: Int64 = 256 << 20
 
     public func totalBytes() throws(DiskError) -> Int64 { try bytes(\.f_blocks) }

@@ -6,10 +6,10 @@ import Glibc
 public final class PosixFile: DiskFile {
     public let path: String
     private let file: PosixDescriptor
-    /// Keeps the data directory locked as long as somebody can still write to it.
+    /// Keeps the data directory locked while this file can still be written.
     private let lock: PosixDescriptor
 
-    /// Pieces in one system call (Linux: UIO_MAXIOV).
+    /// The maximum number of buffers in one system call (Linux: UIO_MAXIOV).
     private static let piecesPerCallMax = 1024
 
     init(_ file: PosixDescriptor, path: String, lock: PosixDescriptor) {
@@ -63,7 +63,7 @@ public final class PosixFile: DiskFile {
         while sync_file_range(file.number, offset, Int64(count), martlet_write_and_wait) != 0 {
             switch errno {
             case EINTR: continue
-            // Told only once: the next sync may succeed without these bytes.
+            // The kernel reports a write-back error only once: the next sync may succeed although these bytes are lost.
             case EIO, ENOSPC: throw DiskError(.syncFailed, operation: "write out", path: path)
             // Not every file system and sandbox has this call.
             default: return try sync()
@@ -76,7 +76,7 @@ public final class PosixFile: DiskFile {
         let page = sysconf(Int32(_SC_PAGESIZE))
         let start = Int(offset) / page * page
         let length = Int(offset) + count - start
-        // Nothing is read by this: the pages are only asked after.
+        // The mapping reads nothing from the disk. It is needed only for `mincore`.
         guard let map = mmap(nil, length, PROT_READ, MAP_SHARED, file.number, off_t(start)), map != MAP_FAILED else { return false }
         defer { munmap(map, length) }
         return withUnsafeTemporaryAllocation(of: UInt8.self, capacity: (length + page - 1) / page) { pages in
@@ -106,7 +106,7 @@ public final class PosixFile: DiskFile {
         return 0
     }
 
-    /// Hands the kernel as many pieces at once as it takes, and goes on after a short write where it stopped.
+    /// Writes as many buffers per system call as the kernel accepts, and resumes after a short write.
     ///
     /// - Returns: 0, or the errno.
     private func writeGathered(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) -> Int32 {
@@ -120,7 +120,7 @@ public final class PosixFile: DiskFile {
                 var from = skip
                 while next < pieces.count && filled < vectors.count {
                     if let base = pieces[next].baseAddress, pieces[next].count > from {
-                        // The kernel only reads through the pointer that `iovec` calls mutable.
+                        // `iovec` declares the pointer mutable, but the kernel only reads through it.
                         vectors[filled] = iovec(
                             iov_base: UnsafeMutableRawPointer(mutating: base + from), iov_len: pieces[next].count - from)
                         filled += 1

@@ -1,7 +1,7 @@
 public import Environment
 import Glibc
 
-/// A directory to look into and nothing else: takes no lock, makes nothing, changes nothing. A node may be running on it.
+/// Read-only access to a data directory. It takes no lock and modifies nothing, so a node may be running on the directory.
 public final class ReadOnlyDisk: Disk {
     /// The directory as it was given.
     public let directory: String

@@ -2,25 +2,25 @@ import CLinuxFiles
 import Environment
 import Glibc
 
-/// Frees the space of removed files piece by piece, on a thread of its own.
+/// Frees the space of removed files gradually, on its own thread.
 ///
-/// File systems mounted with `discard` tell the disk which blocks are free, and every sync waits while they do: when old segments went at once, producers
-/// waited for a quarter of a second.
+/// On a file system mounted with `discard`, every sync waits while freed blocks are trimmed. Deleting old segments in one step stalled
+/// producers for a quarter of a second.
 final class SpaceReclaimer: Sendable {
-    /// Smaller files go at once.
+    /// Files up to this size are freed immediately.
     private static let smallBytes: Int64 = 8 << 20
-    /// 400 MB a second.
+    /// With the pause below, this frees 400 MB a second.
     private static let pieceBytes: Int64 = 4 << 20
     private static let restMicroseconds: UInt32 = 10_000
-    /// With less free space than this, speed counts.
+    /// With less free space than this, files are freed immediately.
     private static let scarceBytes: UInt64 = 1 << 30
-    /// How often a file is looked at that somebody still reads. After that its last reader frees it.
+    /// How many times to check whether a file's other readers have closed it. After that, the last close frees it.
     private static let attempts = 20
     private static let attemptMicroseconds: UInt32 = 50_000
 
     private let lane = ThreadLane(name: "free-space")
 
-    /// - Returns: nil if the file at this path is better freed at once.
+    /// Opens a file whose space should be freed gradually. Nil if it should be freed immediately.
     static func largeFile(_ path: String, below root: Int32) -> PosixDescriptor? {
         var figures = stat()
         guard fstatat(root, path, &figures, AT_SYMLINK_NOFOLLOW) == 0, figures.st_mode & S_IFMT == S_IFREG, figures.st_size > smallBytes
@@ -29,15 +29,15 @@ final class SpaceReclaimer: Sendable {
             let file = try PosixDescriptor.open(path, below: root, O_WRONLY | O_NOFOLLOW)
             return hasPlenty(file) ? file : nil
         } catch {
-            // Removing it tells what is wrong.
+            // The removal that follows reports the error.
             return nil
         }
     }
 
-    /// Takes over a file that was just removed.
+    /// Takes ownership of a file that was just unlinked, and frees its space.
     func free(_ file: PosixDescriptor) {
         var figures = stat()
-        // A hard link, as backups make them, keeps its bytes.
+        // Do not truncate a file that still has a hard link, for example from a backup.
         guard fstat(file.number, &figures) == 0, figures.st_nlink == 0 else { return }
         free(file, bytes: Int64(figures.st_size), attempts: Self.attempts)
     }
@@ -60,7 +60,7 @@ final class SpaceReclaimer: Sendable {
         case unknown
     }
 
-    /// Linux gives a write lease only for a file that nobody else has open (fcntl(2), F_SETLEASE).
+    /// Linux grants a write lease only if no other descriptor has the file open (fcntl(2), F_SETLEASE).
     private static func users(of file: PosixDescriptor) -> Users {
         if fcntl(file.number, martlet_set_lease, Int32(F_WRLCK)) == 0 { return .nobodyElse }
         return errno == EAGAIN ? .others : .unknown

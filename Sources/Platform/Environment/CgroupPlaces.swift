@@ -1,6 +1,6 @@
-/// Finds the directories whose files limit this process's processors and memory.
+/// Finds the cgroup directories that limit this process's processors and memory.
 struct CgroupPlaces {
-    /// Those of the process's own groups and of all groups around them that are mounted.
+    /// The directories of the process's cgroups, and of their ancestors that are mounted.
     private(set) var directories: [String] = []
 
     /// - Parameters:
@@ -10,7 +10,7 @@ struct CgroupPlaces {
         let groups = groups.split(separator: "\n").map { $0.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false) }
         for mount in mounts.split(separator: "\n") {
             let fields = mount.split(separator: " ")
-            // The number of fields before the dash varies. Behind it are the type, the source and the options.
+            // The number of fields before the dash varies. The type, the source and the options follow it.
             guard let dash = fields.dropFirst(6).firstIndex(of: "-"), fields.count > dash + 3 else { continue }
             let options = fields[dash + 3].split(separator: ",")
             let group = groups.first { group in
@@ -32,7 +32,7 @@ struct CgroupPlaces {
         var directory = String(place)
         directories.append(directory)
         for name in below.split(separator: "/") {
-            // The group is outside of what is mounted here.
+            // The cgroup is outside the mounted subtree.
             if name == ".." { return }
             directory += "/" + name
             directories.append(directory)

@@ -1,14 +1,14 @@
 import CChecksums
 import Glibc
 
-/// How much of the machine this process may use. Containers and services have limits (cgroups v1 and v2), and so may the process itself (affinity).
+/// The processors and memory that this process may use, given its cgroup limits (v1 and v2) and its CPU affinity.
 public struct ContainerLimits: Hashable, Sendable {
     /// At least 1; a quota of one and a half counts as two.
     public var processors: Int
     /// Never more than the machine has.
     public var memoryBytes: Int
 
-    /// As they are now: limits of a running container can be changed.
+    /// Reads the current limits, which can change while a container runs.
     public static func current() -> ContainerLimits {
         let machine = ContainerLimits(
             processors: Int(martlet_usable_processors()),
@@ -22,13 +22,13 @@ public struct ContainerLimits: Hashable, Sendable {
     }
 
     /// - Parameters:
-    ///   - machine: what there is without any cgroup.
-    ///   - read: the text of a file of `/proc` or `/sys`, nil if there is none.
+    ///   - machine: the limits without any cgroup.
+    ///   - read: returns the text of a file in `/proc` or `/sys`, or nil if it does not exist.
     init(of machine: ContainerLimits, read: (_ path: String) -> String?) {
         self = machine
         if let total = read("/proc/meminfo").flatMap(Self.memoryTotal) { memoryBytes = min(memoryBytes, total) }
         let groups = CgroupPlaces(groups: read("/proc/self/cgroup") ?? "", mounts: read("/proc/self/mountinfo") ?? "")
-        // A group is also bound by the limits of every group around it.
+        // A cgroup is also bound by the limits of its ancestors.
         for directory in groups.directories {
             func file(_ name: String) -> String? { read(directory + "/" + name) }
             let quotas = [
@@ -41,14 +41,14 @@ public struct ContainerLimits: Hashable, Sendable {
         }
     }
 
-    /// `150000 100000`: microseconds of processor time in each such period. Nil if unlimited, which is `max` (v2) or -1 (v1).
+    /// Parses a quota and a period in microseconds, such as `150000 100000`. Nil if unlimited, which is `max` (v2) or -1 (v1).
     static func processors(_ quotaAndPeriod: String) -> Int? {
         let numbers = quotaAndPeriod.split(whereSeparator: \.isWhitespace).map { Int($0) }
         guard numbers.count == 2, let quota = numbers[0], let period = numbers[1], quota > 0, period > 0 else { return nil }
         return (quota - 1) / period + 1
     }
 
-    /// Nil if unlimited: `max` (v2). In v1 that is a number above all memory there is.
+    /// Nil for `max`, which means unlimited in v2. In v1, unlimited is a number larger than any machine's memory.
     static func bytes(_ limit: String) -> Int? {
         limit.split(whereSeparator: \.isWhitespace).first.flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil }
     }

@@ -3,7 +3,7 @@ import Glibc
 public import Logging
 import Synchronization
 
-/// A node's world made of the machine: its clocks, its disk, event loops as cores, threads as lanes.
+/// The production `NodeEnvironment`: the machine's clocks and disk, event loops as cores, and worker threads as lanes.
 public final class MachineEnvironment: NodeEnvironment {
     public let clock: any Environment.Clock
     public let disk: any Disk
@@ -24,8 +24,8 @@ public final class MachineEnvironment: NodeEnvironment {
     private let stop: @Sendable (String) -> Void
 
     /// - Parameters:
-    ///   - seed: of all random choices; the system's randomness if nil.
-    ///   - stop: ends the process after a crash was logged; a test may do something else.
+    ///   - seed: the seed of all random choices; nil to use the system's randomness.
+    ///   - stop: ends the process after a crash was logged. A test can replace it.
     public init(
         disk: any Disk, cores: any CoreHost, logger: Logger, clock: any Environment.Clock = MachineClock(),
         archive: (any ObjectStore)? = nil, seed: UInt64? = nil,
@@ -45,13 +45,13 @@ public final class MachineEnvironment: NodeEnvironment {
         validationLanes = (0..<cores.coreCount).map { ThreadLane(name: "validate-\($0)") }
         largeBatchLane = ThreadLane(name: "large-batches")
         self.archive = archive
-        // Each waits for the store most of the time.
+        // These threads mostly wait for the object store.
         archivingLane = archive == nil ? backgroundLane : ParallelLane(name: "archive", threads: 4)
         retrievalLane = archive == nil ? readLane : ParallelLane(name: "retrieve", threads: 4)
     }
 
     public func random(for part: String) -> SeededRandom {
-        // One output of a generator reveals its state. With a common seed, the cluster id would reveal every other generator's numbers.
+        // One output of a generator reveals its state. With a shared seed, the cluster id would reveal all other generators' numbers.
         guard let seed else { return SeededRandom(seed: UInt64.random(in: .min ... .max)) }
         let call = generators.wrappingAdd(1, ordering: .relaxed).newValue
         // FNV-1a of the name, so that each part has a stream of its own from the same seed.
@@ -69,7 +69,7 @@ public final class MachineEnvironment: NodeEnvironment {
         logger.log(level: Logger.Level(level), "\(message())")
     }
 
-    /// Ends the process at once, with status 70 (`EX_SOFTWARE`) and no clean-up: what is in memory may be wrong and must not reach the disk.
+    /// Exits immediately with status 70 (`EX_SOFTWARE`) and no cleanup: the state in memory may be wrong, and must not reach the disk.
     public static let exit: @Sendable (String) -> Void = { reason in
         let line = Array("martlet: \(reason)\n".utf8)
         _ = write(STDERR_FILENO, line, line.count)

@@ -1,15 +1,15 @@
-/// Decides when memory that a burst has left free in the allocator goes back to the system, which the allocator does not do by itself.
+/// Decides when to return free heap memory to the system after a burst. The allocator does not do that by itself.
 public struct MemoryReturn: Sendable {
-    /// As much must have become free: giving back takes a moment, and what is given back has to be got again.
+    /// The drop in usage that justifies a return. Returning memory takes time, and so does allocating it again.
     private let bytesMin: Int
     private var most = 0
     private var last = 0
 
     public init(bytesMin: Int = 64 << 20) { self.bytesMin = bytesMin }
 
-    /// Asked every few seconds.
-    /// - Parameter bytes: in use now.
-    /// - Returns: whether much less is in use than since the last return, and no less than a moment ago: the burst is over.
+    /// Call it every few seconds.
+    /// - Parameter bytes: the memory in use now.
+    /// - Returns: whether a burst is over: usage is at least `bytesMin` below its peak since the last return, and has stopped falling.
     public mutating func isDue(using bytes: Int) -> Bool {
         let isSettled = bytes >= last
         last = bytes

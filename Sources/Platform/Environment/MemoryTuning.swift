@@ -1,15 +1,15 @@
 import CChecksums
 
-/// How the C library's allocator is told to behave.
+/// Tunes the C library's allocator.
 public enum MemoryTuning {
-    /// Call once, first thing in the process. Network buffers of 64 KiB and more are then kept for the next request instead of going back to the
-    /// kernel each time, which makes large frames three times as cheap.
+    /// Call once, at the start of the process. The allocator then reuses network buffers of 64 KiB and more instead of returning them to
+    /// the kernel each time, which cuts the cost of large frames to a third.
     public static func apply() {
-        // Blocks of 4 MiB and more are rare: they are mapped, and given back, one by one. What the C library does not know it ignores; nothing
-        // depends on it.
+        // Blocks of 4 MiB and more are rare, so they are mapped and unmapped individually. The C library ignores settings that it does not
+        // support, and correctness does not depend on them.
         _ = martlet_tune_malloc(32 << 20, 64 << 20, 4 << 20)
     }
 
-    /// Gives free memory back to the kernel: for after a start, which reads the whole journal and keeps little of it. Takes milliseconds.
+    /// Returns free memory to the kernel, for example after startup, which reads the whole journal and keeps little. Takes milliseconds.
     public static func giveBack() { martlet_trim_malloc() }
 }

@@ -3,10 +3,10 @@ import Glibc
 public import NIOCore
 import NIOPosix
 
-/// How many files and sockets this process may have open. One that has none left cannot write what clients were promised, and ends.
+/// The process's limit on open files and sockets. A node that runs out of descriptors cannot write committed data, and stops.
 public enum OpenFiles {
-    /// Lets the process have as many as the system allows it at all: shells and service managers begin with 1024, for the sake of old programs.
-    /// - Returns: how many those are.
+    /// Raises the soft limit to the hard limit. Shells and service managers default to 1024, for compatibility with old programs.
+    /// - Returns: the limit now in effect.
     public static func raiseLimit() -> Int {
         var limit = limit()
         let now = limit.rlim_cur
@@ -14,15 +14,15 @@ public enum OpenFiles {
         return Int(clamping: setrlimit(resource, &limit) == 0 ? limit.rlim_cur : now)
     }
 
-    /// How many are for the node's own files, for other nodes and for operators: connections of clients get none of them. An eighth of all within these
-    /// bounds, and never more than half.
+    /// Bounds the descriptors that are reserved for the node's files, peers and operators, and denied to clients. The reserve is an eighth
+    /// of the limit, clamped to this range, and at most half of the limit.
     private static let kept: ClosedRange<UInt> = 128...1024
 
-    /// Says whether a connection of a client has come so far.
-    /// - Returns: how many files and sockets there may be; nil if there is room.
+    /// Checks whether a client connection has taken a reserved descriptor.
+    /// - Returns: the limit on open files if it has; nil otherwise.
     public static func shortage(for connection: any Channel) throws -> Int? {
         let limit = UInt(limit().rlim_cur)
-        // The system gives each the lowest number that is free.
+        // The kernel assigns the lowest free descriptor, so its number shows how many are in use.
         let number = try connection.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { $0 } ?? 0
         let own = min(limit / 2, max(kept.lowerBound, min(limit / 8, kept.upperBound)))
         return UInt(number) >= limit - own ? Int(clamping: limit) : nil

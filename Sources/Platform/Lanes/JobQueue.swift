@@ -1,7 +1,7 @@
 import Glibc
 import Synchronization
 
-/// Jobs from any thread for one thread, which sleeps when there are none.
+/// A job queue with many producers and one consumer thread, which sleeps while the queue is empty.
 final class JobQueue: Sendable {
     private struct State {
         var jobs: [@Sendable () -> Void] = []
@@ -16,11 +16,11 @@ final class JobQueue: Sendable {
             state.jobs.append(job)
             return state.jobs.count == 1
         }
-        // The thread takes all jobs at once: one ring covers those that come until it does.
+        // The consumer takes all jobs at once, so one signal covers every job that is added until then.
         if wasEmpty { bell.signal() }
     }
 
-    /// After the jobs given, the thread is told to end.
+    /// Makes the consumer thread exit after it has run the queued jobs.
     func close() {
         state.withLock { $0.isClosed = true }
         bell.signal()

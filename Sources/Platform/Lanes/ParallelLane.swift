@@ -1,7 +1,7 @@
 public import Environment
 import Synchronization
 
-/// A lane of several threads, each with every so manieth job: a disk reads for some while it seeks for others, and a store answers many at a time.
+/// A pool of worker threads that assigns jobs round-robin. Disks and object stores can serve several requests concurrently.
 public final class ParallelLane: Lane {
     private let lanes: [ThreadLane]
     private let next = Atomic<Int>(0)

@@ -2,7 +2,7 @@ import Glibc
 
 /// A POSIX semaphore.
 final class Semaphore: Sendable {
-    // The pointer never changes, and the system guards what it points to.
+    // The pointer never changes, and the semaphore itself is thread-safe.
     private nonisolated(unsafe) let semaphore = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
 
     init() { sem_init(semaphore, 0, 0) }

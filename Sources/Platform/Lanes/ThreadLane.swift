@@ -1,7 +1,7 @@
 public import Environment
 import Glibc
 
-/// A lane that is a thread of its own: jobs run on it one at a time, in the order given.
+/// A single worker thread. It runs jobs one at a time, in submission order.
 public final class ThreadLane: Lane {
     private let queue = JobQueue()
 
@@ -13,7 +13,7 @@ public final class ThreadLane: Lane {
         let status = pthread_create(
             &thread, nil,
             { work in
-                // The pointer is the one given below.
+                // This is the pointer passed below, so it is not nil.
                 Unmanaged<Work>.fromOpaque(work!).takeRetainedValue().run()
                 return nil
             }, work.toOpaque())
@@ -21,7 +21,7 @@ public final class ThreadLane: Lane {
         pthread_detach(thread)
     }
 
-    /// The jobs given are still run; then the thread ends.
+    /// The thread exits after it has run the queued jobs.
     deinit { queue.close() }
 
     public func run(_ job: @escaping @Sendable () -> Void) { queue.add(job) }
@@ -42,7 +42,7 @@ public final class ThreadLane: Lane {
             }
         }
 
-        /// For the eyes only: that the name cannot be set is no error.
+        /// The name is only for diagnostics, so a failure to set it is ignored.
         private func nameThread() {
             guard let file = fopen("/proc/thread-self/comm", "w") else { return }
             fputs(String(decoding: name.utf8.prefix(15), as: UTF8.self), file)

@@ -1,11 +1,10 @@
 public import NIOCore
 import NetworkErrors
 
-/// Has a listener rest for a moment when the system gives it no more connections, for want of descriptors or of memory; and, if asked to, after each one that it
-/// accepts.
+/// Pauses a listener briefly when `accept` fails for lack of descriptors or memory, and optionally after each successful accept.
 ///
-/// Somebody still waits at the socket then, and its loop, which has other work, would do nothing but try. NIO's `AcceptBackoffHandler` does not help: it holds
-/// back the next read, and the one that failed is still pending (2.101).
+/// After such a failure the socket stays readable, so the event loop would spin on it and starve its other work. NIO's
+/// `AcceptBackoffHandler` does not help: it delays the next read, but the failed read is still pending (NIO 2.101).
 public final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler {
     public typealias InboundIn = any Channel
 
@@ -18,8 +17,8 @@ public final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler {
     private var told: NIODeadline?
 
     /// - Parameters:
-    ///   - between: how long it rests after what it has accepted in one go; nil: not at all.
-    ///   - tell: is given a line for the log, now and then.
+    ///   - between: the pause after each round of accepted connections; nil for none.
+    ///   - tell: receives a log line about a failure, at most once a minute.
     public init(between: TimeAmount? = nil, _ tell: @escaping (String) -> Void) { (self.between, self.tell) = (between, tell) }
 
     public func channelReadComplete(context: ChannelHandlerContext) {

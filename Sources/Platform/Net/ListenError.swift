@@ -5,7 +5,7 @@ public struct ListenError: Error, CustomStringConvertible {
     public let host: String
     public let port: Int
     public let cause: any Error
-    /// Of `martlet serve`: what says where to listen.
+    /// The option of `martlet serve` that sets this address.
     private let option: String
 
     public init(host: String, port: Int, cause: any Error, option: String = "--listen") {

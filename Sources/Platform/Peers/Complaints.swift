@@ -1,8 +1,8 @@
-/// What goes wrong again and again is told the 1st, 2nd, 4th, 8th ... time, so that a node that keeps trying does not fill the log.
+/// Rate-limits repeated warnings to their 1st, 2nd, 4th, 8th ... occurrence, so that a node that keeps retrying does not fill the log.
 struct Complaints {
-    /// Beyond this many subjects all are forgotten: strangers may come from anywhere.
+    /// At this many subjects all counts are reset, because connections can come from any number of addresses.
     private static let subjectsMax = 1000
-    /// Beyond this many texts of one subject the others count as one: hostile bytes can be wrong in many ways.
+    /// Further distinct texts about one subject share a counter, because malformed input can cause many different errors.
     private static let textsMax = 16
 
     /// By subject, then by text.
@@ -11,9 +11,9 @@ struct Complaints {
     var subjectCount: Int { counts.count }
 
     /// - Parameters:
-    ///   - subject: who is complained of.
-    ///   - first: the time that is told first: a power of two.
-    /// - Returns: what to log, if it is time to.
+    ///   - subject: the node or address that the warning is about.
+    ///   - first: the first occurrence to log, which must be a power of two.
+    /// - Returns: the line to log, or nil if this occurrence is suppressed.
     mutating func tell(_ text: String, about subject: String, first: Int = 1) -> String? {
         if counts[subject] == nil, counts.count >= Self.subjectsMax { counts = [:] }
         var texts = counts[subject] ?? [:]
@@ -25,6 +25,6 @@ struct Complaints {
         return count == 1 ? text : "\(text) (\(count) times)"
     }
 
-    /// All is well again.
+    /// Resets a subject's counts once its problem is resolved.
     mutating func settle(_ subject: String) { counts[subject] = nil }
 }

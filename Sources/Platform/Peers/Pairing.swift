@@ -1,11 +1,12 @@
 import Environment
 import Replication
 
-/// Which connections join this node with one other: at most one a lane. Decides; ``PeerHub`` does it.
+/// The state machine for the connections to one peer: at most one control and one bulk connection. ``PeerHub`` performs its actions.
 ///
-/// Both nodes dial while no control connection stands: whoever can reach the other does, and a restart of either is mended at once. If two
-/// control connections come of that, the node of the lower id says which one counts: the first, and another when that has ended. Whoever
-/// dialled it also dials the bulk connection beside it, and again when it breaks. When the control connection ends, so does the other.
+/// Both nodes dial while there is no control connection. They connect as long as either can reach the other, and reconnect immediately
+/// after a restart. If this yields two control connections, the node with the lower id chooses the first, and chooses another when that one
+/// ends. The node that dialled the chosen connection also dials the bulk connection, and redials it after a failure. When the control
+/// connection ends, the bulk connection is closed too.
 struct Pairing {
     enum Action: Hashable {
         case dial(PeerFrame.Lane, link: UInt64)
@@ -14,30 +15,30 @@ struct Pairing {
         /// The connection is in use from now on.
         case open(Int, PeerFrame.Lane)
         case close(Int)
-        /// Say something there: if the other node has lost the connection, its system answers so at once.
+        /// Send a message on the connection. If the peer has lost it, the peer's kernel resets it immediately.
         case probe(Int)
-        /// Both lanes stand.
+        /// The control and the bulk connection are both open.
         case joined
-        /// The control connection is no more.
+        /// The control connection has ended.
         case parted
     }
 
-    /// A control connection whose ends have greeted each other.
+    /// A control connection that has completed its handshake.
     private struct Control {
         var id: Int
         var link: UInt64
-        /// By this node.
+        /// Whether this node dialled it.
         var isDialled: Bool
     }
 
-    /// This node is the one that says which control connection counts.
+    /// Whether this node chooses which control connection is used.
     let choosesHere: Bool
-    /// Whether the other's address is known.
+    /// Whether the peer's address is known.
     private(set) var isDialling = false
     private(set) var actions: [Action] = []
     private var control: Control?
     private var bulk: Int?
-    /// Greeted, not chosen: one dialled by each node at most.
+    /// Connections that have completed the handshake but are not chosen: at most one dialled by each node.
     private var candidates: [Control] = []
     private var controlDial: Redial
     private var bulkDial: Redial
@@ -50,40 +51,41 @@ struct Pairing {
         bulkDial = Redial(limits)
     }
 
-    /// Nothing joins the nodes, and nothing is about to.
+    /// There is no connection and no candidate, and this node does not dial the peer.
     var isIdle: Bool { control == nil && candidates.isEmpty && !isDialling }
 
-    /// What is to be done, once.
+    /// Returns the pending actions, and clears them.
     mutating func takeActions() -> [Action] {
         defer { actions = [] }
         return actions
     }
 
-    /// The other node's address is known, or is no longer.
+    /// Starts or stops dialling, depending on whether the peer's address is known.
     mutating func setDialling(_ isDialling: Bool) {
         self.isDialling = isDialling
         dial()
     }
 
-    /// The pause before another attempt is over.
+    /// Called when the backoff before the next attempt has elapsed.
     mutating func due(_ lane: PeerFrame.Lane) {
         if lane == .control { controlDial.due() } else { bulkDial.due() }
         dial()
     }
 
-    /// An attempt ended before the other node had greeted.
+    /// Called when a connection attempt ends before the peer's handshake.
     mutating func failed(_ lane: PeerFrame.Lane) {
         let pause = lane == .control ? controlDial.failed(using: &random) : bulkDial.failed(using: &random)
         actions.append(.pause(lane, pause))
     }
 
-    /// Both ends of a connection have greeted each other.
+    /// Called when a connection has completed its handshake.
     mutating func greeted(_ id: Int, _ lane: PeerFrame.Lane, link: UInt64, isDialled: Bool, at now: Instant) {
         let connection = Control(id: id, link: link, isDialled: isDialled)
         switch lane {
         case .control:
             if isDialled { controlDial.succeeded() }
-            // What the other node has dialled meanwhile is as good. What it dials while one stands may be needed: it may have lost that one.
+            // A connection that this node dialled is redundant if another was chosen meanwhile. Keep one that the peer dialled: the peer
+            // may have lost the current connection.
             if isDialled, control != nil { return actions.append(.close(id)) }
             if let old = candidates.firstIndex(where: { $0.isDialled == isDialled }) {
                 actions.append(.close(candidates.remove(at: old).id))
@@ -93,7 +95,7 @@ struct Pairing {
             if let control { actions.append(.probe(control.id)) } else { choose(connection, at: now) }
         case .bulk:
             if isDialled { bulkDial.succeeded() }
-            // It can overtake the word that its control connection is chosen.
+            // The bulk connection can arrive before the `chosen` message on its control connection.
             if !choosesHere, let chosen = candidates.first(where: { $0.link == link }) { choose(chosen, at: now) }
             guard control?.link == link else {
                 actions.append(.close(id))
@@ -106,12 +108,12 @@ struct Pairing {
         }
     }
 
-    /// The other node has chosen a control connection.
+    /// Called when the peer has chosen a control connection.
     mutating func chosen(_ id: Int, at now: Instant) {
         if let chosen = candidates.first(where: { $0.id == id }) { choose(chosen, at: now) }
     }
 
-    /// A connection that had greeted is no more.
+    /// Called when a connection ends after its handshake.
     mutating func ended(_ id: Int, at now: Instant) {
         if control?.id == id {
             part()
@@ -136,7 +138,7 @@ struct Pairing {
         dial()
     }
 
-    /// Ends what stands.
+    /// Closes the control and the bulk connection.
     private mutating func part() {
         for id in [control?.id, bulk] { if let id { actions.append(.close(id)) } }
         control = nil
@@ -144,7 +146,7 @@ struct Pairing {
         actions.append(.parted)
     }
 
-    /// Dials what is missing and is ours to dial, unless that is under way.
+    /// Dials each missing connection that this node is responsible for, unless an attempt or a backoff is in progress.
     private mutating func dial() {
         if isDialling, control == nil, candidates.isEmpty, controlDial.begin() {
             actions.append(.dial(.control, link: random.next()))

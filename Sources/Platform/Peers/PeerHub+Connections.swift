@@ -6,9 +6,9 @@ import PeerProtocol
 import Replication
 
 extension PeerHub {
-    // MARK: What is decided about a peer
+    // MARK: Pairing actions
 
-    /// Does what the pairing with a node has decided.
+    /// Performs the pending actions of a node's ``Pairing``.
     func perform(_ node: NodeID) {
         for action in peers[node]?.pairing.takeActions() ?? [] {
             switch action {
@@ -22,7 +22,7 @@ extension PeerHub {
             case .open(let id, let lane): if let socket = sockets[id] { open(socket, lane, to: node) }
             case .close(let id): sockets.removeValue(forKey: id)?.close()
             case .probe(let id):
-                // Means nothing to a node that knows it.
+                // A peer that already uses this connection ignores the message.
                 sockets[id]?.write(.chosen)
                 sockets[id]?.flush()
             case .joined: if let voter = open[PeerOutbox.Key(node: node, lane: .control)]?.peer?.voter { events?.connected(to: voter) }
@@ -88,9 +88,9 @@ extension PeerHub {
             }
     }
 
-    /// A connection from elsewhere.
+    /// Handles an incoming connection.
     func accepted(_ channel: any Channel) {
-        // A flood of them must not take all descriptors. Those that have greeted are bounded by the nodes there are.
+        // Limit pending handshakes, so that a flood cannot use up the descriptors. Established connections are bounded by the node count.
         if sockets.values.count(where: { $0.dialled == nil && $0.isSilent }) >= limits.greetingsMax { return channel.close(promise: nil) }
         add(channel, nil)
     }
@@ -112,15 +112,15 @@ extension PeerHub {
         let node = dialled.address.node
         let cause = NetworkErrorText.cause(error)
         events?.unreachable(node, isRefused: NetworkErrorText.isRefusal(error))
-        // The first attempts take two seconds together: nodes that start at the same time need some.
+        // Stay quiet during the first attempts, about two seconds in total: nodes that start together need that long to listen.
         if events != nil { complain("node \(node) cannot be reached at \(dialled.address): \(cause)", about: "node \(node)", first: 8) }
         peers[node]?.pairing.failed(dialled.lane)
         perform(node)
     }
 
-    // MARK: What sockets tell
+    // MARK: Socket events
 
-    /// A connection stands.
+    /// Called when a TCP connection is established.
     func began(_ socket: PeerSocket) {
         guard let dialled = socket.dialled else { return }
         socket.greet(greeting(lane: dialled.lane, link: dialled.link, to: dialled.address.node))
@@ -130,7 +130,7 @@ extension PeerHub {
         PeerGreeting(versions: versions, lane: lane, link: link, to: node, introduction: own, refusal: refusal, levels: features)
     }
 
-    /// The other end has said who it is.
+    /// Handles the peer's handshake.
     func greeted(_ socket: PeerSocket, _ greeting: PeerGreeting) {
         let node = greeting.introduction.voter.node
         let objection =
@@ -167,7 +167,7 @@ extension PeerHub {
         events?.introduced(peer)
     }
 
-    /// It was not used in time: either it said nothing, or another connection to the same node is as good.
+    /// Called when a connection was not put to use in time: the peer sent no handshake, or another connection to it was chosen.
     func outwaited(_ socket: PeerSocket) {
         if socket.isSilent, socket.dialled != nil { return broken(socket, "no response") }
         drop(socket)
@@ -175,9 +175,9 @@ extension PeerHub {
 
     func heardStranger(_ socket: PeerSocket) { broken(socket, "it did not send a Martlet peer handshake") }
 
-    /// Closes a connection for a reason that the operator should know.
+    /// Closes a connection, and logs the cause as a warning.
     func broken(_ socket: PeerSocket, _ cause: String) {
-        // It may have been given up already.
+        // The socket may have been dropped already.
         guard sockets[socket.id] != nil else { return }
         if let node = socket.dialled?.address.node ?? socket.peer?.voter.node {
             complain("the connection to node \(node) (\(socket.remote)) was closed: \(cause)", about: "node \(node)")

@@ -5,12 +5,12 @@ import NIOPosix
 import PeerProtocol
 import Replication
 
-/// All connections to the other nodes, on a thread of their own. Confined to it: its loop.
+/// Manages all connections to the other nodes. Confined to its event loop, which has a dedicated thread.
 final class PeerHub {
     typealias Log = @Sendable (LogLevel, String) -> Void
 
     struct Peer {
-        /// Nil if only its own dialling has made it known.
+        /// Nil if the peer is known only from an incoming connection.
         var address: PeerAddress?
         var pairing: Pairing
     }
@@ -20,7 +20,7 @@ final class PeerHub {
     let versions: ClosedRange<Int16>
     let secure: PeerMesh.Secure?
     let objection: (@Sendable (NodeID, any Channel) -> String?)?
-    /// One for all sockets, since all write on this thread.
+    /// Shared by all sockets, because they all write on this thread.
     var writer = WireWriter()
     let outbox: PeerOutbox
     private let say: Log
@@ -56,14 +56,14 @@ final class PeerHub {
 
     func log(_ level: LogLevel, _ text: String) { say(level, text) }
 
-    /// Logs what may happen again and again.
+    /// Logs a warning, with a rate limit on repetitions.
     func complain(_ text: String, about subject: String, first: Int = 1) {
         if let due = complaints.tell(text, about: subject, first: first) { say(.warning, due) }
     }
 
     func settle(_ subject: String) { complaints.settle(subject) }
 
-    // MARK: What the node asks for
+    // MARK: Calls from the node
 
     func introduce(_ own: PeerIntroduction) {
         guard self.own != own else { return }
@@ -80,7 +80,7 @@ final class PeerHub {
         perform(address.node)
     }
 
-    /// Does not dial the node any more, and ends what joins it with this one.
+    /// Stops dialling the node, and closes the connections to it.
     func forget(_ node: NodeID) {
         peers[node]?.address = nil
         peers[node]?.pairing.setDialling(false)
@@ -88,7 +88,7 @@ final class PeerHub {
         perform(node)
     }
 
-    /// Closes everything. No event comes after this.
+    /// Closes all connections. No event is delivered afterwards.
     func end() {
         events = nil
         peers = [:]
@@ -106,7 +106,7 @@ final class PeerHub {
         for key in outbox.takeFilled() { if let socket = open[key] { drain(socket, key) } }
     }
 
-    /// The socket takes more.
+    /// Sends queued frames when a socket has become writable.
     func drain(_ socket: PeerSocket) {
         guard let node = socket.peer?.voter.node, let lane = socket.lane else { return }
         let key = PeerOutbox.Key(node: node, lane: lane)

@@ -5,32 +5,34 @@ public import PeerProtocol
 public import Replication
 import Synchronization
 
-/// The connections between this node and the others: two for each pair, one a lane, on a thread of their own.
+/// The connections between this node and its peers: a control and a bulk connection per peer, all on one dedicated thread.
 ///
-/// Make it first, give it to the node as its ``PeerLinks``, then ``start(as:events:)``. Nodes that it is told of it dials, again and again while they are
-/// away; nodes that dial it need not be known. What a node sends while nothing joins it with the other is lost.
+/// Create it first, pass it to the node as its ``PeerLinks``, then call ``start(as:events:)``. It dials every peer whose address it knows,
+/// and retries while the peer is down. It also accepts connections from nodes whose address it does not know. Frames sent to a disconnected
+/// peer are dropped.
 public final class PeerMesh: PeerLinks {
-    /// Puts handlers, as of TLS, before ours when a connection begins. `peer`: whom this node dialled; nil if the other end did.
+    /// Adds handlers such as TLS to the front of a new connection's pipeline. `peer` is the dialled node, or nil for an incoming
+    /// connection.
     public typealias Secure = @Sendable (_ channel: any Channel, _ isServer: Bool, _ peer: NodeID?) throws -> Void
 
     public struct Configuration: Sendable {
-        /// Where to listen: a host name or address; `0.0.0.0` or `::` for all of the machine's.
+        /// The host name or address to listen on; `0.0.0.0` or `::` for all interfaces.
         public var host: String
         /// 0 lets the system choose; see ``PeerMesh/port``.
         public var port: Int
-        /// The command's option that names this address, for who must choose another.
+        /// The command-line option that sets this address, for error messages.
         public var option = "--peer-listen"
-        /// Nodes known from the start. This node may be among them: it is passed over.
+        /// The initial peers. An entry for this node is ignored.
         public var peers: [PeerAddress]
         public var limits = PeerLimits()
         public var secure: Secure?
-        /// Why who is on a channel is not taken for the node that it says it is; nil if it is.
+        /// Checks that the other end of a channel is the node that it claims to be. Returns the reason to reject it, or nil to accept it.
         public var objection: (@Sendable (_ node: NodeID, _ channel: any Channel) -> String?)?
-        /// Told of the links' loop when it begins.
+        /// Called with the mesh's event loop once it is listening.
         public var started: (@Sendable (any EventLoop) -> Void)?
-        /// The feature levels that this node knows.
+        /// The feature levels that this node supports.
         public var features = PeerFeatures()
-        /// Other versions than the program's are for tests.
+        /// The supported versions of the peer protocol. Only tests change them.
         var versions = PeerMessage.versions
 
         public init(host: String, port: Int, peers: [PeerAddress] = []) {
@@ -62,9 +64,9 @@ public final class PeerMesh: PeerLinks {
     /// The port in use; 0 before the start.
     public var port: Int { listener.withLock { $0?.localAddress?.port } ?? 0 }
 
-    /// Listens and begins to connect. Called once.
+    /// Starts listening and dialling. Call it once.
     ///
-    /// - Throws: ``ListenError``. Then only ``stop()`` is left to do.
+    /// - Throws: ``ListenError``. After that, only ``stop()`` may be called.
     public func start(as own: PeerIntroduction, events: any PeerEvents) async throws {
         let (configuration, outbox, hub, loop, log) = (configuration, outbox, hub, loop, log)
         try await loop.submit {
@@ -95,24 +97,24 @@ public final class PeerMesh: PeerLinks {
         for peer in configuration.peers { connect(to: peer) }
     }
 
-    /// Tells every peer, now and later, what this node says of itself from now on.
+    /// Updates this node's introduction, and sends it to all current and future peers.
     public func introduce(_ own: PeerIntroduction) { post { $0.introduce(own) } }
 
     public func agreed(featureLevel: Int16) { post { $0.features.level = featureLevel } }
 
-    /// Keeps a connection to a node, which was unknown or had another address.
+    /// Adds a peer or updates its address, and keeps a connection to it.
     public func connect(to peer: PeerAddress) { post { $0.connect(to: peer) } }
 
     public func learn(_ node: NodeID, host: String, port: Int) { connect(to: PeerAddress(node: node, host: host, port: port)) }
 
-    /// Ends the connection to a node and dials it no more. It can still come by itself.
+    /// Closes the connections to a node, and stops dialling it. The node can still connect to this one.
     public func forget(_ node: NodeID) { post { $0.forget(node) } }
 
     public func send(_ frame: PeerFrame, to node: NodeID) {
         switch outbox.add(frame, to: node) {
         case .queued(let wake): if wake { post { $0.sendQueued() } }
         case .full(let before):
-            // The 1st, 2nd, 4th, 8th ...
+            // Log the 1st, 2nd, 4th, 8th ... dropped frame.
             if before & (before + 1) == 0 {
                 log(.warning, "node \(node) is slow on the \(frame.lane) connection: \(before + 1) frames dropped")
             }
@@ -122,7 +124,7 @@ public final class PeerMesh: PeerLinks {
 
     public var bytesQueued: Int { outbox.bytesQueued }
 
-    /// Closes everything; the others hear of it at once. No event comes after this, and frames that are sent later are dropped.
+    /// Closes all connections, which the peers notice immediately. No event is delivered afterwards, and later frames are dropped.
     public func stop() async throws {
         isStopped.withLock { $0 = true }
         try await loop.submit { [hub] in

@@ -2,25 +2,25 @@ import Environment
 import Replication
 import Synchronization
 
-/// Frames on their way from the cores to the sockets: a queue for each lane of each peer, bounded in bytes. Any thread.
+/// Outgoing frames between the cores and the sockets: one queue per peer and lane (control or bulk), bounded in bytes. Thread-safe.
 final class PeerOutbox: Sendable {
     struct Key: Hashable {
         var node: NodeID
         var lane: PeerFrame.Lane
     }
 
-    /// What became of a frame.
+    /// The result of adding a frame.
     enum Outcome {
-        /// It waits. The sockets' thread must be woken if `wake`.
+        /// The frame is queued. If `wake` is true, the caller must wake the hub's thread.
         case queued(wake: Bool)
-        /// Nothing stands there: it is lost.
+        /// The frame was dropped, because there is no connection.
         case noConnection
-        /// The queue is full: it is lost, and so many were before it on this connection.
+        /// The frame was dropped, because the queue is full. `before` counts the earlier drops on this connection.
         case full(before: Int)
     }
 
     private struct Queue {
-        /// With their sizes.
+        /// Each frame with its estimated size.
         var frames: [(frame: PeerFrame, bytes: Int)] = []
         var bytes = 0
         var dropped = 0
@@ -28,9 +28,9 @@ final class PeerOutbox: Sendable {
 
     private struct State {
         var queues: [Key: Queue] = [:]
-        /// Of all queues.
+        /// The total size of all queues.
         var bytes = 0
-        /// Queues that were empty and are no longer.
+        /// Queues that have become non-empty.
         var filled: [Key] = []
 
         mutating func replace(_ key: Key, by queue: Queue?) {
@@ -51,7 +51,7 @@ final class PeerOutbox: Sendable {
         return state.withLock { state in
             guard let index = state.queues.index(forKey: key) else { return .noConnection }
             let queued = state.queues.values[index].bytes
-            // One frame may be larger than the limit: it goes if nothing waits.
+            // An empty queue accepts any frame, even one that exceeds the limit.
             let hasRoom = queued + bytes <= bytesMax && (frame.lane == .control || state.bytes + bytes <= limits.queuedBytesMax)
             guard queued == 0 || hasRoom else {
                 defer { state.queues.values[index].dropped += 1 }
@@ -66,7 +66,7 @@ final class PeerOutbox: Sendable {
         }
     }
 
-    /// Queues that have got something since the last call, though not those that had something left.
+    /// The queues that have gone from empty to non-empty since the last call.
     func takeFilled() -> [Key] {
         state.withLock { state in
             defer { state.filled.removeAll(keepingCapacity: true) }
@@ -74,7 +74,7 @@ final class PeerOutbox: Sendable {
         }
     }
 
-    /// Frames of about `bytesMax` in all, oldest first, and at least one if any waits.
+    /// Removes the oldest frames, up to `bytesMax` in total. Returns at least one frame unless the queue is empty.
     func take(_ key: Key, bytesMax: Int) -> [(frame: PeerFrame, bytes: Int)] {
         state.withLock { state in
             guard let index = state.queues.index(forKey: key) else { return [] }
@@ -99,11 +99,11 @@ final class PeerOutbox: Sendable {
         }
     }
 
-    /// A connection takes frames from now on; whatever waited for an older one is gone.
+    /// Starts a queue for a new connection, and drops the frames that were queued for the previous one.
     func open(_ key: Key) { state.withLock { $0.replace(key, by: Queue()) } }
 
     func close(_ key: Key) { state.withLock { $0.replace(key, by: nil) } }
 
-    /// Bytes that wait, for all peers together.
+    /// The queued bytes of all peers together.
     var bytesQueued: Int { state.withLock(\.bytes) }
 }

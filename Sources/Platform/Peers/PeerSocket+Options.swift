@@ -10,7 +10,8 @@ extension PeerSocket {
             try options.setOption(.tcpOption(NIOBSDSocket.Option(rawValue: name)), value: value)
         }
         try set(TCP_NODELAY, 1)
-        // A cut network says nothing. Heartbeats on the control lane find it out; the bulk lane may be silent for long, so the system asks there.
+        // A network partition causes no error. Heartbeats detect it on the control connection. The bulk connection can be idle for long, so
+        // it relies on TCP keepalive.
         let milliseconds = Int(limits.receiptMax.milliseconds)
         try set(Int32(TCP_USER_TIMEOUT), milliseconds)
         try options.setOption(.socketOption(.so_keepalive), value: 1)

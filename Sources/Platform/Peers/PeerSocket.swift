@@ -5,12 +5,12 @@ import NetworkErrors
 import PeerProtocol
 import Replication
 
-/// One connection to a peer: bytes become messages and messages bytes; ``PeerHub`` decides the rest. Confined to the hub's thread.
+/// One connection to a peer. It encodes and decodes messages, and leaves all decisions to ``PeerHub``. Confined to the hub's thread.
 final class PeerSocket: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    /// What this node wanted when it dialled.
+    /// The parameters of an outgoing connection.
     struct Dialled {
         var address: PeerAddress
         var lane: PeerFrame.Lane
@@ -18,27 +18,27 @@ final class PeerSocket: ChannelInboundHandler {
     }
 
     private enum State {
-        /// The other end has not greeted yet.
+        /// The peer's handshake has not arrived yet.
         case silent
-        /// Both have greeted; whether the connection will be used is not decided.
+        /// The handshake is complete, but the connection has not been chosen yet.
         case greeted(version: Int16)
         case open(NodeID, version: Int16)
         case ended
     }
 
-    /// Greetings are short; what announces a longer one is no peer.
+    /// A handshake is small. A sender that announces a larger one is not a peer.
     private static let greetingBytesMax = 64 << 10
 
     let id: Int
     /// Nil if the other end dialled.
     let dialled: Dialled?
-    /// What the other end says of itself, once it has greeted.
+    /// The peer's introduction; nil until its handshake arrives.
     private(set) var peer: PeerIntroduction?
-    /// Nil until the other end has greeted.
+    /// Nil until the peer's handshake arrives.
     private(set) var lane: PeerFrame.Lane?
-    /// What the other end has last heard of this node.
+    /// The introduction that this node last sent on the connection.
     var told: PeerIntroduction?
-    /// Whether the connection is known to the ``Pairing`` with its node.
+    /// Whether the connection is registered with its node's ``Pairing``.
     var isPaired = false
     private let hub: PeerHub
     private var state = State.silent
@@ -52,19 +52,19 @@ final class PeerSocket: ChannelInboundHandler {
         self.hub = hub
     }
 
-    /// Whether the other end has not greeted yet.
+    /// Whether the peer's handshake has not arrived yet.
     var isSilent: Bool {
         guard case .silent = state else { return false }
         return true
     }
 
-    /// The other end, as logs name it.
+    /// The remote address, for log messages.
     var remote: String { dialled.map { "\($0.address)" } ?? context?.remoteAddress?.ipAddress ?? "unknown" }
 
     var isWritable: Bool { context?.channel.isWritable ?? false }
     var channel: (any Channel)? { context?.channel }
 
-    // MARK: What the hub asks for
+    // MARK: Calls from the hub
 
     func greet(_ greeting: PeerGreeting) {
         told = greeting.introduction
@@ -76,14 +76,14 @@ final class PeerSocket: ChannelInboundHandler {
         flush()
     }
 
-    /// The connection is used from now on.
+    /// Puts the connection into use.
     func open() {
         guard case .greeted(let version) = state, let peer else { return }
         state = .open(peer.voter.node, version: version)
         patience?.cancel()
     }
 
-    /// Writes a message without sending it yet.
+    /// Writes a message without flushing it.
     func write(_ message: PeerMessage) {
         guard case .open(let node, let version) = state else { return }
         do throws(ProtocolError) {
@@ -96,7 +96,7 @@ final class PeerSocket: ChannelInboundHandler {
 
     func flush() { context?.flush() }
 
-    /// Nothing of the connection is heard from now on.
+    /// Closes the connection, and ignores any further input.
     func close() {
         state = .ended
         context?.close(promise: nil)
@@ -110,7 +110,7 @@ final class PeerSocket: ChannelInboundHandler {
         }
     }
 
-    // MARK: What the socket brings
+    // MARK: Channel events
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
@@ -172,7 +172,7 @@ final class PeerSocket: ChannelInboundHandler {
             switch state {
             case .silent:
                 guard let greeting = try PeerGreeting.decode(frame) else { return hub.heardStranger(self) }
-                // Without a common version the hub refuses.
+                // If there is no common version, the hub rejects the connection.
                 state = .greeted(version: greeting.version(with: hub.versions) ?? 0)
                 peer = greeting.introduction
                 lane = dialled?.lane ?? greeting.lane
@@ -189,7 +189,7 @@ final class PeerSocket: ChannelInboundHandler {
                     guard introduction.voter == peer?.voter else { return hub.broken(self, "the peer now identifies as a different node") }
                     peer = introduction
                     hub.introduced(self, introduction)
-                // Known already: from the bulk connection beside this one, or it is said to see whether we are still there.
+                // Either the bulk connection has already implied the choice, or the peer is probing whether this connection is alive.
                 case .chosen: break
                 }
             case .ended: break
@@ -199,7 +199,7 @@ final class PeerSocket: ChannelInboundHandler {
         }
     }
 
-    /// Entries are slices of their frame, and some stay for long: a frame that is a small part of the buffer it was read into gets one of its own.
+    /// Copies a frame that is a small part of its read buffer. Entries are slices of their frame, and would pin that buffer for long.
     private static func owned(_ frame: ByteBuffer) -> ByteBuffer {
         guard frame.readableBytes * 4 < frame.storageCapacity else { return frame }
         var copy = ByteBufferAllocator().buffer(capacity: frame.readableBytes)

@@ -1,12 +1,12 @@
 import Environment
 
-/// When a connection is tried again: at once if it had stood for a while, else after a pause that doubles.
+/// The reconnect policy: redial immediately after a connection that lasted a while, and otherwise back off exponentially.
 struct Redial {
     private enum State {
         case ready, underway, pausing
     }
 
-    /// A connection that ends sooner than this is as bad as none.
+    /// A connection that ends sooner than this counts as a failed attempt.
     private static let brief: Duration = .seconds(1)
 
     private let limits: PeerLimits
@@ -16,7 +16,7 @@ struct Redial {
 
     init(_ limits: PeerLimits) { self.limits = limits }
 
-    /// Begins an attempt, unless one is under way or must wait.
+    /// Begins an attempt. Returns false if an attempt or a backoff is in progress.
     mutating func begin() -> Bool {
         guard state == .ready else { return false }
         state = .underway
@@ -26,9 +26,9 @@ struct Redial {
     /// The attempt has led to a connection.
     mutating func succeeded() { state = .ready }
 
-    /// The attempt has failed, or what came of it was not used.
+    /// Records that the attempt failed, or that its connection was not used.
     ///
-    /// - Returns: the pause before the next, cut by chance so that nodes that failed together do not come back together.
+    /// - Returns: the backoff before the next attempt. It has jitter, so that nodes that failed together do not retry together.
     mutating func failed(using random: inout SeededRandom) -> Duration {
         state = .pausing
         let pause = min(limits.retryMax, limits.retryMin * (1 << min(failures, 16)))
@@ -39,7 +39,7 @@ struct Redial {
     /// The pause is over.
     mutating func due() { if state == .pausing { state = .ready } }
 
-    /// A connection is in use, whoever dialled it.
+    /// Records when a connection was put into use, whichever node dialled it.
     mutating func began(at now: Instant) { began = now }
 
     /// The connection in use has ended.
