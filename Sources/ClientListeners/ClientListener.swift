@@ -4,18 +4,18 @@ import NIOCore
 import NIOPosix
 public import Platform
 
-/// A socket that accepts client connections and spreads them over the cores, in turn.
+/// A socket that accepts client connections, and distributes them over the cores round-robin.
 public final class ClientListener: Sendable {
     /// Where to listen, and how.
     public struct Configuration: Sendable {
         public var name: ListenerName
-        /// A host name or address; `0.0.0.0` or `::` for all of the machine's.
+        /// A host name or address; `0.0.0.0` or `::` for all interfaces.
         public var host: String
         /// 0 lets the system choose; see ``ClientListener/port``.
         public var port: Int
-        /// Connections that the system holds until they are accepted.
+        /// The length of the kernel's queue of connections that wait to be accepted.
         public var backlog: Int32 = 4096
-        /// Nil: connections are in plaintext, and nobody says who they are.
+        /// Nil for plaintext connections, which start with the anonymous principal.
         public var security: (any ConnectionSecurity)?
 
         public init(name: ListenerName, host: String, port: Int, security: (any ConnectionSecurity)? = nil) {
@@ -35,9 +35,9 @@ public final class ClientListener: Sendable {
         port = channel.localAddress?.port ?? 0
     }
 
-    /// Opens the socket and accepts from now on.
+    /// Binds the socket, and starts accepting connections.
     /// - Parameters:
-    ///   - registry: says whether a connection may come in; one for all listeners of a node.
+    ///   - registry: admits or rejects connections. All listeners of a node share one.
     ///   - connections: returns the connections of a core; called on that core's loop.
     /// - Throws: ``ListenError``.
     public static func start(
@@ -46,14 +46,14 @@ public final class ClientListener: Sendable {
     ) async throws -> ClientListener {
         let answerBytesMax = limits.answerBytesMax
         let security = configuration.security
-        // With TLS little goes to the socket at a time: the rest waits unencrypted, see PacedOutput.
+        // With TLS, keep the socket's buffer small. The rest of a response waits unencrypted in `PacedOutput`.
         let socketBytesMax = security == nil ? max(1, answerBytesMax) : 4 * PacedOutput.pieceBytes
-        // A new connection takes some 150 us of the cores: so they have as much time left for others.
+        // A new connection costs about 150 us of core time. This pause leaves the cores at least as much time for other work.
         let rest = TimeAmount.microseconds(500 / Int64(cores.coreCount))
         let bootstrap = ServerBootstrap(group: cores.loops)
             .serverChannelOption(.backlog, value: configuration.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            // One at a time, with what the loop does for others in between: a thousand clients that come at once delay nobody's heartbeat by their number.
+            // Accept one connection per loop iteration, so that a thousand clients connecting at once do not delay heartbeats.
             .serverChannelOption(.maxMessagesPerRead, value: 1)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
@@ -63,8 +63,8 @@ public final class ClientListener: Sendable {
             }
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
-            // NIO keeps as many read buffers with a socket as it may fill in one go, at their last size: 1 MiB at most for a busy socket, 512 bytes
-            // for one that sends small requests.
+            // NIO keeps `maxMessagesPerRead` read buffers per socket, at their last size: at most 1 MiB in total for a busy socket, and 512
+            // bytes for one that sends small requests.
             .childChannelOption(.maxMessagesPerRead, value: 4)
             .childChannelOption(
                 .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 1024, maximum: 256 << 10)
@@ -81,7 +81,7 @@ public final class ClientListener: Sendable {
                     guard admission == .admitted else {
                         connections(core).note(refused: admission)
                         registry.note(rejected: admission, at: environment.clock.now)
-                        // The 1st, 2nd, 4th, 8th...: a client that keeps trying must not fill the log.
+                        // Log the 1st, 2nd, 4th, 8th ... rejection: a client that keeps retrying must not fill the log.
                         let refusals = registry.refusals
                         if refusals & (refusals - 1) == 0 {
                             environment.log(.warning, "client \(address) rejected: \(admission) (\(refusals) rejected so far)")
@@ -111,13 +111,13 @@ public final class ClientListener: Sendable {
         }
     }
 
-    /// Accepts no more. Connections already open stay; ``Gateway/CoreConnections/drain(_:)`` ends them.
+    /// Stops accepting connections. Existing ones stay open until ``Gateway/CoreConnections/drain(_:)`` closes them.
     public func close() async throws {
         do {
             try await channel.close()
         } catch ChannelError.alreadyClosed {}
     }
 
-    /// The initializer's way to have NIO close a connection.
+    /// Thrown by the channel initializer to make NIO close a connection.
     private struct Refused: Error {}
 }

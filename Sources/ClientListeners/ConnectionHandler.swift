@@ -5,7 +5,7 @@ import NIOCore
 import NetworkErrors
 import Platform
 
-/// Ties a socket to its ``Gateway/Connection``: bytes in, pieces out, nothing decided here. Confined to the socket's loop.
+/// Passes bytes between a socket and its ``Gateway/Connection``. It has no protocol logic. Confined to the socket's loop.
 final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = IOData
@@ -92,7 +92,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
         }
     }
 
-    /// For answers that a slow client may leave in memory for long; nil for small ones, which are few.
+    /// Counts a large write in `answerBytes` until it is sent, because a slow client can keep it in memory for long. Nil for a small write.
     private func counted(_ bytes: Int, _ context: ChannelHandlerContext) -> EventLoopPromise<Void>? {
         guard bytes >= Self.countedBytesMin else { return nil }
         let left = context.eventLoop.makePromise(of: Void.self)
@@ -108,7 +108,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
         do {
             try context.channel.syncOptions?.setOption(.autoRead, value: reading)
         } catch {
-            // The socket is closing; the loop tells so by itself.
+            // The socket is closing, and the loop will report that anyway.
             context.fireErrorCaught(error)
         }
     }
@@ -118,7 +118,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
         guard let context else { return }
         guard afterSending else { return context.close(promise: nil) }
         let channel = context.channel
-        // Behind everything written before. A peer that does not read it is not waited for long.
+        // An empty write completes after all earlier writes. Close when it does, or after `lingerMax` if the client does not read.
         let sent = context.eventLoop.makePromise(of: Void.self)
         let patience = context.eventLoop.scheduleTask(in: .nanoseconds(connections.limits.lingerMax.nanosecondsSaturating)) {
             channel.close(promise: nil)

@@ -1,9 +1,9 @@
 public import Gateway
 public import NIOCore
 
-/// What stands between an accepted socket and its connection: TLS.
+/// The security layer (TLS) between an accepted socket and its connection.
 public protocol ConnectionSecurity: Sendable {
-    /// Adds its handlers to a channel just accepted; on its loop. They take and give `ByteBuffer`s.
-    /// - Parameter secured: called on the loop once the peer has shown who it is: adds the handlers of the connection, behind all others.
+    /// Adds its handlers, which read and write `ByteBuffer`s, to a newly accepted channel. Called on the channel's loop.
+    /// - Parameter secured: call it on the loop once the peer's identity is known. It appends the connection's handlers to the pipeline.
     func secure(_ channel: any Channel, secured: @escaping (Principal) throws -> Void) throws
 }

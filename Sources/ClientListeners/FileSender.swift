@@ -9,7 +9,8 @@ enum FileSender {
     static func write(_ piece: any KafkaProtocol.FileRegion, on context: ChannelHandlerContext) {
         guard let region = piece as? DiskRegion else { violated("a file region in a response must be a DiskRegion") }
         guard let descriptor = region.file.descriptor else { return copy(region, on: context) }
-        // The handle borrows the descriptor: it gives it back, unclosed, when the bytes have left; until then the promise holds the file open.
+        // The handle only borrows the descriptor, and releases it unclosed once the bytes are sent. The promise keeps the file open until
+        // then.
         let handle = NIOFileHandle(_deprecatedTakingOwnershipOfDescriptor: descriptor)
         let bytes = NIOCore.FileRegion(fileHandle: handle, readerIndex: Int(region.offset), endIndex: Int(region.offset) + region.count)
         let left = context.eventLoop.makePromise(of: Void.self)
@@ -34,7 +35,7 @@ enum FileSender {
             guard count == region.count else { violated("a file must contain all bytes of its region") }
             context.write(NIOAny(IOData.byteBuffer(bytes)), promise: nil)
         } catch {
-            // The length was promised: nothing but the end can follow.
+            // The response's length has already been written, so the connection must be closed.
             context.fireErrorCaught(error)
             context.close(promise: nil)
         }

@@ -3,17 +3,18 @@ import Environment
 import Glibc
 import NIOCore
 
-/// Between a connection and a handler that encrypts: reads regions of files, cuts what is large, and hands on only as much as the socket takes.
+/// Paces the output from a connection to its TLS handler: reads file regions, splits large buffers, and writes only while the channel is
+/// writable.
 ///
-/// An encrypting handler keeps all that it is given in memory, twice. So an answer of 50 MB goes to it in pieces of 64 KiB, each when those before
-/// have left. Since the channel then knows of little, this handler says in its place whether there is room: see ``OutputRoom``. Confined to its
-/// loop.
+/// The TLS handler holds two copies of everything that it is given, so even a 50 MB response is passed on in pieces of 64 KiB as the socket
+/// drains. The channel's writability does not reflect the data that waits here, so this handler reports backpressure itself, with
+/// ``OutputRoom``. Confined to its loop.
 final class PacedOutput: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = IOData
     typealias OutboundOut = ByteBuffer
 
-    /// Four records of TLS.
+    /// Four TLS records.
     static let pieceBytes = 4 * 16384
 
     private struct Waiting {
@@ -23,20 +24,20 @@ final class PacedOutput: ChannelDuplexHandler {
 
     private let bytesMax: Int
     private var waiting: Deque<Waiting> = []
-    /// Of `waiting`.
+    /// The total size of `waiting`.
     private var bytesWaiting = 0
-    /// Handed on since the last flush.
+    /// Bytes passed on since the last flush.
     private var bytesUnflushed = 0
     private var isFull = false
     private var isPumping = false
 
-    /// - Parameter bytesMax: what may wait; above it there is no room, until half of it is left.
+    /// - Parameter bytesMax: the high watermark. Backpressure starts above it, and ends when half of it is left.
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         let data = unwrapOutboundIn(data)
         let count = data.readableBytes
-        // The way of all small answers.
+        // The fast path for small responses.
         if waiting.isEmpty, case .byteBuffer(let bytes) = data, bytesUnflushed + count <= Self.pieceBytes, context.channel.isWritable {
             bytesUnflushed += count
             context.write(wrapOutboundOut(bytes), promise: promise)
@@ -53,7 +54,7 @@ final class PacedOutput: ChannelDuplexHandler {
         pump(context)
     }
 
-    /// The channel's own news: there is room for more pieces.
+    /// Resumes writing when the channel is writable again. The event is not forwarded, because ``OutputRoom`` replaces it.
     func channelWritabilityChanged(context: ChannelHandlerContext) {
         if context.channel.isWritable { pump(context) }
     }
@@ -71,7 +72,7 @@ final class PacedOutput: ChannelDuplexHandler {
     func handlerRemoved(context: ChannelHandlerContext) { dropAll() }
 
     private func pump(_ context: ChannelHandlerContext) {
-        // A flush may bring news of the channel before it returns.
+        // A flush can trigger a writability change, which calls this function again.
         guard !isPumping else { return }
         isPumping = true
         defer { isPumping = false }
@@ -81,7 +82,7 @@ final class PacedOutput: ChannelDuplexHandler {
                 bytesWaiting -= piece.readableBytes
                 context.writeAndFlush(wrapOutboundOut(piece), promise: promise)
             } catch {
-                // The length was promised: nothing but the end can follow.
+                // The response's length has already been written, so the connection must be closed.
                 dropAll()
                 context.fireErrorCaught(error)
                 context.close(promise: nil)
@@ -91,7 +92,7 @@ final class PacedOutput: ChannelDuplexHandler {
         tellRoom(context)
     }
 
-    /// The next bytes, with the promise of the write that ends with them.
+    /// The next piece. If it is the last piece of a write, that write's promise comes with it.
     private func nextPiece(_ allocator: ByteBufferAllocator) throws -> (ByteBuffer, EventLoopPromise<Void>?) {
         let piece: ByteBuffer
         switch waiting[0].data {
@@ -147,7 +148,7 @@ final class PacedOutput: ChannelDuplexHandler {
     }
 }
 
-/// Whether a connection may write more, where the channel's own word does not count.
+/// The event with which ``PacedOutput`` reports whether a connection may write more. It replaces the channel's writability.
 struct OutputRoom {
     var isThere: Bool
 }
