@@ -2,7 +2,7 @@ import Glibc
 import NIOCore
 import NIOPosix
 
-/// Errors of sockets in words an operator can act on.
+/// Describes socket errors in terms that an operator can act on.
 public enum NetworkErrorText {
     /// Why a socket could not listen, and what to do about it. `option` is the flag that chooses the address.
     public static func advice(_ error: any Error, option: String) -> String {
@@ -19,7 +19,7 @@ public enum NetworkErrorText {
         }
     }
 
-    /// Why a connection could not be made: of several addresses, what the first said.
+    /// Why a connection attempt failed. If several addresses were tried, this is the first one's error.
     public static func cause(_ error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError: error.connectionErrors.first.map { cause($0.error) } ?? "the host name cannot be resolved"
@@ -28,14 +28,14 @@ public enum NetworkErrorText {
             switch error.errnoCode {
             case ECONNREFUSED: "connection refused"
             case EHOSTUNREACH, ENETUNREACH: "no route to host"
-            // Its own text begins with what NIO was about to do.
+            // NIO's own description would begin with the name of the failed operation.
             default: String(cString: strerror(error.errnoCode)).lowercased()
             }
         default: "\(error)"
         }
     }
 
-    /// Whether a machine was reached that has nobody who listens: at each address, if there are several.
+    /// Whether the connection was refused: the host is reachable, but nothing listens. With several addresses, all must have refused.
     public static func isRefusal(_ error: any Error) -> Bool {
         switch error {
         case let error as NIOConnectionError: !error.connectionErrors.isEmpty && error.connectionErrors.allSatisfy { isRefusal($0.error) }
@@ -44,7 +44,7 @@ public enum NetworkErrorText {
         }
     }
 
-    /// Whether an error on a connection is only the peer's way of ending it.
+    /// Whether an error only means that the peer has closed the connection.
     public static func isDisconnect(_ error: any Error) -> Bool {
         guard let code = (error as? IOError)?.errnoCode else { return false }
         return code == ECONNRESET || code == EPIPE
