@@ -1,17 +1,17 @@
 /// A field of a message or struct.
 public struct Field: Hashable, Sendable {
-    /// As Kafka writes it: `TransactionalId`.
+    /// The name in Kafka's spelling, such as `TransactionalId`.
     public var name: String
     public var type: FieldType
     /// The message's versions that have the field.
     public var versions: VersionRange
     /// The versions in which it may be null; nil if none.
     public var nullable: VersionRange?
-    /// Its number in the tagged section; nil if it stands in its place among the others.
+    /// The tag of a tagged field; nil for a regular field.
     public var tag: UInt32?
     /// As written in the schema; nil for the type's zero (0, false, empty).
     public var defaultValue: String?
-    /// Keeps the old length form in flexible versions too (the request header's client id).
+    /// Whether the field keeps the non-compact length encoding in flexible versions, like the request header's client id.
     public var isClassic: Bool
 
     public init(

@@ -6,7 +6,7 @@ public enum FieldType: Hashable, Sendable {
     case scalars(Scalar)
     case structures(String)
 
-    /// What has no parts.
+    /// A primitive type.
     public enum Scalar: String, CaseIterable, Hashable, Sendable {
         case bool, int8, int16, uint16, int32, int64, float64, uuid, string, bytes
         /// Record batches; on the wire like `bytes`.

@@ -1,15 +1,15 @@
-/// How a Swift type that stands elsewhere is written as bytes.
+/// The binary encoding of a Swift type that is defined in another module.
 public struct Layout: Hashable, Sendable {
-    /// A value of a struct, or one that an enum's case carries.
+    /// A property of a struct, or an associated value of an enum case.
     public struct Field: Hashable, Sendable {
         public var name: String
-        /// Whether the type's initialiser, or the case, names it.
+        /// Whether the type's initialiser, or the case, has a label for it.
         public var hasLabel: Bool
-        /// As Swift writes it.
+        /// The type in Swift syntax.
         public var type: String
         /// The first version that has it.
         public var since: Int16
-        /// The Swift expression that stands for it in versions before.
+        /// The Swift expression that supplies the value in versions before `since`.
         public var defaultValue: String?
 
         public init(name: String, hasLabel: Bool = true, type: String, since: Int16 = 0, defaultValue: String? = nil) {
@@ -41,7 +41,7 @@ public struct Layout: Hashable, Sendable {
         case enumeration([Case])
     }
 
-    /// As Swift writes it, with the types around it.
+    /// The type's name in Swift syntax, qualified by its enclosing types.
     public var type: String
     public var shape: Shape
 

@@ -1,5 +1,5 @@
-/// Reads a file of layouts: how types of our own are written as bytes. It is for what is no Kafka message, and has structs and enums that logic
-/// defines and uses as they are.
+/// Parses a layout file, which describes the binary encoding of Martlet's own types. These are not Kafka messages, but handwritten structs
+/// and enums that the rest of the code uses directly.
 ///
 ///     # Comments go anywhere.
 ///     import Raft
@@ -16,15 +16,16 @@
 ///       2 later 3+
 ///         after Int64
 ///
-/// A field is: name, Swift type, then, if it came later, the first version that has it and what stands for it in older ones. An underscore before the
-/// name says that the initialiser or case takes the value without a label. A case is: its number, its name, the first version that has it.
+/// A field has a name and a Swift type. A field that was added later also has its first version, and a default for older versions. An
+/// underscore before the name means that the initialiser or case takes the value without a label. A case has a number, a name and,
+/// optionally, its first version.
 public struct LayoutParser {
     /// The modules that define the types.
     public private(set) var imports: [String] = []
     public private(set) var layouts: [Layout] = []
     private var lines: ArraySlice<SourceLine>
 
-    /// Whether a schema file holds layouts; if not it holds messages (``SchemaParser``).
+    /// Whether a schema file holds layouts rather than messages (``SchemaParser``).
     public static func reads(_ text: String) throws(SchemaError) -> Bool {
         guard let first = try SourceLine.lines(of: text).lines.first else { return false }
         return ["import", "struct", "enum"].contains(first.words[0])
@@ -81,7 +82,7 @@ public struct LayoutParser {
         return cases
     }
 
-    /// The next line if it stands at that depth.
+    /// Consumes the next line if it is indented to `depth`.
     private mutating func next(_ depth: Int) throws(SchemaError) -> SourceLine? {
         guard let line = lines.first, line.depth >= depth else { return nil }
         if line.depth > depth { throw line.error("indented too far") }

@@ -1,5 +1,5 @@
 extension MessageSchema {
-    /// The fewest bytes that a struct takes on the wire in any of the message's versions that has `field`, where it stands.
+    /// The minimum encoded size of the struct in `field`, over all versions of the message that have the field.
     public func smallestElementSize(of field: Field) -> Int {
         guard let structure = field.type.structureName else { return 0 }
         let fields = fields(of: structure)

@@ -13,9 +13,9 @@ public struct Structure: Hashable, Sendable {
 public struct MessageSchema: Hashable, Sendable {
     public enum Kind: String, Sendable {
         case request, response
-        /// Comes before requests or responses.
+        /// A request or response header.
         case header
-        /// Carried inside another message's bytes.
+        /// A structure that is embedded in a bytes field of another message.
         case data
     }
 
@@ -25,13 +25,13 @@ public struct MessageSchema: Hashable, Sendable {
     /// For instance `Produce`; nil for headers and data.
     public var api: String?
     public var apiKey: Int16?
-    /// What it is, in a sentence.
+    /// A one-sentence description.
     public var comment: String
     public var versions: ClosedRange<Int16>
     /// The first version with compact forms and tagged sections; nil if there is none.
     public var firstFlexible: Int16?
     public var fields: [Field]
-    /// The structs its fields use, each before those inside it.
+    /// The structs that its fields use. Each comes before the structs nested in it.
     public var structures: [Structure]
 
     public init(
@@ -51,7 +51,7 @@ public struct MessageSchema: Hashable, Sendable {
 
     public func isFlexible(_ version: Int16) -> Bool { firstFlexible.map { version >= $0 } ?? false }
 
-    /// The fields of the struct of that name; the parser has made sure that it is there.
+    /// The fields of the named struct. The parser has checked that the struct exists.
     public func fields(of structure: String) -> [Field] {
         structures.first { $0.name == structure }?.fields ?? []
     }

@@ -1,4 +1,4 @@
-/// Reads a schema file.
+/// Parses a schema file that describes Kafka messages.
 ///
 ///     # One sentence that says what the API is.
 ///     api Heartbeat 12
@@ -13,11 +13,13 @@
 ///       ThrottleTimeMs int32 1+
 ///       ErrorCode error
 ///
-/// A field is: name, type, then as needed its versions (all if absent), `tag N`, `classic`, `= default`. A type is a scalar
-/// (``FieldType/Scalar``) or a struct's name, with `[]` before it for an array, and behind it `?` if it may be null in all its versions or
-/// `?7+` if only in those. Where a struct is first named its fields follow, indented by two spaces more; later its name is enough.
-/// Instead of `api`, `request` and `response`, a file may hold `header NAME VERSIONS` or `data NAME VERSIONS`. What nodes say to each other is
-/// described by files of layouts: ``LayoutParser``.
+/// A field has a name and a type, optionally followed by its versions (default: all), `tag N`, `classic` and `= default`. A type is a
+/// scalar (``FieldType/Scalar``) or a struct's name. The prefix `[]` makes it an array. The suffix `?` makes it nullable in all its
+/// versions, and `?7+` only in those versions. A struct's fields follow its first use, indented by two more spaces; later uses need only
+/// its name.
+///
+/// Instead of `api`, `request` and `response`, a file may hold `header NAME VERSIONS` or `data NAME VERSIONS`. Messages between nodes are
+/// described by layout files: see ``LayoutParser``.
 public struct SchemaParser {
     private var lines: [SourceLine]
     private var next = 0
@@ -101,7 +103,7 @@ public struct SchemaParser {
             guard next < lines.count, lines[next].depth > depth else { continue }
             guard let name = field.type.structureName else { throw lines[next].error("only a struct has fields") }
             if structures.contains(where: { $0.name == name }) { throw line.error("struct `\(name)` is defined twice") }
-            // Its place is before the structs inside it.
+            // Insert the struct first, so that it precedes the structs nested in it.
             let place = structures.count
             structures.append(Structure(name: name, fields: []))
             structures[place].fields = try self.fields(depth: depth + 1)

@@ -1,12 +1,12 @@
-/// A line of a schema file, taken apart.
+/// A line of a schema file, split into words.
 struct SourceLine {
     var number: Int
-    /// Steps of indentation.
+    /// The indentation level, in steps of two spaces.
     var depth: Int
     /// At least one.
     var words: [String]
 
-    /// A file's lines without those that are empty or a comment, and the comment before the first of them.
+    /// Returns a file's leading comment, and its lines except blank lines and comments.
     static func lines(of text: String) throws(SchemaError) -> (comment: String, lines: [SourceLine]) {
         var comment: [Substring] = []
         var lines: [SourceLine] = []

@@ -1,7 +1,7 @@
 /// Versions of a message, from `lowest` to `highest` inclusive.
 public struct VersionRange: Hashable, Sendable {
     public var lowest: Int16
-    /// `Int16.max` when open.
+    /// `Int16.max` if the range has no upper bound.
     public var highest: Int16
 
     public static let all = VersionRange(lowest: 0, highest: .max)
