@@ -1,25 +1,26 @@
 public import KafkaProtocol
 
-/// Why something asked of a cluster was not done. Each says where it happened and, where there is something to do about it, what.
+/// Why a call failed. Each description says where the error occurred and, if possible, what to do about it.
 public enum KafkaClientError: Error, Hashable, Sendable {
-    /// No connection came about; nothing was sent.
+    /// No connection could be established. Nothing was sent.
     case cannotConnect(to: String, reason: ConnectFailure)
-    /// The connection ended before the answer came: the request may have been carried out.
+    /// The connection closed before the response arrived. The request may have been executed.
     case closed(by: String, reason: String)
-    /// No answer in time: the request may have been carried out. The connection is closed, since a late answer would be taken for another.
+    /// No response arrived in time. The request may have been executed. The connection is closed, because a late response would be mistaken
+    /// for that of another request.
     case timedOut(at: String, waitingFor: ApiKey, milliseconds: Int64)
-    /// The node answered with bytes that are not what was asked for.
+    /// The node's response cannot be decoded.
     case badAnswer(from: String, to: ApiKey, ProtocolError)
-    /// The request cannot be written in the version that the node serves, for instance a name that is too long.
+    /// The request cannot be encoded in the version that the node supports, for example because a name is too long.
     case unwritable(ApiKey, ProtocolError)
-    /// The node has no version of the API that this client has.
+    /// The node and this client have no version of the API in common.
     case unsupported(ApiKey, at: String)
-    /// The cluster refused it.
+    /// The cluster returned an error code.
     case refused(ErrorCode, about: String, detail: String?)
-    /// What was asked cannot be right, whatever the cluster says.
+    /// The call is invalid, regardless of the cluster's state.
     case invalid(String)
 
-    /// Whether the same may succeed later.
+    /// Whether a retry may succeed.
     public var isRetriable: Bool {
         switch self {
         case .cannotConnect, .closed, .timedOut: true
@@ -28,10 +29,10 @@ public enum KafkaClientError: Error, Hashable, Sendable {
         }
     }
 
-    /// Whether a group has gone on without this member, or is about to: its offsets were not taken, and its next poll joins again.
+    /// Whether the group has rebalanced without this member, or is rebalancing. The offsets were not committed, and the next poll rejoins.
     public var isRebalance: Bool { code == .rebalanceInProgress || code == .illegalGeneration || code == .unknownMemberId }
 
-    /// The server's code, if it gave one.
+    /// The error code, if the server returned one.
     public var code: ErrorCode? {
         if case .refused(let code, _, _) = self { code } else { nil }
     }
