@@ -1,6 +1,6 @@
 public import Environment
 public import Gateway
-import NIOCore
+public import NIOCore
 import NIOPosix
 public import Platform
 
@@ -120,4 +120,11 @@ public final class ClientListener: Sendable {
 
     /// Thrown by the channel initializer to make NIO close a connection.
     private struct Refused: Error {}
+}
+
+/// The security layer (TLS) between an accepted socket and its connection.
+public protocol ConnectionSecurity: Sendable {
+    /// Adds its handlers, which read and write `ByteBuffer`s, to a newly accepted channel. Called on the channel's loop.
+    /// - Parameter secured: call it on the loop once the peer's identity is known. It appends the connection's handlers to the pipeline.
+    func secure(_ channel: any Channel, secured: @escaping (Principal) throws -> Void) throws
 }

@@ -66,3 +66,11 @@ public enum LogLevel: Int, Sendable, Comparable, CaseIterable {
     case debug, info, warning, error
     public static func < (a: LogLevel, b: LogLevel) -> Bool { a.rawValue < b.rawValue }
 }
+
+/// A node's two clocks.
+public protocol Clock: Sendable {
+    /// Monotonic time: deadlines and durations.
+    var now: Instant { get }
+    /// Time of day: record timestamps, retention, expiry.
+    var wallTime: WallTime { get }
+}

@@ -3,6 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
+import Synchronization
 
 /// One consuming client. It splits its partitions into `depth` groups, keeps one fetch in flight per group and leader, and counts records
 /// from the batch headers alone. Confined to its event loop; it uses callbacks, not tasks.
@@ -199,4 +200,15 @@ final class ConsumeWorker {
         links.stop()
         done.succeed(result)
     }
+}
+
+/// The number of records that remain to be read, shared by all workers.
+final class RecordBudget: Sendable {
+    private let left: Atomic<Int>
+
+    init(_ records: Int) { left = Atomic(records) }
+
+    var isUsedUp: Bool { left.load(ordering: .relaxed) <= 0 }
+
+    func take(_ records: Int) { left.subtract(records, ordering: .relaxed) }
 }

@@ -53,3 +53,16 @@ final class MemberGroup {
     /// Notes that a member is rejoining or leaving, so it no longer counts as synced.
     func isRejoining(_ member: Member) { synced.remove(ObjectIdentifier(member)) }
 }
+
+/// Collects the heartbeat latencies of many members. Confined to its event loop.
+final class HeartbeatMeter {
+    private(set) var latencies = LatencyHistogram()
+
+    func record(nanoseconds: Int64) { latencies.record(nanoseconds: nanoseconds) }
+
+    /// Returns the samples so far, and resets them.
+    func take() -> LatencyHistogram {
+        defer { latencies = LatencyHistogram() }
+        return latencies
+    }
+}

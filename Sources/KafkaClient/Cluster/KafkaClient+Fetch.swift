@@ -1,6 +1,6 @@
 import KafkaMessages
 import KafkaProtocol
-import NIOCore
+public import NIOCore
 
 extension KafkaClient {
     /// Fetches from the given offsets, with one concurrent request per leader.
@@ -104,4 +104,13 @@ extension KafkaClient {
         }
         return results
     }
+}
+
+/// The result of a fetch from one partition.
+public struct FetchedRecords: Sendable {
+    /// Record batches, of which the last may be truncated. Empty if there are no records at or after the offset.
+    public var bytes: ByteBuffer
+    public var highWatermark: Int64
+    /// -1 if the node is too old to report it.
+    public var logStartOffset: Int64
 }
