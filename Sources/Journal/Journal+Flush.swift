@@ -37,7 +37,7 @@ extension Journal {
             if let freeBytes { try writer.withLock { writer throws(JournalError) in try writer.noteFree(freeBytes) } }
         } catch { return stop(error) }
         let (statistics, wanted, prepared, erasure) = writer.withLock {
-            ($0.statistics, $0.takeCheckpointNews(), $0.preparedBytes, $0.erasure.status)
+            ($0.statistics, $0.takeWantedCheckpoints(), $0.preparedBytes, $0.erasure.status)
         }
         let bytes = batches.reduce(0) { $0 + $1.bytes }
         let (more, sync) = shared.withLock { shared in

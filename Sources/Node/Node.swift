@@ -161,11 +161,11 @@ public final class Node: Sendable {
     }
 
     func noteCaughtUp() {
-        let isNews = progress.withLock { progress in
+        let isNew = progress.withLock { progress in
             defer { progress.hasCaughtUp = true }
             return !progress.hasCaughtUp
         }
-        if isNews { for inbox in inboxes { inbox.post { $0.openPostponed() } } }
+        if isNew { for inbox in inboxes { inbox.post { $0.openPostponed() } } }
     }
 
     /// True from a restart until the metadata has caught up: the disk may hold Raft groups that the image lacks.

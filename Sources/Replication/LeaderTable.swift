@@ -16,7 +16,7 @@ public final class LeaderTable: Sendable {
     }
 
     /// Groups that may have gained a leader.
-    public struct News: Sendable {
+    public struct Changes: Sendable {
         public fileprivate(set) var groups: [RaftGroupID] = []
         /// A lost node is back, so any group may have gained a leader.
         public fileprivate(set) var isOfAll = false
@@ -31,9 +31,9 @@ public final class LeaderTable: Sendable {
         /// For each lost node, how many groups it led, and how many of them have no new leader yet.
         var orphans: [NodeID: (all: Int, left: Int)] = [:]
         /// Groups without a majority that this node serves read-only, with the last term that had a leader.
-        var caretaken: [RaftGroupID: Term] = [:]
+        var readOnlyTerm: [RaftGroupID: Term] = [:]
         /// The cores whose requests wait for a leader, with the changes that each has not taken yet.
-        var watching: [Int: News] = [:]
+        var watching: [Int: Changes] = [:]
 
         /// Records that one of the node's groups has a new leader or was removed.
         /// - Returns: the node and the number of groups that it led, if it is lost and this was the last of them.
@@ -77,19 +77,19 @@ public final class LeaderTable: Sendable {
     }
 
     /// Records that this node starts serving a group read-only, or stops if `term` is nil.
-    public func caretake(_ group: RaftGroupID, since term: Term?) {
+    public func setReadOnly(_ group: RaftGroupID, since term: Term?) {
         change(group) { state in
-            guard state.caretaken[group] != term else { return false }
-            state.caretaken[group] = term
+            guard state.readOnlyTerm[group] != term else { return false }
+            state.readOnlyTerm[group] = term
             return true
         }
     }
 
     /// The newest term in which the group had a leader, even if that leader is lost. Nil if none is known.
-    public func lastTerm(of group: RaftGroupID) -> Term? { state.withLock { max($0.caretaken[group], $0.leaders[group]?.term) } }
+    public func lastTerm(of group: RaftGroupID) -> Term? { state.withLock { max($0.readOnlyTerm[group], $0.leaders[group]?.term) } }
 
     /// The term to report to consumers while this node serves the group read-only. Nil otherwise.
-    public func caretaken(_ group: RaftGroupID) -> Term? { state.withLock { $0.caretaken[group] } }
+    public func readOnlyTerm(_ group: RaftGroupID) -> Term? { state.withLock { $0.readOnlyTerm[group] } }
 
     /// Marks a node as lost, or as reachable again.
     public func note(_ node: NodeID, isLost: Bool) {
@@ -125,15 +125,15 @@ public final class LeaderTable: Sendable {
     }
 
     /// Starts collecting changes for a core. The first change wakes the core.
-    public func watch(core: Int) { state.withLock { if $0.watching[core] == nil { $0.watching[core] = News() } } }
+    public func watch(core: Int) { state.withLock { if $0.watching[core] == nil { $0.watching[core] = Changes() } } }
 
     /// Takes the changes collected for the core.
     /// - Parameter isLast: whether the core stops watching.
-    public func takeNews(core: Int, isLast: Bool = false) -> News {
+    public func takeChanges(core: Int, isLast: Bool = false) -> Changes {
         state.withLock { state in
-            let news = state.watching[core] ?? News()
-            state.watching[core] = isLast ? nil : News()
-            return news
+            let changes = state.watching[core] ?? Changes()
+            state.watching[core] = isLast ? nil : Changes()
+            return changes
         }
     }
 
@@ -147,7 +147,7 @@ public final class LeaderTable: Sendable {
 
     public func forget(_ group: RaftGroupID) {
         let last = state.withLock { state in
-            state.caretaken[group] = nil
+            state.readOnlyTerm[group] = nil
             return state.leaders.removeValue(forKey: group).flatMap { state.release(from: $0.node) }
         }
         if let last { replaced(last.0, last.groups) }

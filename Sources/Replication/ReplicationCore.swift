@@ -46,7 +46,7 @@ public final class ReplicationCore {
     var nextTick: Instant?
     private var ready = Ready()
     var outbound = Outbound()
-    var leaderNews = LeaderAnnouncements()
+    var announcements = LeaderAnnouncements()
     var submissions: JournalSubmissions
     public private(set) var entryMemory: EntryMemory
     /// For metrics.
@@ -57,7 +57,7 @@ public final class ReplicationCore {
     /// Whether this turn should check the fetches that wait for a slot or have work to do.
     var wantsFetchRound = false
     /// The counter that numbers snapshot requests and fetches.
-    var nextQuestion: UInt64 = 0
+    var nextRequestNumber: UInt64 = 0
     /// The earliest time for the next request for snapshot records. This limits their rate.
     var nextPiece = Instant.origin
     var heads: SnapshotHeads
@@ -181,7 +181,7 @@ public final class ReplicationCore {
         if !dirty.isEmpty { askForTurn() }
         tellLeaders(at: now)
         outbound.send(by: peers)
-        return Instant.earliest(Instant.earliest(nextTick, leaderNews.due), Instant.earliest(stalledUntil, fetchDue))
+        return Instant.earliest(Instant.earliest(nextTick, announcements.due), Instant.earliest(stalledUntil, fetchDue))
     }
 
     func relieveMemory() { entryMemory.relieve(replicas) }
@@ -281,7 +281,7 @@ public final class ReplicationCore {
 
     private func role(of replica: Replica, _ raft: RaftGroup.Look) -> GroupRole {
         if raft.isEstablished && replica.appliedTerm == raft.term { return .leader(term: raft.term) }
-        if raft.leader == nil, let term = termAsCaretaker(of: replica) { return .caretaker(term: term) }
+        if raft.leader == nil, let term = readOnlyTerm(of: replica) { return .readOnly(term: term) }
         return .follower(leader: raft.leader)
     }
 
@@ -291,11 +291,11 @@ public final class ReplicationCore {
         guard role != replica.announcedRole else { return }
         replica.announcedRole = role
         if let observer { observer.took(role, in: replica.group) }
-        leaders.caretake(replica.group, since: role.termAsCaretaker)
+        leaders.setReadOnly(replica.group, since: role.readOnlyTerm)
         if let leader = raft.leader, raft.role != .leader || role == .leader(term: raft.term) {
             leaders.announce(replica.group, LeaderTable.Leader(node: leader.node, term: raft.term))
             if leader == voter {
-                leaderNews.fresh.insert(replica.group)
+                announcements.fresh.insert(replica.group)
                 newlyLed.append(replica.group)
                 tally.electionsWon[GroupKind(replica.group), default: 0] += 1
             }

@@ -86,9 +86,9 @@ public enum GroupRole: Equatable, Sendable {
     case follower(leader: VoterID?)
     /// The group has lost its majority, and this member serves the records that it knows to be committed, read-only. Partitions only.
     /// - term: the newest term known to have had a leader. The next leader will have a later term.
-    case caretaker(term: Term)
+    case readOnly(term: Term)
 
-    var termAsCaretaker: Term? { if case .caretaker(let term) = self { term } else { nil } }
+    var readOnlyTerm: Term? { if case .readOnly(let term) = self { term } else { nil } }
 }
 
 /// A checkpoint in progress.

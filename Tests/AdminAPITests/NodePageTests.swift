@@ -16,10 +16,10 @@ import Testing
         // It elects itself, and is registered, in a moment.
         while await !node.ask("/ready").text.contains("about to accept clients") { try await Task.sleep(for: .milliseconds(5)) }
         #expect(await node.ask("/ready").status == 503)
-        node.desk.letsClientsIn()
+        node.router.letsClientsIn()
         #expect(await node.ask("/ready") == (200, "ready\n"))
         #expect(await node.ask("/live") == (200, "all 2 cores are responsive\n"))
-        node.desk.stops()
+        node.router.stops()
         #expect(await node.ask("/ready") == (503, "not ready: this node is stopping\n"))
         #expect(await node.ask("/live").status == 200)
         try await node.close()
@@ -29,7 +29,7 @@ import Testing
         let node = try TestNode()
         try await node.open()
         while await !node.ask("/ready").text.contains("about to accept clients") { try await Task.sleep(for: .milliseconds(5)) }
-        node.desk.letsClientsIn()
+        node.router.letsClientsIn()
 
         let page = try MetricsPage(await node.ask("/metrics").text)
         #expect(page.samples["martlet_ready"]?.first?.value == 1)

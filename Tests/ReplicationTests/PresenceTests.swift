@@ -16,13 +16,13 @@ import Testing
     @Test func whoHearsNobodyAndKnowsNothingMayBeCutOff() {
         let alone = Self.presence()
         #expect(alone.lacksMajority(Self.three) && alone.mayBeLedElsewhere(Self.three))
-        #expect(alone.caretaker(of: Self.three) == nil)
+        #expect(alone.readOnlyServer(of: Self.three) == nil)
     }
 
     @Test func whoIsLeftWhenOthersHaveEndedServesReaders() {
-        #expect(Self.presence(gone: [2, 3]).caretaker(of: Self.three) == NodeID(1))
+        #expect(Self.presence(gone: [2, 3]).readOnlyServer(of: Self.three) == NodeID(1))
         // One that is silent cannot lead alone.
-        #expect(Self.presence(gone: [2]).caretaker(of: Self.three) == NodeID(1))
+        #expect(Self.presence(gone: [2]).readOnlyServer(of: Self.three) == NodeID(1))
     }
 
     /// A group may elect another leader a moment before its node takes the former one's for lost.
@@ -42,8 +42,8 @@ import Testing
     }
 
     @Test func whereAMajorityIsHeardOneIsElected() {
-        #expect(Self.presence(living: [2], gone: [3]).caretaker(of: Self.three) == nil)
-        #expect(Self.presence(gone: [2, 3]).caretaker(of: [NodeID(1)]) == nil)
+        #expect(Self.presence(living: [2], gone: [3]).readOnlyServer(of: Self.three) == nil)
+        #expect(Self.presence(gone: [2, 3]).readOnlyServer(of: [NodeID(1)]) == nil)
     }
 
     @Test func severalThatAreLeftNameTheSameOne() {
@@ -51,10 +51,10 @@ import Testing
         var other = Presence(own: NodeID(2))
         other.living = [NodeID(1)]
         other.gone = [NodeID(3), NodeID(4), NodeID(5)]
-        #expect(Self.presence(living: [2], gone: [3, 4, 5]).caretaker(of: five) == NodeID(1))
-        #expect(other.caretaker(of: five) == NodeID(1))
+        #expect(Self.presence(living: [2], gone: [3, 4, 5]).readOnlyServer(of: five) == NodeID(1))
+        #expect(other.readOnlyServer(of: five) == NodeID(1))
         // Who has no replica knows whom to name, too.
-        #expect(Self.presence(living: [2], gone: [3, 4]).caretaker(of: [NodeID(2), NodeID(3), NodeID(4)]) == NodeID(2))
+        #expect(Self.presence(living: [2], gone: [3, 4]).readOnlyServer(of: [NodeID(2), NodeID(3), NodeID(4)]) == NodeID(2))
     }
 
     @Test func aNodeThatEndedIsGoneUntilItIsHeardOrSilent() {

@@ -18,7 +18,7 @@ final class AdminConnection: ChannelDuplexHandler {
     /// How long the other side has to take the last answer and close.
     private static let farewellMax: Duration = .seconds(2)
 
-    private let desk: AdminRouter
+    private let router: AdminRouter
     private let hasCertificate: Bool
     /// The request that is being read.
     private var partial: (request: AdminRequest, head: HTTPRequestHead)?
@@ -36,12 +36,12 @@ final class AdminConnection: ChannelDuplexHandler {
     private var consoleAnswer: EventLoopPromise<AdminResponse>?
     private var isOfConsole = false
 
-    init(_ desk: AdminRouter, hasCertificate: Bool) {
-        self.desk = desk
+    init(_ router: AdminRouter, hasCertificate: Bool) {
+        self.router = router
         self.hasCertificate = hasCertificate
     }
 
-    func handlerAdded(context: ChannelHandlerContext) { close(context, in: desk.limits.idleMax) }
+    func handlerAdded(context: ChannelHandlerContext) { close(context, in: router.limits.idleMax) }
 
     func channelInactive(context: ChannelHandlerContext) {
         deadline?.cancel()
@@ -62,12 +62,12 @@ final class AdminConnection: ChannelDuplexHandler {
             request.authorization = head.headers.first(name: "Authorization")
             request.headers = head.headers
             // The short patience is for a browser that asks nothing more, not for a body that takes its time.
-            if isOfConsole, !isAnswering { close(context, in: desk.limits.idleMax) }
+            if isOfConsole, !isAnswering { close(context, in: router.limits.idleMax) }
             isOfConsole = request.isForConsole
             partial = (request, head)
         case .body(var bytes):
             // One byte too many tells that it was too long; the rest is of no interest.
-            let bytesMax = isOfConsole ? desk.limits.consoleBodyBytesMax : desk.limits.bodyBytesMax
+            let bytesMax = isOfConsole ? router.limits.consoleBodyBytesMax : router.limits.bodyBytesMax
             let room = bytesMax + 1 - (partial?.request.body.readableBytes ?? 0)
             if var taken = bytes.readSlice(length: min(room, bytes.readableBytes)) { partial?.request.body.writeBuffer(&taken) }
         case .end:
@@ -99,14 +99,14 @@ final class AdminConnection: ChannelDuplexHandler {
     private func answerNext(_ context: ChannelHandlerContext) {
         guard !isAnswering, !isEnding, let next = waiting.popFirst() else { return }
         isAnswering = true
-        desk.slots.value.note(.working, of: context.channel)
+        router.slots.value.note(.working, of: context.channel)
         deadline?.cancel()
         switch next {
         case .request(let request, let head):
             if !head.isKeepAlive { isEnding = true }
             let promise = request.isForConsole ? context.eventLoop.makePromise(of: AdminResponse.self) : nil
             consoleAnswer = promise
-            desk.answer(request, promise: promise).assumeIsolated().whenSuccess { self.send($0, to: head, context) }
+            router.answer(request, promise: promise).assumeIsolated().whenSuccess { self.send($0, to: head, context) }
         case .nonsense:
             isEnding = true
             let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: "")
@@ -117,9 +117,9 @@ final class AdminConnection: ChannelDuplexHandler {
     private func send(_ response: AdminResponse, to request: HTTPRequestHead, _ context: ChannelHandlerContext) {
         consoleAnswer = nil
         guard context.channel.isActive else { return }
-        desk.slots.value.note(.waiting, of: context.channel)
+        router.slots.value.note(.waiting, of: context.channel)
         // Whoever does not take an answer is closed, too.
-        close(context, in: desk.limits.idleMax)
+        close(context, in: router.limits.idleMax)
         var head = HTTPResponseHead(version: request.version, status: response.status, headers: response.headers)
         head.headers.add(name: "Date", value: Self.date())
         if let events = response.events { return stream(events, head, to: request, context) }
@@ -136,14 +136,14 @@ final class AdminConnection: ChannelDuplexHandler {
     private func stream(
         _ events: @escaping ConsoleAnswer.Events, _ head: HTTPResponseHead, to request: HTTPRequestHead, _ context: ChannelHandlerContext
     ) {
-        guard desk.streams.value < desk.limits.streamsMax else {
+        guard router.streams.value < router.limits.streamsMax else {
             let cause =
-                "\(desk.limits.streamsMax) pages of this node's console are already open: close one, or use the console of another node"
+                "\(router.limits.streamsMax) pages of this node's console are already open: close one, or use the console of another node"
             return send(.text(.serviceUnavailable, cause), to: request, context)
         }
-        desk.streams.value += 1
-        desk.slots.value.note(.streaming, of: context.channel)
-        context.channel.closeFuture.whenComplete { [desk] _ in desk.streams.value -= 1 }
+        router.streams.value += 1
+        router.slots.value.note(.streaming, of: context.channel)
+        context.channel.closeFuture.whenComplete { [router] _ in router.streams.value -= 1 }
         isEnding = true
         var head = head
         head.headers.add(name: "Connection", value: "close")
@@ -154,7 +154,7 @@ final class AdminConnection: ChannelDuplexHandler {
     /// An event is made only when the one before it is written: nothing piles up for a browser that does not read.
     private func sendNext(of events: @escaping ConsoleAnswer.Events, _ context: ChannelHandlerContext) {
         guard context.channel.isActive else { return }
-        close(context, in: desk.limits.idleMax)
+        close(context, in: router.limits.idleMax)
         let made = context.eventLoop.makePromise(of: ByteBuffer?.self)
         nextEvent = made.completeWithTask { await events() }
         made.futureResult.assumeIsolated().whenSuccess { event in
@@ -174,7 +174,7 @@ final class AdminConnection: ChannelDuplexHandler {
             close(context, in: Self.farewellMax)
             waiting.removeAll()
         } else {
-            close(context, in: isOfConsole ? desk.limits.consoleIdleMax : desk.limits.idleMax)
+            close(context, in: isOfConsole ? router.limits.consoleIdleMax : router.limits.idleMax)
         }
         // Thousands of requests may have come at once: the next begins on a new stack.
         guard waiting.isEmpty else { return context.eventLoop.assumeIsolated().execute { self.answerNext(context) } }

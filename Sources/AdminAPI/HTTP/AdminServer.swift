@@ -44,15 +44,15 @@ public final class AdminServer: Sendable {
     private let threads: MultiThreadedEventLoopGroup
     private let channel: any Channel
     private let listener: NIOLoopBound<AdminListener>
-    private let desk: AdminRouter
+    private let router: AdminRouter
 
     private init(
-        _ threads: MultiThreadedEventLoopGroup, _ channel: any Channel, _ listener: NIOLoopBound<AdminListener>, _ desk: AdminRouter
+        _ threads: MultiThreadedEventLoopGroup, _ channel: any Channel, _ listener: NIOLoopBound<AdminListener>, _ router: AdminRouter
     ) {
         self.threads = threads
         self.channel = channel
         self.listener = listener
-        self.desk = desk
+        self.router = router
     }
 
     /// The port in use.
@@ -64,10 +64,10 @@ public final class AdminServer: Sendable {
         let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let secure = try configuration.secure?(threads)
         let loop = threads.next()
-        let desk = AdminRouter(configuration, loop: loop)
+        let router = AdminRouter(configuration, loop: loop)
         let listener = try await loop.submit {
             NIOLoopBound(
-                AdminListener(connectionsMax: configuration.limits.connectionsMax, slots: desk.slots, logger: logger), eventLoop: loop)
+                AdminListener(connectionsMax: configuration.limits.connectionsMax, slots: router.slots, logger: logger), eventLoop: loop)
         }.get()
         let bootstrap = ServerBootstrap(group: threads)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -83,38 +83,38 @@ public final class AdminServer: Sendable {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(AdminEviction())
-                    guard let secure else { return try serve(channel, desk, hasCertificate: false) }
-                    try secure(channel) { try serve(channel, desk, hasCertificate: $0) }
+                    guard let secure else { return try serve(channel, router, hasCertificate: false) }
+                    try secure(channel) { try serve(channel, router, hasCertificate: $0) }
                 }
             }
         do {
             let channel = try await bootstrap.bind(host: configuration.host, port: configuration.port).get()
-            return AdminServer(threads, channel, listener, desk)
+            return AdminServer(threads, channel, listener, router)
         } catch {
             try await threads.shutdownGracefully()
             throw ListenError(host: configuration.host, port: configuration.port, cause: error, option: "--admin-listen")
         }
     }
 
-    private static func serve(_ channel: any Channel, _ desk: AdminRouter, hasCertificate: Bool) throws {
+    private static func serve(_ channel: any Channel, _ router: AdminRouter, hasCertificate: Bool) throws {
         var limits = NIOHTTPDecoderLimitConfiguration()
-        limits.maxHeaderFieldSize = desk.limits.headerBytesMax
-        limits.maxHeaderListSize = desk.limits.headBytesMax
-        limits.maxHeaderFieldCount = desk.limits.headersMax
+        limits.maxHeaderFieldSize = router.limits.headerBytesMax
+        limits.maxHeaderListSize = router.limits.headBytesMax
+        limits.maxHeaderFieldCount = router.limits.headersMax
         try channel.pipeline.syncOperations.addHandlers([
             HTTPResponseEncoder(), ByteToMessageHandler(HTTPRequestDecoder(limitConfiguration: limits)),
-            AdminConnection(desk, hasCertificate: hasCertificate),
+            AdminConnection(router, hasCertificate: hasCertificate),
         ])
     }
 
     /// The node's cores run from now on.
-    public func runs(_ node: Node, on cores: EventLoopCores) { desk.runs(node, on: cores) }
+    public func runs(_ node: Node, on cores: EventLoopCores) { router.runs(node, on: cores) }
 
     /// Clients are let in from now on.
-    public func letsClientsIn() { desk.letsClientsIn() }
+    public func letsClientsIn() { router.letsClientsIn() }
 
     /// The node is about to stop: whoever spreads clients over nodes shall spare this one.
-    public func stops() { desk.stops() }
+    public func stops() { router.stops() }
 
     /// How long answers that are under way may take when the server closes.
     private static let farewellMax: Duration = .seconds(2)

@@ -76,14 +76,14 @@ final class RebalanceDriver {
             note(course)
             self.loop.assumeIsolated().scheduleTask(in: self.pause) { next() }
         }
-        if looks { lookForNews() }
+        if looks { checkMembers() }
     }
 
-    private func lookForNews() {
+    private func checkMembers() {
         loop.assumeIsolated().scheduleTask(in: Self.look) {
             guard self.isRebalancing else { return }
             for member in self.group.members { member.heartbeat() }
-            self.lookForNews()
+            self.checkMembers()
         }
     }
 }

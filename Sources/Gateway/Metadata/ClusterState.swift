@@ -76,8 +76,8 @@ package struct ListedNode {
 extension LeaderTable {
     /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
     func readOnlyReplica(of partition: PartitionRecord, _ presence: Presence) -> Leader? {
-        guard let node = presence.caretaker(of: partition.replicas),
-            let term = node == presence.own ? caretaken(partition.group) : lastTerm(of: partition.group)
+        guard let node = presence.readOnlyServer(of: partition.replicas),
+            let term = node == presence.own ? readOnlyTerm(partition.group) : lastTerm(of: partition.group)
         else { return nil }
         return Leader(node: node, term: term)
     }

@@ -92,7 +92,7 @@ package final class LeaderWaits {
     func checkLeaders() {
         guard isWatching else { return }
         isWatching = !waits.isEmpty
-        let changes = leaders.takeNews(core: runtime.index, isLast: waits.isEmpty)
+        let changes = leaders.takeChanges(core: runtime.index, isLast: waits.isEmpty)
         for group in changes.isOfAll ? waits.groupsSought : changes.groups {
             for wait in waits.found(group, in: leaders) {
                 if let timer = wait.timer { runtime.cancelTimer(timer) }

@@ -8,7 +8,7 @@ public final class RebalanceMeter {
     /// From the generation to its assignment.
     public private(set) var syncs = DurationHistogram()
 
-    private var news = RebalanceLog()
+    private var rebalanceLog = RebalanceLog()
     private var restless = RestlessGroups()
     private let log: (String) -> Void
 
@@ -29,7 +29,7 @@ public final class RebalanceMeter {
 
     func logRebalance(of group: String, _ fact: RebalanceFact) {
         let now = fact.begunAt.milliseconds.saturatingAdd(fact.joinMilliseconds)
-        guard !restless.isSilenced(group, at: now), let line = news.line(group, fact) else { return }
+        guard !restless.isSilenced(group, at: now), let line = rebalanceLog.line(group, fact) else { return }
         log(line + restless.noteLine(about: group, at: now))
     }
 

@@ -33,7 +33,7 @@ struct JournalWriter: Sendable {
     /// How many flushes to skip before trying to re-append again, after an attempt found nothing to move.
     private var reappendPause = 0
     /// The groups to checkpoint that the client has not been notified of, and the number of flushes until the next check.
-    private var checkpointNews: [RaftGroupID] = []
+    private var wantedCheckpoints: [RaftGroupID] = []
     private var checkpointPause = 0
 
     /// A flush that `write` has written and `sync` has yet to make durable.
@@ -341,15 +341,15 @@ struct JournalWriter: Sendable {
         statistics.uncheckpointedBytes = index.uncheckpointedBytes
         checkpointPause -= 1
         if checkpointPause <= 0 || released {
-            checkpointNews = index.checkpointWanted(limits: limits)
-            checkpointPause = checkpointNews.isEmpty ? 0 : 16
+            wantedCheckpoints = index.checkpointWanted(limits: limits)
+            checkpointPause = wantedCheckpoints.isEmpty ? 0 : 16
         }
     }
 
     /// The groups to checkpoint, if a check has found any since the last call.
-    mutating func takeCheckpointNews() -> [RaftGroupID] {
-        if checkpointNews.isEmpty { return [] }
-        defer { checkpointNews = [] }
-        return checkpointNews
+    mutating func takeWantedCheckpoints() -> [RaftGroupID] {
+        if wantedCheckpoints.isEmpty { return [] }
+        defer { wantedCheckpoints = [] }
+        return wantedCheckpoints
     }
 }

@@ -21,11 +21,11 @@ struct Delivery: Sendable {
 // A producer's requests. Each is idempotent, and is retried.
 extension KafkaClient {
     /// How long a node may take to learn of a topic that was created through another node.
-    private static let topicNewsTime: Duration = .seconds(3)
+    private static let topicChangeTime: Duration = .seconds(3)
 
     /// Returns a topic's partition count. Auto-creates a missing topic if the cluster allows that.
     func partitionCount(of name: String) async throws(KafkaClientError) -> Int32 {
-        let deadline = ContinuousClock.now + Self.topicNewsTime
+        let deadline = ContinuousClock.now + Self.topicChangeTime
         return try await retryingAdmin { () async throws(KafkaClientError) in
             let topic = try await self.cluster(topics: [name], creating: true).topic(name)
             if let topic, !topic.partitions.isEmpty { return Int32(clamping: topic.partitions.count) }

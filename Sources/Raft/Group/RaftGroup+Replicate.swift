@@ -102,7 +102,7 @@ extension RaftGroup {
     }
 
     private mutating func receiveAccepted(_ i: Int, _ match: LogIndex) {
-        let isNews = leading.progress[i].accept(match)
+        let isNew = leading.progress[i].accept(match)
         switch leading.progress[i].state {
         case .probe:
             // Even if `match` did not advance: the logs agree at `next - 1`, which is all that a probe checks.
@@ -114,7 +114,7 @@ extension RaftGroup {
         }
         leading.wantsFlush = true
         let member = leading.progress[i].id
-        if isNews { advanceLeaderCommit() }
+        if isNew { advanceLeaderCommit() }
         if role == .leader { continueTransfer(member) }
     }
 

@@ -59,13 +59,13 @@ struct Progress: Sendable {
     /// Records that the member's log matches through `index`.
     /// - Returns: whether `match` advanced.
     mutating func accept(_ index: LogIndex) -> Bool {
-        let isNews = index > match
-        if isNews { match = index }
+        let isNew = index > match
+        if isNew { match = index }
         if next <= match { next = match.next }
         var answered = 0
         while answered < inFlight.count && inFlight[answered] <= index { answered += 1 }
         if answered == inFlight.count { inFlight.removeAll(keepingCapacity: true) } else { inFlight.removeFirst(answered) }
-        return isNews
+        return isNew
     }
 
     /// Records that the member rejected the append after `previous`. `resume` is the last index at which the logs can still match.

@@ -26,7 +26,7 @@ public struct Presence: Equatable, Sendable {
     public func isOrphaned(_ voters: some Collection<NodeID>) -> Bool { lacksMajority(voters) && !mayBeLedElsewhere(voters) }
 
     /// The node that serves the group read-only while it cannot have a leader. Nodes with the same view choose the same node.
-    public func caretaker(of voters: some Collection<NodeID>) -> NodeID? {
+    public func readOnlyServer(of voters: some Collection<NodeID>) -> NodeID? {
         isOrphaned(voters) ? voters.lazy.filter(isHere).min() : nil
     }
 }

@@ -41,20 +41,20 @@ extension ReplicationCore {
     /// Handles a node that has become reachable, and schedules the announcement of this core's leaderships to it.
     public func peerCame(_ node: NodeID) {
         presenceChanged()
-        leaderNews.strangers.insert(node)
+        announcements.strangers.insert(node)
         wakeMembers(on: node)
         environment.cores.wake(core: index)
     }
 
     /// Announces leaderships to the nodes that lack the groups' logs. Members learn the leader through Raft once it reaches them.
     func tellLeaders(at now: Instant) {
-        guard leaderNews.isDue(at: now) else { return }
+        guard announcements.isDue(at: now) else { return }
         let living = nodes.living
-        let isRound = leaderNews.beginRound(at: now, hasPeers: !living.isEmpty)
-        let strangers = leaderNews.strangers
-        let fresh = leaderNews.fresh
-        leaderNews.strangers = []
-        leaderNews.fresh = []
+        let isRound = announcements.beginRound(at: now, hasPeers: !living.isEmpty)
+        let strangers = announcements.strangers
+        let fresh = announcements.fresh
+        announcements.strangers = []
+        announcements.fresh = []
         guard !living.isEmpty else { return }
         let led = isRound || !strangers.isEmpty ? groups : fresh.sorted()
         for node in living {

@@ -31,10 +31,10 @@ extension ReplicationCore {
     }
 
     private func beginFetch(_ fetch: SnapshotFetch, for replica: Replica) {
-        nextQuestion += 1
+        nextRequestNumber += 1
         replica.fetch = fetch
-        replica.fetch?.serial = nextQuestion
-        replica.fetch?.turn = nextQuestion
+        replica.fetch?.serial = nextRequestNumber
+        replica.fetch?.turn = nextRequestNumber
         fetching[replica.group] = replica
     }
 
@@ -124,8 +124,8 @@ extension ReplicationCore {
         replica.fetch?.asked = nil
         replica.fetch?.due = nil
         replica.fetch?.attempts = 0
-        nextQuestion += 1
-        replica.fetch?.turn = nextQuestion
+        nextRequestNumber += 1
+        replica.fetch?.turn = nextRequestNumber
         wantsFetchRound = true
         replica.raft.reportSnapshotFailed()
         markDirty(replica)
@@ -145,9 +145,9 @@ extension ReplicationCore {
         replica.fetch?.due = now + limits.snapshots.answerMax
         // Do not request a piece that would not fit on the disk.
         guard hasSpace(for: limits.snapshots.pieceBytesMax) else { return }
-        nextQuestion += 1
-        replica.fetch?.asked = nextQuestion
-        say(.ask(question(fetch)), number: nextQuestion, of: replica.group, to: source)
+        nextRequestNumber += 1
+        replica.fetch?.asked = nextRequestNumber
+        say(.ask(question(fetch)), number: nextRequestNumber, of: replica.group, to: source)
     }
 
     private func takesPlace(_ replica: Replica) -> Bool {

@@ -21,7 +21,7 @@ final class CoreObserver: ReplicationObserver {
     }
 
     func took(_ role: GroupRole, in group: RaftGroupID) {
-        world.caretaking.took(role, in: group, on: world.nodes[node].key, at: world.queue.now)
+        world.readOnlyHistory.took(role, in: group, on: world.nodes[node].key, at: world.queue.now)
     }
 
     func installed(_ mark: SnapshotMark, of group: RaftGroupID) {

@@ -12,11 +12,11 @@ struct RegisterHistory: Sendable {
     private struct Cluster {
         var written: (invoked: Int64, answered: Int64)
         /// The latest request time and the earliest response time among the value's reads.
-        var reads: (lastQuestion: Int64, firstAnswer: Int64)?
+        var reads: (lastRequestNumber: Int64, firstAnswer: Int64)?
 
         var firstAnswer: Int64 { min(written.answered, reads?.firstAnswer ?? .max) }
-        var lastQuestion: Int64 { max(written.invoked, reads?.lastQuestion ?? .min) }
-        var isForward: Bool { firstAnswer < lastQuestion }
+        var lastRequestNumber: Int64 { max(written.invoked, reads?.lastRequestNumber ?? .min) }
+        var isForward: Bool { firstAnswer < lastRequestNumber }
     }
 
     private var clusters: [Int64: Cluster] = [initial: Cluster(written: (.min, .min), reads: nil)]
@@ -40,7 +40,7 @@ struct RegisterHistory: Sendable {
         guard let cluster = clusters[value] else { return neverWritten.append(value) }
         if answered < cluster.written.invoked { beforeItsWrite.append(value) }
         let known = cluster.reads
-        clusters[value]?.reads = (max(invoked, known?.lastQuestion ?? .min), min(answered, known?.firstAnswer ?? .max))
+        clusters[value]?.reads = (max(invoked, known?.lastRequestNumber ?? .min), min(answered, known?.firstAnswer ?? .max))
     }
 
     /// Describes a violation of linearizability; nil if there is none.
@@ -50,14 +50,14 @@ struct RegisterHistory: Sendable {
         // A write without a response that nobody read may never have happened.
         let relevant = clusters.filter { $0.value.written.answered != .max || $0.value.reads != nil }
         let forward = relevant.filter(\.value.isForward).sorted { ($0.value.firstAnswer, $0.key) < ($1.value.firstAnswer, $1.key) }
-        for (one, other) in zip(forward, forward.dropFirst()) where other.value.firstAnswer < one.value.lastQuestion {
-            return "\(one.key) held until \(one.value.lastQuestion), and \(other.key) from \(other.value.firstAnswer) on"
+        for (one, other) in zip(forward, forward.dropFirst()) where other.value.firstAnswer < one.value.lastRequestNumber {
+            return "\(one.key) held until \(one.value.lastRequestNumber), and \(other.key) from \(other.value.firstAnswer) on"
         }
         for (value, cluster) in relevant.filter({ !$0.value.isForward }).sorted(by: { $0.key < $1.key }) {
             // Forward zones do not overlap, so only the last one that begins before this zone can contain it.
-            guard let holder = forward.last(where: { $0.value.firstAnswer < cluster.lastQuestion }) else { continue }
-            if cluster.firstAnswer < holder.value.lastQuestion {
-                return "\(value) was written and read between \(cluster.lastQuestion) and \(cluster.firstAnswer), while \(holder.key) held"
+            guard let holder = forward.last(where: { $0.value.firstAnswer < cluster.lastRequestNumber }) else { continue }
+            if cluster.firstAnswer < holder.value.lastRequestNumber {
+                return "\(value) was written and read between \(cluster.lastRequestNumber) and \(cluster.firstAnswer), while \(holder.key) held"
             }
         }
         return nil

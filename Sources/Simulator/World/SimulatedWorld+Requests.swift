@@ -36,7 +36,7 @@ extension SimulatedWorld {
             case .offset(let query): core.partitions.engine.offset(query, in: request.group) { answer(.offset($0)) }
             case .deleteRecords(let before):
                 core.partitions.engine.deleteRecords(before: before, in: request.group) { answer(.deleteRecords($0)) }
-            case .leader: answer(.leader(leaders.leader(of: request.group) ?? leaders.caretaker(of: request.group, on: node)))
+            case .leader: answer(.leader(leaders.leader(of: request.group) ?? leaders.readOnlyServer(of: request.group, on: node)))
             }
         }
     }
@@ -44,8 +44,8 @@ extension SimulatedWorld {
 
 extension LeaderTable {
     /// This node, if it serves reads for a partition that has lost its majority.
-    fileprivate func caretaker(of group: RaftGroupID, on node: NodeID) -> Leader? {
-        caretaken(group).map { Leader(node: node, term: $0) }
+    fileprivate func readOnlyServer(of group: RaftGroupID, on node: NodeID) -> Leader? {
+        readOnlyTerm(group).map { Leader(node: node, term: $0) }
     }
 }
 

@@ -48,7 +48,7 @@ final class SimulatedWorld {
     private let isRestored: Bool
     var producerIDs = ProducerIDs()
     /// Which partitions were read without a majority, and when.
-    var caretaking = CaretakingHistory()
+    var readOnlyHistory = ReadOnlyHistory()
     /// The history of the topics that admin clients create.
     let topicHistory = TopicHistory()
     /// Numbers the clients' connections.
@@ -334,7 +334,7 @@ final class SimulatedWorld {
         guard node.alive != nil else { return }
         trace.note("\(queue.now) node \(index): \(power ? "loses its power" : "is killed")")
         breakConnections(of: node)
-        caretaking.ended(node.key, at: queue.now)
+        readOnlyHistory.ended(node.key, at: queue.now)
         // Peers notice a killed process at once, because its connections break. A machine without power just stops responding.
         for other in nodes.indices where other != index && !power && !network.isCut(from: index, to: other) {
             queue.post(after: network.clientDelay(), .parted(from: index, at: other))

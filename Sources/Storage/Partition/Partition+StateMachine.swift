@@ -81,7 +81,7 @@ extension Partition: StateMachine {
         activeArchiver = nil
         switch role {
         case .leader(let term): state.changeRole(to: .leader(beginLeadership(in: term, at: now)))
-        case .caretaker(let term): state.changeRole(to: .readOnly(lastTerm: term))
+        case .readOnly(let term): state.changeRole(to: .readOnly(lastTerm: term))
         case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
         }
         state.waiters.wakeAll()

@@ -6,17 +6,17 @@ import NIOSSL
 struct HandshakeFailure: Hashable {
     var cause: String
     /// Whether anybody should look at it. Port checks and clients that vanish are everyday.
-    var isNews = true
+    var isNotable = true
 
-    init(_ cause: String, isNews: Bool = true) {
+    init(_ cause: String, isNotable: Bool = true) {
         self.cause = cause
-        self.isNews = isNews
+        self.isNotable = isNotable
     }
 
-    static let leftEarly = HandshakeFailure("it disconnected during the handshake", isNews: false)
+    static let leftEarly = HandshakeFailure("it disconnected during the handshake", isNotable: false)
     static let nodeLeft = HandshakeFailure(
-        "it disconnected during the handshake, which is normal for a node that is stopping or starting", isNews: false)
-    static let silent = HandshakeFailure("it sent nothing", isNews: false)
+        "it disconnected during the handshake, which is normal for a node that is stopping or starting", isNotable: false)
+    static let silent = HandshakeFailure("it sent nothing", isNotable: false)
     static let timedOut = HandshakeFailure("it did not finish the handshake in time")
 
     /// Nil if the bytes begin a TLS connection.

@@ -72,7 +72,7 @@ public final class TLSAcceptor: Sendable {
         guard let before = lines.withLock({ $0.pass("\(address) \(failure.cause)", at: environment.clock.now) }) else { return }
         let repeated = before == 0 ? "" : " (and \(before) more like it since the last line)"
         environment.log(
-            failure.isNews ? .warning : .debug,
+            failure.isNotable ? .warning : .debug,
             "client \(address):\(remote?.port ?? 0) on \(name): no TLS connection: \(failure.cause)\(repeated)")
     }
 }

@@ -76,7 +76,7 @@ public final class TLSPeers: Sendable {
         guard let before = lines.withLock({ $0.pass("\(address) \(failure.cause)", at: environment.clock.now) }) else { return }
         let repeated = before == 0 ? "" : " (and \(before) more like it since the last line)"
         environment.log(
-            failure.isNews || before > Self.restartsMax ? .warning : .info,
+            failure.isNotable || before > Self.restartsMax ? .warning : .info,
             "node at \(address):\(remote?.port ?? 0): no TLS connection: \(failure.cause)\(repeated)")
     }
 }

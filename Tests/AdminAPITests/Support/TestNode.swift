@@ -11,7 +11,7 @@ import Platform
 
 /// A whole node on this machine, asked without HTTP.
 final class TestNode: Sendable {
-    let desk: AdminRouter
+    let router: AdminRouter
     let logLevel = LogThreshold(.info)
     private let cores = EventLoopCores(count: 2)
     private let directory: String
@@ -23,7 +23,7 @@ final class TestNode: Sendable {
         var configuration = AdminServer.Configuration(
             host: "127.0.0.1", port: 0, version: "1.2.3", logLevel: logLevel, reported: MetricRegistry())
         configuration.access = access
-        desk = AdminRouter(configuration, loop: MultiThreadedEventLoopGroup.singleton.next())
+        router = AdminRouter(configuration, loop: MultiThreadedEventLoopGroup.singleton.next())
     }
 
     func open() async throws {
@@ -31,7 +31,7 @@ final class TestNode: Sendable {
         let environment = MachineEnvironment(disk: disk, cores: cores, logger: Self.logger)
         let node = try Node(NodeConfiguration(), environment: environment)
         try await cores.start { try node.makeCore($0) }
-        desk.runs(node, on: cores)
+        router.runs(node, on: cores)
     }
 
     func ask(
@@ -41,7 +41,7 @@ final class TestNode: Sendable {
         request.authorization = token.map { "Bearer \($0)" }
         request.body = ByteBuffer(string: body)
         do {
-            let response = try await desk.answer(request).get()
+            let response = try await router.answer(request).get()
             return (Int(response.status.code), String(buffer: response.body))
         } catch {
             return (0, "\(error)")

@@ -42,7 +42,7 @@ final class CommittedReader: SimulatedClient {
         switch reply.outcome {
         case .leader: break
         case .read(.success(let outcome)):
-            let mayBeBehind = world.caretaking.mayAnswer(group, askedAt: askedAt)
+            let mayBeBehind = world.readOnlyHistory.mayAnswer(group, askedAt: askedAt)
             world.check { () throws(SimulationFailure) in try take(outcome, mayBeBehind: mayBeBehind, world) }
         case .read(.failure(let error)):
             switch error {

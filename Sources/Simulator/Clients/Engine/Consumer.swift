@@ -100,7 +100,7 @@ final class Consumer: SimulatedClient {
     private func read(
         _ result: Result<ReadOutcome, StorageError>, _ asked: Waiting, _ world: SimulatedWorld
     ) throws(SimulationFailure) {
-        let mayBeBehind = world.caretaking.mayAnswer(group, askedAt: asked.askedAt)
+        let mayBeBehind = world.readOnlyHistory.mayAnswer(group, askedAt: asked.askedAt)
         switch result {
         case .failure(.offsetOutOfRange(let start, let end)):
             if end < highWatermark, !mayBeBehind {
@@ -134,7 +134,7 @@ final class Consumer: SimulatedClient {
             }
             highWatermark = max(highWatermark, outcome.offset)
         case (.success(let outcome), _):
-            if outcome.offset < asked.logStart, !world.caretaking.mayAnswer(group, askedAt: asked.askedAt) {
+            if outcome.offset < asked.logStart, !world.readOnlyHistory.mayAnswer(group, askedAt: asked.askedAt) {
                 throw SimulationFailure(
                     .safety,
                     "group \(group): the log starts at \(outcome.offset), but its deletion up to \(asked.logStart) was acknowledged")

@@ -175,7 +175,7 @@ final class SessionConsumer: SimulatedClient {
             return cluster.forgetLeader(of: place.topic, place.partition)
         default: throw failure("reading group \(place.group) from \(asked.offset) is answered \(answer.errorCode)")
         }
-        let lacksMajority = world.caretaking.mayAnswer(place.group, askedAt: asked.askedAt)
+        let lacksMajority = world.readOnlyHistory.mayAnswer(place.group, askedAt: asked.askedAt)
         let mayBeBehind = lacksMajority || isDeposed(node, place.group, world)
         guard answer.highWatermark >= positions[asked.number].highWatermark || mayBeBehind else {
             throw failure(
@@ -200,7 +200,7 @@ final class SessionConsumer: SimulatedClient {
 
     /// Counts a response without records. A session rotates through its partitions, so none may starve for many responses.
     private func vain(_ asked: Asked, _ world: SimulatedWorld) throws(SimulationFailure) {
-        guard asked.hasMore, !world.caretaking.mayAnswer(positions[asked.number].place.group, askedAt: asked.askedAt) else { return }
+        guard asked.hasMore, !world.readOnlyHistory.mayAnswer(positions[asked.number].place.group, askedAt: asked.askedAt) else { return }
         // Records that exist only in the archive are delayed for as long as the object store takes.
         if world.replicas(of: positions[asked.number].place.group).contains(where: { asked.offset < $0.inspector.localStart }) { return }
         positions[asked.number].vainAnswers += 1
@@ -224,7 +224,7 @@ final class SessionConsumer: SimulatedClient {
                 guard let answer = answer?.topics.first?.partitions.first, answer.errorCode == .none else {
                     return cluster.forgetLeader(of: place.topic, place.partition)
                 }
-                let mayBeBehind = world.caretaking.mayAnswer(place.group, askedAt: askedAt) || isDeposed(node, place.group, world)
+                let mayBeBehind = world.readOnlyHistory.mayAnswer(place.group, askedAt: askedAt) || isDeposed(node, place.group, world)
                 guard answer.offset >= trimmed || mayBeBehind else {
                     throw failure("group \(place.group) starts at \(answer.offset), but \(trimmed) was acknowledged")
                 }

@@ -33,7 +33,7 @@ extension ReplicationCore {
 
     /// Decides whether this node serves a group read-only because it cannot have a leader.
     /// - Returns: the newest term that had a leader, or nil if this node does not serve the group.
-    func termAsCaretaker(of replica: Replica) -> Term? {
+    func readOnlyTerm(of replica: Replica) -> Term? {
         guard replica.group.isPartition, replica.raft.configuration.isVoter(voter), !replica.isBusyWithSnapshot,
             isOrphaned(replica, presence),
             replica.raft.configuration.voters.lazy.map(\.node).filter(presence.isHere).min() == voter.node

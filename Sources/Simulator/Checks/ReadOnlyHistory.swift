@@ -2,13 +2,13 @@ import Environment
 import Replication
 
 /// Tracks when partitions served reads without a majority. Such a response is correct, but may be staler than an earlier one.
-struct CaretakingHistory {
+struct ReadOnlyHistory {
     private var now: [NodeKey: Set<RaftGroupID>] = [:]
     /// The simulated time at which each Raft group last stopped serving reads without a majority.
     private var ended: [RaftGroupID: Int64] = [:]
 
     mutating func took(_ role: GroupRole, in group: RaftGroupID, on node: NodeKey, at time: Int64) {
-        if case .caretaker = role {
+        if case .readOnly = role {
             now[node, default: []].insert(group)
         } else if now[node]?.remove(group) != nil {
             ended[group] = time
