@@ -2,7 +2,7 @@ import Foundation
 import KafkaRecords
 
 /// A record on a page of results. It is copied out of its batch, and long fields are truncated.
-public struct BrowsedRecord: Sendable, Encodable {
+package struct BrowsedRecord: Sendable, Encodable {
     struct Bytes: Encodable {
         /// The full size, before truncation.
         var size: Int

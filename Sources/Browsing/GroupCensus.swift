@@ -1,34 +1,34 @@
-public import KafkaClient
+package import KafkaClient
 import KafkaMessages
 import KafkaProtocol
 
 /// Lists groups with their lag, using a few large requests. If a node does not respond, only its own groups are missing.
-public struct GroupCensus: Sendable {
-    public struct Group: Sendable, Encodable {
-        public var name: String
-        public var state: String
-        public var coordinator: Int32
+package struct GroupCensus: Sendable {
+    package struct Group: Sendable, Encodable {
+        package var name: String
+        package var state: String
+        package var coordinator: Int32
         /// The topics for which the group has committed offsets; nil if its offsets could not be fetched.
-        public var topics: [String]?
+        package var topics: [String]?
         /// The number of retained records that the group has not consumed; nil if nothing is committed, or an end offset is unknown.
-        public var lag: Int64?
+        package var lag: Int64?
         /// Nil if the members were not counted.
-        public var members: Int?
+        package var members: Int?
     }
 
     /// Groups per OffsetFetch request. The limit keeps one request from occupying a core of the node for long.
     private static let batch = 500
 
-    public private(set) var groups: [Group] = []
+    package private(set) var groups: [Group] = []
     /// How many groups are in each state.
-    public private(set) var states: [String: Int] = [:]
+    package private(set) var states: [String: Int] = [:]
     /// The total number of committed offsets of all groups.
-    public private(set) var offsetCount = 0
+    package private(set) var offsetCount = 0
     /// Messages that explain why data is missing.
-    public private(set) var problems: Set<String> = []
+    package private(set) var problems: Set<String> = []
 
     /// Lists all groups that the client may see, sorted by name.
-    public init(_ client: KafkaClient) async throws(KafkaClientError) {
+    package init(_ client: KafkaClient) async throws(KafkaClientError) {
         let view = try await client.cluster()
         // Groups without a coordinator appear in no listing, and no node returns an error for them.
         if view.controller == nil { problems.insert("groups may be missing: a majority of the nodes must be running to coordinate them") }
@@ -47,7 +47,7 @@ public struct GroupCensus: Sendable {
     }
 
     /// Refreshes some groups of an earlier census, in the same order, and counts their members.
-    public init(again earlier: [Group], _ client: KafkaClient) async {
+    package init(again earlier: [Group], _ client: KafkaClient) async {
         groups = earlier.map { Group(name: $0.name, state: $0.state, coordinator: $0.coordinator) }
         await measureLags(client)
         // A user with Describe on the cluster can also list groups that it may not describe. Skip those.
@@ -65,7 +65,7 @@ public struct GroupCensus: Sendable {
     /// - Parameters:
     ///   - text: a substring of the name, case-insensitive.
     ///   - byLag: sort by descending lag instead of by name.
-    public func matching(_ text: String?, state: String?, topic: String?, byLag: Bool) -> [Group] {
+    package func matching(_ text: String?, state: String?, topic: String?, byLag: Bool) -> [Group] {
         let wanted = text.map { Needle($0) }
         var found = groups.indices.filter { index in
             if let state, groups[index].state != state { return false }

@@ -1,17 +1,17 @@
 /// A search string for names and records. ASCII letters match case-insensitively.
 ///
 /// It uses the Knuth-Morris-Pratt algorithm, so the search takes linear time whatever a user searches for.
-public struct Needle: Sendable {
+package struct Needle: Sendable {
     private let bytes: [UInt8]
     /// The failure function: for each match length, the length that still matches when the next byte differs.
     private var fallback = [0, 0]
 
-    public init(_ text: String) {
+    package init(_ text: String) {
         bytes = text.utf8.map(Self.folded)
         for byte in bytes.dropFirst() { fallback.append(step(fallback[fallback.count - 1], byte)) }
     }
 
-    public func isIn(_ text: String) -> Bool {
+    package func isIn(_ text: String) -> Bool {
         var text = text
         return text.withUTF8 { isIn(bytes: UnsafeRawBufferPointer($0)) }
     }

@@ -1,15 +1,15 @@
-public import KafkaClient
+package import KafkaClient
 import KafkaRecords
 import NIOCore
 
 /// Reads one page of a topic's records, forwards or backwards, merging several partitions by timestamp.
-public struct RecordSearch: Sendable {
-    public struct Page: Sendable, Encodable {
-        public var records: [BrowsedRecord] = []
+package struct RecordSearch: Sendable {
+    package struct Page: Sendable, Encodable {
+        package var records: [BrowsedRecord] = []
         /// The offset at which the next page begins, for each requested partition; nil on the last page.
-        public var next: [Int64]?
+        package var next: [Int64]?
         /// The number of records examined.
-        public var searched = 0
+        package var searched = 0
     }
 
     /// The matches found in one partition.
@@ -38,23 +38,23 @@ public struct RecordSearch: Sendable {
     private static let batchBytesMax = 32 << 20
 
     /// Whether the newest records come first.
-    public var isBackwards = true
+    package var isBackwards = true
     /// If set, only records that contain it in the key, the value or a header are returned.
-    public var needle: Needle?
+    package var needle: Needle?
     /// The maximum number of records per page.
-    public var count = 50
+    package var count = 50
     /// Longer keys and values are truncated.
-    public var shownBytesMax = 8 << 10
+    package var shownBytesMax = 8 << 10
     private let topic: String
     private let client: KafkaClient
 
-    public init(_ topic: String, _ client: KafkaClient) {
+    package init(_ topic: String, _ client: KafkaClient) {
         self.topic = topic
         self.client = client
     }
 
     /// - Parameter ranges: the offsets that remain to be searched in each partition.
-    public func page(of ranges: [(partition: Int32, offsets: Range<Int64>)]) async throws -> Page {
+    package func page(of ranges: [(partition: Int32, offsets: Range<Int64>)]) async throws -> Page {
         var page = Page()
         var found: [(offsets: [Int64], edge: Int64)] = []
         let share = Self.pageBytesMax / max(1, ranges.count { !$0.offsets.isEmpty })

@@ -1,13 +1,13 @@
-public import KafkaClient
+package import KafkaClient
 
 /// The offsets and sizes of the partitions of many topics. Each leader is queried once, and a failure omits only its partitions.
-public struct TopicContents: Sendable {
+package struct TopicContents: Sendable {
     /// By topic name and partition index.
-    public private(set) var partitions: [String: [Int32: PartitionContents]] = [:]
+    package private(set) var partitions: [String: [Int32: PartitionContents]] = [:]
     /// Messages that explain why partitions are missing.
-    public private(set) var problems: [String] = []
+    package private(set) var problems: [String] = []
 
-    public init(of topics: [ClusterView.Topic], _ client: KafkaClient) async {
+    package init(of topics: [ClusterView.Topic], _ client: KafkaClient) async {
         var byLeader: [Int32: [TopicPartition]] = [:]
         for topic in topics {
             for partition in topic.partitions where partition.leader >= 0 {

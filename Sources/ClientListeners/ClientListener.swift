@@ -1,24 +1,24 @@
-public import Environment
-public import Gateway
-public import NIOCore
+package import Environment
+package import Gateway
+package import NIOCore
 import NIOPosix
-public import Platform
+package import Platform
 
 /// A socket that accepts client connections, and distributes them over the cores round-robin.
-public final class ClientListener: Sendable {
+package final class ClientListener: Sendable {
     /// Where to listen, and how.
-    public struct Configuration: Sendable {
-        public var name: ListenerName
+    package struct Configuration: Sendable {
+        package var name: ListenerName
         /// A host name or address; `0.0.0.0` or `::` for all interfaces.
-        public var host: String
+        package var host: String
         /// 0 lets the system choose; see ``ClientListener/port``.
-        public var port: Int
+        package var port: Int
         /// The length of the kernel's queue of connections that wait to be accepted.
-        public var backlog: Int32 = 4096
+        package var backlog: Int32 = 4096
         /// Nil for plaintext connections, which start with the anonymous principal.
-        public var security: (any ConnectionSecurity)?
+        package var security: (any ConnectionSecurity)?
 
-        public init(name: ListenerName, host: String, port: Int, security: (any ConnectionSecurity)? = nil) {
+        package init(name: ListenerName, host: String, port: Int, security: (any ConnectionSecurity)? = nil) {
             self.name = name
             self.host = host
             self.port = port
@@ -27,7 +27,7 @@ public final class ClientListener: Sendable {
     }
 
     /// The port in use.
-    public let port: Int
+    package let port: Int
     private let channel: any Channel
 
     private init(channel: any Channel) {
@@ -40,7 +40,7 @@ public final class ClientListener: Sendable {
     ///   - registry: admits or rejects connections. All listeners of a node share one.
     ///   - connections: returns the connections of a core; called on that core's loop.
     /// - Throws: ``ListenError``.
-    public static func start(
+    package static func start(
         _ configuration: Configuration, cores: EventLoopCores, environment: any NodeEnvironment, limits: ConnectionLimits,
         registry: ConnectionRegistry, connections: @escaping @Sendable (_ core: Int) -> CoreConnections
     ) async throws -> ClientListener {
@@ -112,7 +112,7 @@ public final class ClientListener: Sendable {
     }
 
     /// Stops accepting connections. Existing ones stay open until ``Gateway/CoreConnections/drain(_:)`` closes them.
-    public func close() async throws {
+    package func close() async throws {
         do {
             try await channel.close()
         } catch ChannelError.alreadyClosed {}
@@ -123,7 +123,7 @@ public final class ClientListener: Sendable {
 }
 
 /// The security layer (TLS) between an accepted socket and its connection.
-public protocol ConnectionSecurity: Sendable {
+package protocol ConnectionSecurity: Sendable {
     /// Adds its handlers, which read and write `ByteBuffer`s, to a newly accepted channel. Called on the channel's loop.
     /// - Parameter secured: call it on the loop once the peer's identity is known. It appends the connection's handlers to the pipeline.
     func secure(_ channel: any Channel, secured: @escaping (Principal) throws -> Void) throws

@@ -1,15 +1,15 @@
-public import Environment
+package import Environment
 
 /// What is known about a cluster at one moment. A node gathers the facts from its own state, and a command from the responses of all nodes.
-public struct HealthFacts: Sendable {
-    public struct Node: Sendable {
+package struct HealthFacts: Sendable {
+    package struct Node: Sendable {
         /// The setting `node.state`.
-        public enum State: String, Sendable {
+        package enum State: String, Sendable {
             case active, drained, leaving
         }
 
         /// The result of connecting to the node's advertised address.
-        public enum Contact: Sendable, Equatable {
+        package enum Contact: Sendable, Equatable {
             case notTried
             case responds
             case failed(reason: String)
@@ -17,15 +17,15 @@ public struct HealthFacts: Sendable {
             case leadsElsewhere(address: String, to: String)
         }
 
-        public var id: NodeID
-        public var state: State
-        public var contact: Contact
+        package var id: NodeID
+        package var state: State
+        package var contact: Contact
         /// The node's own status report; nil if it was not requested or not returned.
-        public var report: NodeReport?
+        package var report: NodeReport?
         /// How its registered security settings differ from the cluster's. These come from the metadata, so any node can report them.
-        public var securityProblems: [NodeReport.Problem] = []
+        package var securityProblems: [NodeReport.Problem] = []
 
-        public init(_ id: NodeID, state: State = .active, contact: Contact = .notTried, report: NodeReport? = nil) {
+        package init(_ id: NodeID, state: State = .active, contact: Contact = .notTried, report: NodeReport? = nil) {
             self.id = id
             self.state = state
             self.contact = contact
@@ -33,18 +33,18 @@ public struct HealthFacts: Sendable {
         }
     }
 
-    public struct Partition: Sendable {
-        public var topic: String
-        public var index: Int32
+    package struct Partition: Sendable {
+        package var topic: String
+        package var index: Int32
         /// The leader, or the node that serves reads while there is no majority.
-        public var leader: NodeID?
+        package var leader: NodeID?
         /// The replicas that it should have. During a reassignment these are the new ones.
-        public var replicas: [NodeID]
+        package var replicas: [NodeID]
         /// Replicas that are offline, lagging or not voters yet.
-        public var missing: [NodeID]
-        public var isMoving: Bool
+        package var missing: [NodeID]
+        package var isMoving: Bool
 
-        public init(topic: String, index: Int32, leader: NodeID?, replicas: [NodeID], missing: [NodeID] = [], isMoving: Bool = false) {
+        package init(topic: String, index: Int32, leader: NodeID?, replicas: [NodeID], missing: [NodeID] = [], isMoving: Bool = false) {
             self.topic = topic
             self.index = index
             self.leader = leader
@@ -54,22 +54,22 @@ public struct HealthFacts: Sendable {
         }
     }
 
-    public var now: WallTime
+    package var now: WallTime
     /// The registered nodes, in order of id.
-    public var nodes: [Node] = []
+    package var nodes: [Node] = []
     /// False if the server may not be Martlet, in which case its partitions need no majority.
-    public var isMartlet = true
-    public var hasController = true
+    package var isMartlet = true
+    package var hasController = true
     /// The nodes that should vote in the metadata group and in every coordinator shard; empty if unknown.
-    public var metadataVoters: [NodeID] = []
+    package var metadataVoters: [NodeID] = []
     /// Coordinator shards that have no leader.
-    public var shardsWithoutLeader = 0
+    package var shardsWithoutLeader = 0
     /// Coordinator shards, including the metadata group, with a replica that is offline, lagging or not a voter yet.
-    public var shardsUnderReplicated = 0
+    package var shardsUnderReplicated = 0
     /// In order of topic and index.
-    public var partitions: [Partition] = []
+    package var partitions: [Partition] = []
 
-    public init(now: WallTime) { self.now = now }
+    package init(now: WallTime) { self.now = now }
 
     /// Nodes that do not respond at their own address, and with which no other node has contact.
     var downNodes: Set<NodeID> {
@@ -88,11 +88,11 @@ public struct HealthFacts: Sendable {
 }
 
 extension HealthFacts.Partition {
-    public enum Condition: Sendable {
+    package enum Condition: Sendable {
         case fullyReplicated, underReplicated, withoutMajority, withoutLeader
     }
 
-    public var condition: Condition {
+    package var condition: Condition {
         guard leader != nil else { return .withoutLeader }
         guard !missing.isEmpty else { return .fullyReplicated }
         // The old replicas of a reassignment keep voting until the new ones have caught up.

@@ -3,18 +3,18 @@ import Environment
 /// The assessment of a cluster's health. `martlet cluster status`, `martlet doctor`, the console and the metrics all use it.
 ///
 /// It is a pure function of the facts. docs/health.md describes each problem.
-public struct HealthVerdict: Sendable, Equatable {
+package struct HealthVerdict: Sendable, Equatable {
     /// Causes come before their effects: first the nodes, then the Raft groups that depend on them.
-    public let problems: [HealthProblem]
+    package let problems: [HealthProblem]
 
-    public init(_ facts: HealthFacts) {
+    package init(_ facts: HealthFacts) {
         let down = facts.downNodes
         problems = NodeRules(facts: facts, down: down).problems + ReplicationRules(facts, down: down).problems
     }
 
     /// Whether the cluster is healthy: it would survive the loss of any one node as configured, and nothing is stuck.
-    public var isWell: Bool { problems.isEmpty }
+    package var isWell: Bool { problems.isEmpty }
 
     /// Whether there are only warnings, so that a script may go on to stop the next node.
-    public var hasOnlyWarnings: Bool { problems.allSatisfy { $0.severity == .warning } }
+    package var hasOnlyWarnings: Bool { problems.allSatisfy { $0.severity == .warning } }
 }

@@ -1,52 +1,52 @@
-public import Environment
+package import Environment
 
 /// The status that a node reports about itself. A node of an older release leaves some of it empty.
-public struct NodeReport: Sendable {
+package struct NodeReport: Sendable {
     /// A problem as the node describes it. The verdict adds the node's id, and passes unknown kinds through.
-    public struct Problem: Sendable, Equatable {
-        public var kind: HealthProblem.Kind
-        public var text: String
-        public var remedy: String
+    package struct Problem: Sendable, Equatable {
+        package var kind: HealthProblem.Kind
+        package var text: String
+        package var remedy: String
 
-        public init(_ kind: HealthProblem.Kind, _ text: String, remedy: String) {
+        package init(_ kind: HealthProblem.Kind, _ text: String, remedy: String) {
             self.kind = kind
             self.text = text
             self.remedy = remedy
         }
     }
 
-    public struct Certificate: Sendable {
+    package struct Certificate: Sendable {
         /// Nil for the certificate that the node presented to the client.
-        public var file: String?
-        public var end: WallTime
+        package var file: String?
+        package var end: WallTime
 
-        public init(file: String?, end: WallTime) {
+        package init(file: String?, end: WallTime) {
             self.file = file
             self.end = end
         }
 
         /// Whole days until it expires; negative if it has expired.
-        public func daysLeft(at now: WallTime) -> Int64 {
+        package func daysLeft(at now: WallTime) -> Int64 {
             Int64(((Double(end.milliseconds) - Double(now.milliseconds)) / 86_400_000).rounded(.down))
         }
     }
 
     /// Tiered storage of the partitions that the node leads.
-    public struct Archive: Sendable {
-        public var waitingBytes: Int64
+    package struct Archive: Sendable {
+        package var waitingBytes: Int64
         /// Bytes that the disk accepts before produce requests are rejected; nil if unknown.
-        public var diskRoomBytes: Int64?
+        package var diskRoomBytes: Int64?
         /// Why the last upload failed.
-        public var failure: String?
+        package var failure: String?
 
-        public init(waitingBytes: Int64, diskRoomBytes: Int64?, failure: String?) {
+        package init(waitingBytes: Int64, diskRoomBytes: Int64?, failure: String?) {
             self.waitingBytes = waitingBytes
             self.diskRoomBytes = diskRoomBytes
             self.failure = failure
         }
 
         /// Nil if uploads work. A slow store is a problem only when more data waits for it than still fits on the disk.
-        public func warning(of node: NodeID) -> String? {
+        package func warning(of node: NodeID) -> String? {
             guard failure != nil || waitingBytes > diskRoomBytes ?? .max else { return nil }
             let what = failure.map { "cannot archive: \($0)" } ?? "archives more slowly than records arrive"
             let room = diskRoomBytes.map { ", and produce requests will be rejected after \(roundedSize($0)) more is written to its disk" }
@@ -55,14 +55,14 @@ public struct NodeReport: Sendable {
     }
 
     /// The other nodes with which it has contact; nil if not reported.
-    public var peers: [NodeID]?
+    package var peers: [NodeID]?
     /// The time since its last contact with the controller.
-    public var metadataAge: Duration?
-    public var certificates: [Certificate] = []
+    package var metadataAge: Duration?
+    package var certificates: [Certificate] = []
     /// Partitions that it cannot compact, by name.
-    public var compactionFailures: [(partition: String, cause: String)] = []
-    public var archive: Archive?
-    public var problems: [Problem] = []
+    package var compactionFailures: [(partition: String, cause: String)] = []
+    package var archive: Archive?
+    package var problems: [Problem] = []
 
-    public init(peers: [NodeID]?) { self.peers = peers }
+    package init(peers: [NodeID]?) { self.peers = peers }
 }

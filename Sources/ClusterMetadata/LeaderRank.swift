@@ -1,7 +1,7 @@
-public import Environment
+package import Environment
 
 /// How well a node is suited to lead. The best comes first.
-public enum LeaderRank: Comparable, Sendable {
+package enum LeaderRank: Comparable, Sendable {
     case suited
     /// Clients of one of the cluster's listeners cannot reach it. It leads only where no suited node can.
     case lacksListener
@@ -12,7 +12,7 @@ public enum LeaderRank: Comparable, Sendable {
 }
 
 extension MetadataImage {
-    public func leaderRank(of node: NodeID) -> LeaderRank {
+    package func leaderRank(of node: NodeID) -> LeaderRank {
         let settings = security.nodes[node]
         if let settings, shortfall(of: settings) != nil { return .servesNoClient }
         guard state(of: node) == .active else { return .inactive }
@@ -21,17 +21,17 @@ extension MetadataImage {
     }
 
     /// The replicas that should lead, in their order: the suited ones, or else those that only lack a listener.
-    public func leaderCandidates(among replicas: [NodeID]) -> [NodeID] {
+    package func leaderCandidates(among replicas: [NodeID]) -> [NodeID] {
         let suited = replicas.filter { leaderRank(of: $0) == .suited }
         return suited.isEmpty ? replicas.filter { leaderRank(of: $0) == .lacksListener } : suited
     }
 
     /// The first of the best replicas that rank above `node`; nil if there is none.
-    public func betterLeader(than node: NodeID, among replicas: [NodeID]) -> NodeID? {
+    package func betterLeader(than node: NodeID, among replicas: [NodeID]) -> NodeID? {
         let own = leaderRank(of: node)
         return replicas.filter { leaderRank(of: $0) < own }.min { leaderRank(of: $0) < leaderRank(of: $1) }
     }
 
     /// Whether the clients of all the cluster's listeners can use the node.
-    public func servesAllClients(_ node: NodeID) -> Bool { shortfall(ofNode: node) == nil && missingListeners(of: node).isEmpty }
+    package func servesAllClients(_ node: NodeID) -> Bool { shortfall(ofNode: node) == nil && missingListeners(of: node).isEmpty }
 }

@@ -2,17 +2,17 @@ import Synchronization
 
 /// The newest metadata image. The core that replays the log publishes it, and every core reads it. Readers keep a copy, and compare
 /// ``version`` (one atomic load) to see whether it is current.
-public final class MetadataCell: Sendable {
+package final class MetadataCell: Sendable {
     private let image = Mutex(MetadataImage())
     private let newest = Atomic<UInt64>(0)
 
-    public init() {}
+    package init() {}
 
-    public var version: UInt64 { newest.load(ordering: .acquiring) }
+    package var version: UInt64 { newest.load(ordering: .acquiring) }
 
-    public var current: MetadataImage { image.withLock { $0 } }
+    package var current: MetadataImage { image.withLock { $0 } }
 
-    public func publish(_ next: MetadataImage) {
+    package func publish(_ next: MetadataImage) {
         image.withLock { $0 = next }
         newest.store(next.version, ordering: .releasing)
     }

@@ -1,10 +1,10 @@
-public import Environment
+package import Environment
 import KafkaProtocol
 import Replication
 
 extension MetadataImage {
     /// Applies a committed command. It never fails: a command that no longer applies, for example to a deleted topic, changes nothing.
-    public mutating func replay(_ command: MetadataCommand, mutant: Mutant? = nil) {
+    package mutating func replay(_ command: MetadataCommand, mutant: Mutant? = nil) {
         version += 1
         switch command {
         case .formCluster(let id):

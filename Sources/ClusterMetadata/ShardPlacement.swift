@@ -1,16 +1,16 @@
-public import Environment
+package import Environment
 
 /// The shards of one kind of coordinator: Raft groups with consecutive ids. Their number never changes.
-public struct ShardPlacement: Hashable, Sendable {
+package struct ShardPlacement: Hashable, Sendable {
     /// The Raft group of the first shard.
-    public var first: RaftGroupID
-    public var count: UInt16
+    package var first: RaftGroupID
+    package var count: UInt16
     /// The voters of every shard.
-    public var replicas: [NodeID]
+    package var replicas: [NodeID]
     /// The initial voters of the shards. If empty, they are the nodes that bootstrapped the cluster.
-    public var founders: [VoterID]
+    package var founders: [VoterID]
 
-    public init(count: UInt16, replicas: [NodeID], first: RaftGroupID = RaftGroupID(1), founders: [VoterID] = []) {
+    package init(count: UInt16, replicas: [NodeID], first: RaftGroupID = RaftGroupID(1), founders: [VoterID] = []) {
         self.count = count
         self.replicas = replicas
         self.first = first
@@ -18,14 +18,14 @@ public struct ShardPlacement: Hashable, Sendable {
     }
 
     /// The maximum number of shards that fits into the reserved range of Raft group ids.
-    public static let countMax: UInt16 = 4095
+    package static let countMax: UInt16 = 4095
 
     /// The Raft groups of the shards, in order.
-    public var groups: [RaftGroupID] { (0..<UInt64(count)).map { RaftGroupID(first.rawValue + $0) } }
+    package var groups: [RaftGroupID] { (0..<UInt64(count)).map { RaftGroupID(first.rawValue + $0) } }
 
     /// The shard that coordinates a consumer group or a transactional id. The hash is the one that Kafka uses for `__consumer_offsets`:
     /// Java's `String.hashCode` over UTF-16 units, without the sign bit, modulo the count.
-    public func group(for key: String) -> RaftGroupID {
+    package func group(for key: String) -> RaftGroupID {
         var hash: UInt32 = 0
         for unit in key.utf16 { hash = hash &* 31 &+ UInt32(unit) }
         return RaftGroupID(first.rawValue + UInt64(hash & 0x7FFF_FFFF) % UInt64(max(1, count)))

@@ -1,9 +1,9 @@
 /// The rules for topic names (Kafka: `Topic.validate`): 1 to 249 of `[a-zA-Z0-9._-]`, not `.` and not `..`.
-public enum TopicName {
-    public static let lengthMax = 249
+package enum TopicName {
+    package static let lengthMax = 249
 
     /// The error message for an invalid name; nil if the name is valid.
-    public static func problem(_ name: String) -> String? {
+    package static func problem(_ name: String) -> String? {
         if name.isEmpty { return "Topic name is invalid: it is empty" }
         if name == "." || name == ".." { return "Topic name is invalid: it cannot be \".\" or \"..\"" }
         if name.utf8.count > lengthMax {
@@ -16,12 +16,12 @@ public enum TopicName {
     }
 
     /// Names that differ only in `.` and `_` become one name in metrics, so Kafka refuses the second (`INVALID_TOPIC_EXCEPTION`).
-    public static func collisionKey(_ name: String) -> String {
+    package static func collisionKey(_ name: String) -> String {
         String(decoding: name.utf8.map { $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
     }
 
     /// Whether the name is that of one of Kafka's internal topics. Martlet stores their data elsewhere, and reserves the names.
-    public static func isInternal(_ name: String) -> Bool {
+    package static func isInternal(_ name: String) -> Bool {
         ["__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"].contains(name)
     }
 

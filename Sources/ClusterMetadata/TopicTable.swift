@@ -1,10 +1,10 @@
-public import HashTreeCollections
+package import HashTreeCollections
 import KafkaProtocol
 
 /// Topics by name. Copies share structure.
 ///
 /// Lookups compare bytes, because `String` treats the Kelvin sign (U+212A) as equal to the letter K.
-public struct TopicTable: Sendable {
+package struct TopicTable: Sendable {
     private var records = TreeDictionary<String, TopicRecord>()
 
     /// The sum of ``largeBytes(of:)`` over all topics.
@@ -15,14 +15,14 @@ public struct TopicTable: Sendable {
     /// Bytes of a topic's setting values beyond the first KiB, which is more than a topic usually has.
     static func largeBytes(of configs: [String: String]?) -> Int { max(0, (configs?.values.reduce(0) { $0 + $1.utf8.count } ?? 0) - 1024) }
 
-    public var count: Int { records.count }
-    public var isEmpty: Bool { records.isEmpty }
+    package var count: Int { records.count }
+    package var isEmpty: Bool { records.isEmpty }
     /// In no order.
-    public var values: TreeDictionary<String, TopicRecord>.Values { records.values }
+    package var values: TreeDictionary<String, TopicRecord>.Values { records.values }
     /// In no order.
-    public var keys: TreeDictionary<String, TopicRecord>.Keys { records.keys }
+    package var keys: TreeDictionary<String, TopicRecord>.Keys { records.keys }
 
-    public internal(set) subscript(_ name: String) -> TopicRecord? {
+    package internal(set) subscript(_ name: String) -> TopicRecord? {
         get {
             guard let record = records[name], record.name.hasSameBytes(as: name) else { return nil }
             return record

@@ -1,12 +1,12 @@
-public import Coordination
-public import Environment
-public import KafkaMessages
-public import KafkaProtocol
+package import Coordination
+package import Environment
+package import KafkaMessages
+package import KafkaProtocol
 
 // A group that is not in the image counts as classic, because a classic group has members before its first generation is logged.
 extension ConsumerGroups {
     /// This shard's part of ListGroups, sorted by name. An empty filter matches all groups. Filters ignore case, as in Kafka.
-    public func list(
+    package func list(
         states: [String], types: [String], reply: @escaping Reply<[ListGroupsResponse.ListedGroup]>, _ decision: inout GroupDecision
     ) {
         let (states, types) = (Set(states.map { $0.lowercased() }), Set(types.map { $0.lowercased() }))
@@ -26,7 +26,7 @@ extension ConsumerGroups {
     }
 
     /// One group of DescribeGroups. An unknown group is `Dead`, and from v6 on also GROUP_ID_NOT_FOUND.
-    public func describe(
+    package func describe(
         _ group: String, version: Int16, reply: @escaping Reply<DescribeGroupsResponse.DescribedGroup>, _ decision: inout GroupDecision
     ) {
         switch state.membership(of: group) {
@@ -35,7 +35,7 @@ extension ConsumerGroups {
     }
 
     /// The same, with the causes of the group's rebalances, for `martlet groups explain`.
-    public func describeExplained(
+    package func describeExplained(
         _ group: String, version: Int16, reply: @escaping Reply<DescribeGroupsResponse.DescribedGroup>, _ decision: inout GroupDecision
     ) {
         switch state.membership(of: group) {
@@ -46,7 +46,7 @@ extension ConsumerGroups {
     }
 
     /// One group of DeleteGroups. Only a group without members is deleted, together with its offsets.
-    public func delete(_ group: String, reply: @escaping Reply<ErrorCode>, _ decision: inout GroupDecision) {
+    package func delete(_ group: String, reply: @escaping Reply<ErrorCode>, _ decision: inout GroupDecision) {
         let isLogged = state.image.groups[group] != nil
         var isKnown = isLogged
         switch state.membership(of: group) {
@@ -61,7 +61,7 @@ extension ConsumerGroups {
     }
 
     /// Everything that this coordinator knows about a group, committed or not; nil if the group is unknown.
-    public func inspect(_ group: String, at now: Instant) -> GroupInspection? {
+    package func inspect(_ group: String, at now: Instant) -> GroupInspection? {
         switch state.membership(of: group) {
         case .classic, nil: classic.reporter.inspect(group, at: now)
         }
@@ -69,7 +69,7 @@ extension ConsumerGroups {
 
     /// The shard's figures for metrics.
     /// - Parameter committed: the shard's committed image. Metrics do not show uncommitted offsets.
-    public func report(_ committed: GroupsImage) -> GroupsReport {
+    package func report(_ committed: GroupsImage) -> GroupsReport {
         GroupsReport(image: committed, living: classic.reporter.livingGroups, tallies: state.tallies)
     }
 }

@@ -1,11 +1,11 @@
-public import Coordination
-public import Environment
+package import Coordination
+package import Environment
 import KafkaProtocol
 
-public typealias GroupDecision = Decision<GroupRecord, GroupEffect>
+package typealias GroupDecision = Decision<GroupRecord, GroupEffect>
 
 /// What the group coordinator asks its host to do. In a node, `DeletedTopicFinder` does it.
-public enum GroupEffect: Equatable, Sendable {
+package enum GroupEffect: Equatable, Sendable {
     /// Asks the controller which of these topics were deleted. Report the response to ``OffsetCleaner/topicsDeleted(_:_:)``.
     case findDeletedTopics(Set<String>, at: WallTime)
 }
@@ -14,15 +14,15 @@ public enum GroupEffect: Equatable, Sendable {
 ///
 /// Requests about offsets go to ``offsets``, and those of the classic group protocol to ``classic``. This type passes leadership and time
 /// on to both, and serves the admin requests that apply to groups of any protocol.
-public final class ConsumerGroups: CoordinatorLogic {
-    public let offsets: OffsetManager
-    public let classic: ClassicProtocol
+package final class ConsumerGroups: CoordinatorLogic {
+    package let offsets: OffsetManager
+    package let classic: ClassicProtocol
     let state: GroupShardState
 
-    public var image: GroupsImage { state.image }
+    package var image: GroupsImage { state.image }
 
     /// Read at every decision. The host replaces them when the node's settings change.
-    public var settings: GroupSettings {
+    package var settings: GroupSettings {
         get { state.settings }
         set { state.settings = newValue }
     }
@@ -30,7 +30,7 @@ public final class ConsumerGroups: CoordinatorLogic {
     /// - Parameters:
     ///   - exportsOffsets: whether committed offsets are copied to tiered storage.
     ///   - meter: shared by all shards of the core.
-    public init(
+    package init(
         settings: GroupSettings, limits: GroupLimits, random: SeededRandom, exportsOffsets: Bool = false, mutant: Mutant? = nil,
         meter: RebalanceMeter = RebalanceMeter(), memory: ShardMemory<GroupFootprint> = ShardMemory()
     ) {
@@ -42,21 +42,21 @@ public final class ConsumerGroups: CoordinatorLogic {
         offsets = OffsetManager(state: state, memberships: Memberships(state: state, classic: classic.table), exports: exportsOffsets)
     }
 
-    public func lead(_ image: GroupsImage, at now: Instant, in cluster: any ClusterContext) {
+    package func lead(_ image: GroupsImage, at now: Instant, in cluster: any ClusterContext) {
         state.load(image)
         classic.table.adoptMembers(at: now, afterSilence: cluster.hasSilentPeer)
         offsets.lead(at: now)
     }
 
-    public func resign(_ error: CoordinatorError) {
+    package func resign(_ error: CoordinatorError) {
         classic.table.failParked(error)
         offsets.resign(error)
         state.unload()
     }
 
-    public var nextDeadline: Instant? { Instant.earliest(classic.table.deadlines.next, offsets.nextDeadline) }
+    package var nextDeadline: Instant? { Instant.earliest(classic.table.deadlines.next, offsets.nextDeadline) }
 
-    public func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
+    package func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
         classic.liveness.timePassed(&decision)
         offsets.timePassed(topics: topics, &decision)
     }

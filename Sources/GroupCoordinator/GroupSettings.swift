@@ -1,17 +1,17 @@
 /// The broker settings that decisions on groups depend on. `BrokerConfigs` has their defaults. Replay never reads them.
-public struct GroupSettings: Equatable, Sendable {
+package struct GroupSettings: Equatable, Sendable {
     /// `group.min.session.timeout.ms`, `group.max.session.timeout.ms`.
-    public var sessionTimeoutMilliseconds: ClosedRange<Int32>
+    package var sessionTimeoutMilliseconds: ClosedRange<Int32>
     /// `group.max.size`.
-    public var membersMax: Int32
+    package var membersMax: Int32
     /// `offset.metadata.max.bytes`: characters, as Kafka counts them.
-    public var offsetMetadataMax: Int
+    package var offsetMetadataMax: Int
     /// `offsets.retention.minutes`, as milliseconds.
-    public var offsetsRetentionMilliseconds: Int64
+    package var offsetsRetentionMilliseconds: Int64
     /// `offsets.retention.check.interval.ms`.
-    public var expiryInterval: Duration
+    package var expiryInterval: Duration
 
-    public init(
+    package init(
         sessionTimeoutMilliseconds: ClosedRange<Int32>, membersMax: Int32, offsetMetadataMax: Int, offsetsRetentionMilliseconds: Int64,
         expiryInterval: Duration
     ) {

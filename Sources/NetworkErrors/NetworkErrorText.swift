@@ -3,9 +3,9 @@ import NIOCore
 import NIOPosix
 
 /// Describes socket errors in terms that an operator can act on.
-public enum NetworkErrorText {
+package enum NetworkErrorText {
     /// Why a socket could not listen, and what to do about it. `option` is the flag that chooses the address.
-    public static func advice(_ error: any Error, option: String) -> String {
+    package static func advice(_ error: any Error, option: String) -> String {
         guard let code = (error as? IOError)?.errnoCode else {
             return error is SocketAddressError || error is SocketAddressError.UnknownHost
                 ? "the host name cannot be resolved on this machine: choose a local address, or 0.0.0.0 for all, with \(option)"
@@ -20,7 +20,7 @@ public enum NetworkErrorText {
     }
 
     /// Why a connection attempt failed. If several addresses were tried, this is the first one's error.
-    public static func cause(_ error: any Error) -> String {
+    package static func cause(_ error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError: error.connectionErrors.first.map { cause($0.error) } ?? "the host name cannot be resolved"
         case ChannelError.connectTimeout: "no response"
@@ -36,7 +36,7 @@ public enum NetworkErrorText {
     }
 
     /// Whether the connection was refused: the host is reachable, but nothing listens. With several addresses, all must have refused.
-    public static func isRefusal(_ error: any Error) -> Bool {
+    package static func isRefusal(_ error: any Error) -> Bool {
         switch error {
         case let error as NIOConnectionError: !error.connectionErrors.isEmpty && error.connectionErrors.allSatisfy { isRefusal($0.error) }
         case let error as IOError: error.errnoCode == ECONNREFUSED
@@ -45,7 +45,7 @@ public enum NetworkErrorText {
     }
 
     /// Whether an error only means that the peer has closed the connection.
-    public static func isDisconnect(_ error: any Error) -> Bool {
+    package static func isDisconnect(_ error: any Error) -> Bool {
         guard let code = (error as? IOError)?.errnoCode else { return false }
         return code == ECONNRESET || code == EPIPE
     }

@@ -1,16 +1,16 @@
-public import Environment
+package import Environment
 
 /// The node that owns a data directory. It is written once, when the directory is new. A node refuses to start on another node's directory,
 /// because two nodes with one identity could both vote.
-public struct DirectoryIdentity: Hashable, Sendable {
-    public var voter: VoterID
+package struct DirectoryIdentity: Hashable, Sendable {
+    package var voter: VoterID
 
     private static let path = "identity"
     private static let formatVersion = "martlet-directory 1"
 
     /// Reads the identity, or writes a new one if the directory has none.
     /// - Throws: ``StartError`` if the directory belongs to another node, or the identity cannot be read.
-    public static func establish(
+    package static func establish(
         _ node: NodeID, disk: any Disk, newDirectoryID: UInt64
     ) throws(StartError) -> DirectoryIdentity {
         let found: DirectoryIdentity??

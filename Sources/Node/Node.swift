@@ -1,27 +1,27 @@
 import ClusterMetadata
 import Coordination
-public import Environment
-public import Gateway
+package import Environment
+package import Gateway
 import Journal
 import KafkaProtocol
 package import PeerCalls
 import Raft
-public import Replication
+package import Replication
 import Storage
 import Synchronization
 
 /// One node: its journal, its cores, and the state that they share. The server and the simulator run the same code. The host runs the turns
 /// of each core (``makeCore(_:)``), and opens the client sockets once ``isReady`` is true.
-public final class Node: Sendable {
-    public let configuration: NodeConfiguration
-    public let environment: any NodeEnvironment
-    public let identity: DirectoryIdentity
-    public let gateway: GatewayShared
-    public let budget: NodeBudget
+package final class Node: Sendable {
+    package let configuration: NodeConfiguration
+    package let environment: any NodeEnvironment
+    package let identity: DirectoryIdentity
+    package let gateway: GatewayShared
+    package let budget: NodeBudget
     let journal: Journal
     let peers: any PeerLinks
     /// The liveness of the other nodes, as seen from this one.
-    public let nodes = PeerTable()
+    package let nodes = PeerTable()
     let replicationInboxes: [Inbox<ReplicationCore>]
     let inboxes: [Inbox<NodeCore>]
     /// The last metadata checkpoint at startup: the image and its log position.
@@ -31,9 +31,9 @@ public final class Node: Sendable {
     let peerHandlers: PeerHandlerTable
     let elections: ElectionLog
     /// The node's current health problems.
-    public let problems = NodeProblems()
+    package let problems = NodeProblems()
     /// Checks that the advertised addresses reach their nodes.
-    public let addresses: AddressProbes
+    package let addresses: AddressProbes
     /// The voter id with which each peer last introduced itself.
     let met = Mutex<[NodeID: VoterID]>([:])
     /// Serializes the updates of ``GatewayShared/leaders`` from ``nodes``.
@@ -56,7 +56,7 @@ public final class Node: Sendable {
     let coordinatorBudget: CoordinatorBudget
 
     /// Opens the data directory. Blocks. The cores are created afterwards.
-    public init(
+    package init(
         _ configuration: NodeConfiguration, environment: any NodeEnvironment, peers: any PeerLinks = NoPeers()
     ) throws(StartError) {
         var configuration = configuration
@@ -125,7 +125,7 @@ public final class Node: Sendable {
     }
 
     /// Creates a core and opens its partitions. Call it once for each core, on that core.
-    public func makeCore(_ index: Int) throws(StartError) -> NodeCore {
+    package func makeCore(_ index: Int) throws(StartError) -> NodeCore {
         let core = try NodeCore(index, of: self)
         progress.withLock { $0.coresOpened += 1 }
         return core
@@ -182,7 +182,7 @@ public final class Node: Sendable {
     }
 
     /// Records a peer's voter id. A peer with a new data directory needs the metadata before it can register that id there.
-    public func introduced(_ peer: VoterID) {
+    package func introduced(_ peer: VoterID) {
         let before = met.withLock { $0.updateValue(peer, forKey: peer.node) }
         // The peer has a new data directory, so it is a new voter. Forget the old voter's leaderships, or those groups never elect.
         guard let before, before != peer else { return }
@@ -205,13 +205,13 @@ public final class Node: Sendable {
     }
 
     /// Whether to accept clients: all cores run, the node is registered, and every Raft group with a replica here has a leader.
-    public var isReady: Bool { obstacle() == nil }
+    package var isReady: Bool { obstacle() == nil }
 
     /// Why the node cannot accept clients yet; nil if it can.
     ///
     /// On a full disk, leaders are not required: some partitions cannot elect one until a client has deleted data.
     /// - Parameter needsLeaders: whether leaderless Raft groups are an obstacle. A host that has waited long enough passes false.
-    public func obstacle(needsLeaders: Bool = true) -> String? {
+    package func obstacle(needsLeaders: Bool = true) -> String? {
         let (isOpen, isRegistered, isFull) = progress.withLock {
             ($0.coresOpened == environment.cores.coreCount, $0.isRegistered, !$0.coresWithoutSpace.isEmpty)
         }
@@ -243,14 +243,14 @@ public final class Node: Sendable {
     }
 
     /// Closes all inboxes and drops their jobs, for hosts whose process outlives the node. A queued job would keep its caller in memory.
-    public func close() {
+    package func close() {
         for inbox in replicationInboxes { inbox.close() }
         for inbox in inboxes { inbox.close() }
         for inbox in gateway.inboxes { inbox.close() }
     }
 
     /// Checkpoints all Raft groups, so that the next start replays nothing. `done` is called on a worker thread.
-    public func checkpointAll(_ done: @escaping @Sendable () -> Void) {
+    package func checkpointAll(_ done: @escaping @Sendable () -> Void) {
         let counter = Counter(open: replicationInboxes.count, done: done)
         for inbox in replicationInboxes {
             inbox.post { core in core.checkpoint(core.groupsToCheckpoint) { counter.count() } }

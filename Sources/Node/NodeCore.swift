@@ -1,11 +1,11 @@
 import ClusterMetadata
-public import Environment
-public import Gateway
-public import Replication
-public import Storage
+package import Environment
+package import Gateway
+package import Replication
+package import Storage
 
 /// One core of a node: its Raft groups, its partitions, its connections, and the services that work on them. Confined to its core.
-public final class NodeCore: CoreBody {
+package final class NodeCore: CoreBody {
     let context: CoreContext
     private let services: CoreServiceList
     private let opener: ReplicaOpener
@@ -19,11 +19,11 @@ public final class NodeCore: CoreBody {
     let diskWatch: DiskWatch?
     private let steering: ReplicaSteering
 
-    public var index: Int { context.index }
-    public var replication: ReplicationCore { context.replication }
-    public var gateway: GatewayCore { context.gateway }
-    public var engine: EmbeddedEngine { context.engine }
-    public var selfRepairCounts: SelfRepairCounts { selfRepair.counts }
+    package var index: Int { context.index }
+    package var replication: ReplicationCore { context.replication }
+    package var gateway: GatewayCore { context.gateway }
+    package var engine: EmbeddedEngine { context.engine }
+    package var selfRepairCounts: SelfRepairCounts { selfRepair.counts }
 
     init(_ index: Int, of node: Node) throws(StartError) {
         let now = node.environment.clock.now
@@ -96,7 +96,7 @@ public final class NodeCore: CoreBody {
         if isHome { node.peers.agreed(featureLevel: image.featureLevel) }
     }
 
-    public func turn(at now: Instant) -> Instant? {
+    package func turn(at now: Instant) -> Instant? {
         replication.turnBegins()
         context.node.inboxes[index].drain(for: self)
         gateway.beginTurn(at: now)
@@ -105,7 +105,7 @@ public final class NodeCore: CoreBody {
 
     /// Transfers this core's leaderships, because the node is about to stop.
     /// - Returns: the number of Raft groups that still wait for another leader.
-    public func resign() -> Int { steering.resign() }
+    package func resign() -> Int { steering.resign() }
 
     /// Passes a committed change of the metadata to the services.
     func apply(_ delta: MetadataDelta, _ image: MetadataImage) {

@@ -1,9 +1,9 @@
-public import Environment
-public import Coordination
-public import Journal
+package import Environment
+package import Coordination
+package import Journal
 
 /// Why a node cannot start. The description tells the operator what to do.
-public enum StartError: Error, Sendable, CustomStringConvertible {
+package enum StartError: Error, Sendable, CustomStringConvertible {
     case disk(DiskError)
     case unreadableIdentity(String)
     case foreignDirectory(owner: NodeID, node: NodeID)
@@ -14,7 +14,7 @@ public enum StartError: Error, Sendable, CustomStringConvertible {
     /// A group's checkpoint and journal contradict each other, or its files are damaged.
     case group(RaftGroupID, String)
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .disk(let error): error.description
         case .unreadableIdentity(let path):

@@ -1,7 +1,7 @@
 import AsyncHTTPClient
-public import Environment
+package import Environment
 import Glibc
-public import NIOCore
+package import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
@@ -9,8 +9,8 @@ import NetworkErrors
 import Synchronization
 
 /// A store that speaks S3: SeaweedFS, MinIO, Amazon's own. Each call blocks its thread until the answer is there.
-public final class S3Store: ObjectStore {
-    public let address: StoreAddress
+package final class S3Store: ObjectStore {
+    package let address: StoreAddress
     private let client: HTTPClient
     private let signer: RequestSigner
     private let clock: any Environment.Clock
@@ -22,7 +22,7 @@ public final class S3Store: ObjectStore {
     private static let connectionsMax = 16
 
     /// - Parameter authorities: the CAs that the store's certificate may come from, a PEM file; nil: what the system trusts.
-    public init(_ address: StoreAddress, _ credentials: StoreCredentials, authorities: String? = nil, clock: any Environment.Clock) {
+    package init(_ address: StoreAddress, _ credentials: StoreCredentials, authorities: String? = nil, clock: any Environment.Clock) {
         self.address = address
         self.clock = clock
         signer = RequestSigner(credentials: credentials, region: address.region)
@@ -40,11 +40,11 @@ public final class S3Store: ObjectStore {
     }
 
     /// Nothing may be asked any more.
-    public func close() async throws { try await client.shutdown() }
+    package func close() async throws { try await client.shutdown() }
 
     /// Finds out whether objects can be listed and made, by making a small one twice.
     /// - Returns: whether the store keeps an object from being written again. If not, only their names protect them: the same name means the same records.
-    public func probe() throws(ObjectStoreError) -> Bool {
+    package func probe() throws(ObjectStoreError) -> Bool {
         _ = try list("topics/", after: nil)
         do throws(ObjectStoreError) {
             for _ in 0..<2 {
@@ -59,7 +59,7 @@ public final class S3Store: ObjectStore {
 
     // MARK: - ObjectStore
 
-    public func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
+    package func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
         if refusesConditions.load(ordering: .relaxed) { return try replace(name, content) }
         let answer = try send(.PUT, name, [("if-none-match", "*")], query: "", content: content)
         if answer.status == 501 {
@@ -69,15 +69,15 @@ public final class S3Store: ObjectStore {
         if let error = answer.error(address) { throw error }
     }
 
-    public func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { _ = try ask(.PUT, name, content: content) }
+    package func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { _ = try ask(.PUT, name, content: content) }
 
-    public func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer { try ask(.GET, name).content }
+    package func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer { try ask(.GET, name).content }
 
-    public func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer {
+    package func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer {
         try ask(.GET, name, [("range", "bytes=-\(bytes)")]).content
     }
 
-    public func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
+    package func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
         var query = "list-type=2&prefix=\(Self.escaped(address.prefix + prefix))"
         if let after { query += "&start-after=\(Self.escaped(address.prefix + after))" }
         var page = try ask(.GET, nil, query: query).page()
@@ -92,7 +92,7 @@ public final class S3Store: ObjectStore {
         }
     }
 
-    public func remove(_ name: String) throws(ObjectStoreError) {
+    package func remove(_ name: String) throws(ObjectStoreError) {
         do throws(ObjectStoreError) { _ = try ask(.DELETE, name) } catch { if error != .notFound { throw error } }
     }
 

@@ -1,14 +1,14 @@
 /// Where a store that speaks S3 is, and what of it is ours.
-public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
+package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
     /// Why a setting is none of these.
-    public struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
-        public let description: String
+    package struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
+        package let description: String
     }
 
-    public let bucket: String
+    package let bucket: String
     /// With what all names begin: empty, or with a slash at its end.
-    public let prefix: String
-    public let region: String
+    package let prefix: String
+    package let region: String
     let isSecure: Bool
     /// With the port if it is not the usual one.
     let host: String
@@ -18,7 +18,7 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
     /// - Parameters:
     ///   - place: `s3://BUCKET/PREFIX`.
     ///   - endpoint: `http://HOST:PORT`; nil: Amazon's own.
-    public init(_ place: String, endpoint: String?, region: String?) throws(Problem) {
+    package init(_ place: String, endpoint: String?, region: String?) throws(Problem) {
         guard place.hasPrefix("s3://") else { throw Problem(description: "it does not begin with s3://") }
         let parts = place.dropFirst(5).split(separator: "/", omittingEmptySubsequences: true)
         guard let bucket = parts.first.map(String.init), parts.allSatisfy({ $0.utf8.allSatisfy(Self.isPlain) }), !parts.contains("..")
@@ -56,5 +56,5 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    public var description: String { "s3://\(bucket)/\(prefix) at \(isSecure ? "https" : "http")://\(host)" }
+    package var description: String { "s3://\(bucket)/\(prefix) at \(isSecure ? "https" : "http")://\(host)" }
 }

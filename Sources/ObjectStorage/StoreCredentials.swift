@@ -1,27 +1,27 @@
 /// By what a store knows who asks.
-public struct StoreCredentials: Hashable, Sendable, CustomStringConvertible, CustomReflectable {
-    public var keyID: String
-    public var secret: String
+package struct StoreCredentials: Hashable, Sendable, CustomStringConvertible, CustomReflectable {
+    package var keyID: String
+    package var secret: String
     /// For those that hold for a while only.
-    public var sessionToken: String?
+    package var sessionToken: String?
 
-    public init(keyID: String, secret: String, sessionToken: String? = nil) {
+    package init(keyID: String, secret: String, sessionToken: String? = nil) {
         (self.keyID, self.secret, self.sessionToken) = (keyID, secret, sessionToken)
     }
 
     /// Nothing of the secret: it must not stand in a log.
-    public var description: String { "the key \(keyID)" }
-    public var customMirror: Mirror { Mirror(self, children: ["keyID": keyID]) }
+    package var description: String { "the key \(keyID)" }
+    package var customMirror: Mirror { Mirror(self, children: ["keyID": keyID]) }
 }
 
 /// What the tools of S3 read for themselves: `~/.aws/credentials` and `~/.aws/config`.
-public struct StoreProfile: Sendable {
+package struct StoreProfile: Sendable {
     private let values: [String: String]
 
     /// - Parameters:
     ///   - text: of such a file.
     ///   - name: of the profile; the others are not looked at.
-    public init(_ text: String, profile name: String) {
+    package init(_ text: String, profile name: String) {
         var values: [String: String] = [:]
         var isOurs = false
         for line in text.split(whereSeparator: \.isNewline) {
@@ -36,7 +36,7 @@ public struct StoreProfile: Sendable {
         self.values = values
     }
 
-    public subscript(_ key: String) -> String? { values[key].flatMap { $0.isEmpty ? nil : $0 } }
+    package subscript(_ key: String) -> String? { values[key].flatMap { $0.isEmpty ? nil : $0 } }
 
     private static func trimmed(_ text: some StringProtocol) -> String {
         let space: Set<Character> = [" ", "\t", "\u{FEFF}"]

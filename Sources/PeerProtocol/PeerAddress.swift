@@ -1,17 +1,17 @@
-public import Environment
+package import Environment
 
 /// Where a node listens for the others.
-public struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
-    public var node: NodeID
+package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
+    package var node: NodeID
     /// A name or an address. A name is looked up anew for every attempt to connect.
-    public var host: String
-    public var port: Int
+    package var host: String
+    package var port: Int
 
-    public init(node: NodeID, host: String, port: Int) {
+    package init(node: NodeID, host: String, port: Int) {
         self.node = node
         self.host = host
         self.port = port
     }
 
-    public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+    package var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }

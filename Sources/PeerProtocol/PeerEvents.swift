@@ -1,10 +1,10 @@
-public import Environment
-public import Replication
+package import Environment
+package import Replication
 
 /// What a node hears of and from its peers. Called on one thread, which serves all peers: take it, and return.
 ///
 /// Of one peer: `introduced` comes first, then `connected` and frames, at last `disconnected`; then perhaps all of it again.
-public protocol PeerEvents: AnyObject, Sendable {
+package protocol PeerEvents: AnyObject, Sendable {
     /// A peer is there and may be spoken to on the control lane, or what it says of itself has changed.
     func introduced(_ peer: PeerIntroduction)
     /// Both lanes stand. Comes again if the bulk lane broke and was mended.

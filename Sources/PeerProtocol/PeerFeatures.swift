@@ -1,14 +1,14 @@
 import Environment
-public import Replication
+package import Replication
 
 /// The feature levels that a node's release knows, and the one that its cluster has: nodes that cannot live together are told so before either hears anything else.
-public struct PeerFeatures: Hashable, Sendable {
+package struct PeerFeatures: Hashable, Sendable {
     /// 0: it does not know its cluster's yet.
-    public var level: Int16
-    public var oldest: Int16
-    public var newest: Int16
+    package var level: Int16
+    package var oldest: Int16
+    package var newest: Int16
 
-    public init(level: Int16 = 0, known: ClosedRange<Int16> = FeatureLevel.first...FeatureLevel.first) {
+    package init(level: Int16 = 0, known: ClosedRange<Int16> = FeatureLevel.first...FeatureLevel.first) {
         self.init(level: level, oldest: known.lowerBound, newest: known.upperBound)
     }
 

@@ -1,9 +1,9 @@
 import Raft
-public import Replication
+package import Replication
 
 extension PeerFrame {
     /// About how many bytes the frame takes on the wire, and no less than its payloads.
-    public var byteEstimate: Int {
+    package var byteEstimate: Int {
         var sum = 16
         for message in messages { sum += message.byteEstimate }
         for message in snapshots { sum += message.byteEstimate }
@@ -12,7 +12,7 @@ extension PeerFrame {
     }
 
     /// The frame as frames of about `bytesMax` at most, in order. What is larger by itself goes whole.
-    public func parts(bytesMax: Int) -> [PeerFrame] {
+    package func parts(bytesMax: Int) -> [PeerFrame] {
         if byteEstimate <= bytesMax { return [self] }
         var parts = [PeerFrame(lane)]
         var bytes = 0

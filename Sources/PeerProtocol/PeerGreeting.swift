@@ -1,29 +1,29 @@
-public import Environment
-public import KafkaProtocol
-public import NIOCore
-public import Replication
+package import Environment
+package import KafkaProtocol
+package import NIOCore
+package import Replication
 
 /// The first thing each end of a connection says: first who dialled, then who was.
-public struct PeerGreeting: Hashable, Sendable {
+package struct PeerGreeting: Hashable, Sendable {
     /// The versions of the protocol that the node speaks.
-    public var versions: ClosedRange<Int16>
-    public var lane: PeerFrame.Lane
+    package var versions: ClosedRange<Int16>
+    package var lane: PeerFrame.Lane
     /// Drawn by who dials: ties a bulk connection to the control connection beside it.
-    public var link: UInt64
+    package var link: UInt64
     /// Whom the greeting is for.
-    public var to: NodeID
-    public var introduction: PeerIntroduction
+    package var to: NodeID
+    package var introduction: PeerIntroduction
     /// Why the connection is closed after this; empty if it is not.
-    public var refusal: String
+    package var refusal: String
     /// The feature levels that the node knows, and its cluster's.
-    public var levels: PeerFeatures
+    package var levels: PeerFeatures
 
     /// "MARTLET1". A Kafka server takes it for an API that does not exist, and closes the connection.
     static let magic: Int64 = 0x4D41_5254_4C45_5431
     /// Greetings are read before a version is agreed on: theirs never changes.
     private static let version: Int16 = 1
 
-    public init(
+    package init(
         versions: ClosedRange<Int16> = PeerMessage.versions, lane: PeerFrame.Lane, link: UInt64, to: NodeID, introduction: PeerIntroduction,
         refusal: String = "", levels: PeerFeatures = PeerFeatures()
     ) {
@@ -52,7 +52,7 @@ public struct PeerGreeting: Hashable, Sendable {
     /// Reads the first frame of a connection, without its length.
     ///
     /// - Returns: nil if it begins like no greeting at all: somebody who is no peer.
-    public static func decode(_ bytes: ByteBuffer) throws(ProtocolError) -> PeerGreeting? {
+    package static func decode(_ bytes: ByteBuffer) throws(ProtocolError) -> PeerGreeting? {
         guard bytes.getInteger(at: bytes.readerIndex, as: Int64.self) == magic else { return nil }
         return try WireReader.open(bytes) { reader throws(ProtocolError) in
             _ = try reader.int64()
@@ -62,7 +62,7 @@ public struct PeerGreeting: Hashable, Sendable {
     }
 
     /// The greeting with its length before it.
-    public func encode(with writer: inout WireWriter) throws(ProtocolError) -> WireOutput {
+    package func encode(with writer: inout WireWriter) throws(ProtocolError) -> WireOutput {
         writer.beginFrame()
         writer.int64(Self.magic)
         write(to: &writer, version: Self.version)
@@ -70,13 +70,13 @@ public struct PeerGreeting: Hashable, Sendable {
     }
 
     /// The newest version that both speak; nil if there is none.
-    public func version(with own: ClosedRange<Int16>) -> Int16? {
+    package func version(with own: ClosedRange<Int16>) -> Int16? {
         let newest = min(versions.upperBound, own.upperBound)
         return newest >= max(versions.lowerBound, own.lowerBound) ? newest : nil
     }
 
     /// Why the node that is greeted cannot talk to the one that greets; nil if it can.
-    public func objection(
+    package func objection(
         of own: PeerIntroduction, versions ownVersions: ClosedRange<Int16> = PeerMessage.versions,
         features ownFeatures: PeerFeatures = PeerFeatures()
     ) -> String? {
@@ -100,7 +100,7 @@ public struct PeerGreeting: Hashable, Sendable {
 
 extension PeerIntroduction {
     /// Why nodes that introduce themselves so cannot belong together; nil if they can.
-    public func objection(of own: PeerIntroduction) -> String? {
+    package func objection(of own: PeerIntroduction) -> String? {
         guard cluster != own.cluster, cluster != 0, own.cluster != 0 else { return nil }
         return
             "node \(voter.node) belongs to cluster \(String(cluster, radix: 16)), but node \(own.voter.node) belongs to cluster \(String(own.cluster, radix: 16))"

@@ -1,7 +1,7 @@
-public import Environment
+package import Environment
 
 /// An error of a partition's log.
-public enum RecordLogError: Error, Sendable {
+package enum RecordLogError: Error, Sendable {
     /// A disk operation failed. The log is unchanged. A retry is useful only if ``isDiskFull``.
     case disk(DiskError)
     /// The offset is outside the log (wire: OFFSET_OUT_OF_RANGE).
@@ -22,13 +22,13 @@ public enum RecordLogError: Error, Sendable {
     case notReplayable(directory: String, needs: UInt64, journalBegins: UInt64)
 
     /// The disk is full. The call can be retried once space has been freed.
-    public var isDiskFull: Bool {
+    package var isDiskFull: Bool {
         if case .disk(let error) = self { error.kind == .noSpace } else { false }
     }
 }
 
 extension RecordLogError: CustomStringConvertible {
-    public var description: String {
+    package var description: String {
         switch self {
         case .disk(let error): "\(error)"
         case .offsetOutOfRange(let offset, let start, let end): "offset \(offset) is not between \(start) and \(end)"

@@ -1,12 +1,12 @@
-public import Environment
-public import NIOCore
-public import NIOPosix
+package import Environment
+package import NIOCore
+package import NIOPosix
 
 /// Publishes records to SeaweedFS's message queue, one message for each.
 ///
 /// A broker acknowledges what it has in memory, and writes it to the filer some seconds later. So the filer is asked what is there before a
 /// record is told to be stored.
-public final class SeaweedPublisher: RecordPublisher {
+package final class SeaweedPublisher: RecordPublisher {
     private let loop: any EventLoop
     private let hub: NIOLoopBoundBox<PublisherHub>
 
@@ -14,7 +14,7 @@ public final class SeaweedPublisher: RecordPublisher {
     ///   - broker: any broker of the cluster (`weed mq.broker`), by gRPC without TLS. It names the others.
     ///   - filer: its HTTP address, without TLS.
     ///   - group: one of its event loops does all the work.
-    public convenience init(
+    package convenience init(
         broker: ServerAddress, filer: ServerAddress, clock: any Environment.Clock,
         group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) {
@@ -28,7 +28,7 @@ public final class SeaweedPublisher: RecordPublisher {
             PublisherHub(broker: broker, filer: filer, clock: clock, loop: loop, patience), eventLoop: loop)
     }
 
-    public func open(
+    package func open(
         _ partition: PublishedPartition, events: @escaping @Sendable (PublishingEvent) -> Void
     ) -> any PublishingStream {
         let stream = NIOLoopBoundBox<PartitionStream?>.makeEmptyBox(valueType: PartitionStream.self, eventLoop: loop)

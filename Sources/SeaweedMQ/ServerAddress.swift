@@ -1,10 +1,10 @@
 /// Where a broker or a filer of SeaweedFS listens.
-public struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
-    public let host: String
-    public let port: Int
+package struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
+    package let host: String
+    package let port: Int
 
     /// Reads `HOST:PORT` or `[IPv6]:PORT`. Nil for anything else.
-    public init?(_ text: some StringProtocol) {
+    package init?(_ text: some StringProtocol) {
         guard let colon = text.lastIndex(of: ":") else { return nil }
         // SeaweedFS itself writes HOST:PORT.GRPCPORT where the second is not the first one plus 10000. Brokers have only one.
         guard
@@ -18,5 +18,5 @@ public struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
         (self.host, self.port) = (String(host), Int(port))
     }
 
-    public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+    package var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }

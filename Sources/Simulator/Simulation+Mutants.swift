@@ -1,9 +1,9 @@
-public import Environment
+package import Environment
 
 extension Simulation {
     /// Whether the cluster simulation is expected to catch a mutant. The others need a coincidence that only a component's simulation or a
     /// scripted test reaches often enough. Raft's own simulation catches `commitOlderTerm` and `newcomerVotes`.
-    public static func catches(_ mutant: Mutant) -> Bool {
+    package static func catches(_ mutant: Mutant) -> Bool {
         switch mutant {
         case .commitOlderTerm, .newcomerVotes: false
         // A scripted test catches this.

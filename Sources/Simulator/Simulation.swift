@@ -1,45 +1,45 @@
 import ClusterMetadata
-public import Environment
+package import Environment
 import KafkaProtocol
 import NIOCore
 import Replication
 import Storage
 
 /// One simulated run of a cluster: startup, a period of faults, and the calm period after them.
-public struct Simulation: Sendable {
-    public var seed: UInt64
+package struct Simulation: Sendable {
+    package var seed: UInt64
     /// A deliberate bug to enable on every node, to test that the checks catch it.
-    public var mutant: Mutant?
+    package var mutant: Mutant?
     /// The number of nodes; nil lets the seed decide.
-    public var nodes: Int?
+    package var nodes: Int?
     /// Receives every line of the trace.
-    public var printer: (@Sendable (String) -> Void)?
+    package var printer: (@Sendable (String) -> Void)?
 
-    public init(seed: UInt64) { self.seed = seed }
+    package init(seed: UInt64) { self.seed = seed }
 
     /// The result of a successful run.
-    public struct Report: Sendable {
+    package struct Report: Sendable {
         /// A hash of the entire trace. The same seed gives the same hash in every process.
-        public var traceHash: UInt64
-        public var events: Int
+        package var traceHash: UInt64
+        package var events: Int
         /// Batches acknowledged to the clients.
-        public var acknowledged: Int
+        package var acknowledged: Int
         /// The number of responses to clients that speak the Kafka protocol.
-        public var answers: Int
+        package var answers: Int
         /// How often each event occurred.
-        public var coverage: [Coverage: Int]
+        package var coverage: [Coverage: Int]
     }
 
     /// A failure and the trace that led to it.
-    public struct Failed: Error, Sendable {
-        public var failure: SimulationFailure
-        public var traceHash: UInt64
+    package struct Failed: Error, Sendable {
+        package var failure: SimulationFailure
+        package var traceHash: UInt64
         /// The newest lines of the trace, oldest first.
-        public var recent: [String]
+        package var recent: [String]
     }
 
     /// Runs the seed to its end.
-    public func run() throws(Failed) -> Report {
+    package func run() throws(Failed) -> Report {
         let trace = Trace(printer: printer)
         let world = SimulatedWorld(seed: seed, mutant: mutant, trace: trace) { profile in
             Self.weather(for: mutant, &profile)

@@ -1,10 +1,10 @@
-public import Coordination
-public import Environment
+package import Coordination
+package import Environment
 
-public typealias TransactionDecision = Decision<TransactionRecord, TransactionEffect>
+package typealias TransactionDecision = Decision<TransactionRecord, TransactionEffect>
 
 /// What the transaction coordinator asks its host to do. In a node, `TransactionMarkerSender` does it.
-public enum TransactionEffect: Equatable, Sendable {
+package enum TransactionEffect: Equatable, Sendable {
     /// Has each participant write its transaction marker. Report each success to ``Transactions/markersWritten(_:_:by:_:)``.
     case sendMarkers([TransactionOutcome])
     /// Asks each participant whether it has records of the transaction. Report each response to
@@ -13,22 +13,22 @@ public enum TransactionEffect: Equatable, Sendable {
 }
 
 /// A commit or an abort, as the participants need it for their markers. A participant writes the marker once, however often it is sent.
-public struct TransactionOutcome: Equatable, Sendable {
-    public var name: String
+package struct TransactionOutcome: Equatable, Sendable {
+    package var name: String
     /// Numbers the commits and aborts of the transactional id, in ascending order.
-    public var serial: UInt64
-    public var commits: Bool
-    public var producer: ProducerIdentity
-    public var participants: [RaftGroupID]
+    package var serial: UInt64
+    package var commits: Bool
+    package var producer: ProducerIdentity
+    package var participants: [RaftGroupID]
     /// Whether records with the epoch of ``producer`` belong to the next transaction, which may begin before all markers are written.
-    public var raisesEpoch: Bool
+    package var raisesEpoch: Bool
 }
 
 /// A transaction that may have begun under the previous coordinator. Its producer has sent no request since.
-public struct DoubtfulTransaction: Equatable, Sendable {
-    public var name: String
+package struct DoubtfulTransaction: Equatable, Sendable {
+    package var name: String
     /// See ``OpenTransaction/number``.
-    public var number: UInt64
-    public var producerID: Int64
-    public var participants: [RaftGroupID]
+    package var number: UInt64
+    package var producerID: Int64
+    package var participants: [RaftGroupID]
 }

@@ -1,13 +1,13 @@
-public import Coordination
+package import Coordination
 
 /// The estimated memory of one transactional id on its coordinator.
-public struct TransactionFootprint: Footprint {
+package struct TransactionFootprint: Footprint {
     /// Every id has room for this many participants, so that a user at its limit can still run ordinary transactions.
     private static let participantsIncluded = 16
 
-    public private(set) var bytes = 0
+    package private(set) var bytes = 0
 
-    public init() {}
+    package init() {}
 
     init(_ name: String, participants: Int) { bytes = 512 + name.utf8.count + 32 * max(0, participants - Self.participantsIncluded) }
 

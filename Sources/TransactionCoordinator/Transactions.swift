@@ -1,19 +1,19 @@
-public import Coordination
-public import Environment
+package import Coordination
+package import Environment
 import KafkaProtocol
 
 /// The broker settings that decisions on transactions depend on. Replay never reads them.
-public struct TransactionSettings: Equatable, Sendable {
+package struct TransactionSettings: Equatable, Sendable {
     /// `transaction.max.timeout.ms`.
-    public var timeoutMillisecondsMax: Int32
+    package var timeoutMillisecondsMax: Int32
     /// `transactional.id.expiration.ms`.
-    public var expirationMilliseconds: Int64
+    package var expirationMilliseconds: Int64
     /// `transaction.remove.expired.transaction.cleanup.interval.ms`.
-    public var expiryInterval: Duration
+    package var expiryInterval: Duration
     /// The first epoch of a new producer id. Only simulations raise it, to reach the last epoch quickly.
-    public var firstEpoch: Int16 = 0
+    package var firstEpoch: Int16 = 0
 
-    public init(timeoutMillisecondsMax: Int32, expirationMilliseconds: Int64, expiryInterval: Duration) {
+    package init(timeoutMillisecondsMax: Int32, expirationMilliseconds: Int64, expiryInterval: Duration) {
         self.timeoutMillisecondsMax = timeoutMillisecondsMax
         self.expirationMilliseconds = expirationMilliseconds
         self.expiryInterval = expiryInterval
@@ -21,15 +21,15 @@ public struct TransactionSettings: Equatable, Sendable {
 }
 
 /// Counts committed and aborted transactions.
-public struct TransactionTally: Sendable {
-    public private(set) var committed: UInt64 = 0
-    public private(set) var aborted: UInt64 = 0
+package struct TransactionTally: Sendable {
+    package private(set) var committed: UInt64 = 0
+    package private(set) var aborted: UInt64 = 0
 
     mutating func note(commits: Bool) { if commits { committed += 1 } else { aborted += 1 } }
 }
 
 /// Hands out producer ids that no producer has had.
-public protocol ProducerIDSource {
+package protocol ProducerIDSource {
     /// - Returns: nil if none is available yet. The client then has to retry.
     func takeProducerID() -> Int64?
 }
@@ -38,10 +38,10 @@ public protocol ProducerIDSource {
 ///
 /// One record, ``TransactionRecord/Change/ending(commits:endedAs:producer:former:participants:)``, commits or aborts a transaction. Its
 /// markers are resent, also by the next leader, until all participants have written them.
-public final class Transactions: CoordinatorLogic {
-    public private(set) var image = TransactionsImage()
+package final class Transactions: CoordinatorLogic {
+    package private(set) var image = TransactionsImage()
     /// Read at every decision; the host sets it when the node's settings change.
-    public var settings: TransactionSettings
+    package var settings: TransactionSettings
     let producerIDs: any ProducerIDSource
     /// Commits and aborts whose markers are not all written yet.
     var open = NameTable<OpenOutcome>()
@@ -56,7 +56,7 @@ public final class Transactions: CoordinatorLogic {
     var deadlines = NameTable<Deadline>()
     var expiryAt = Instant.distantFuture
     /// Counted since this node became the leader.
-    public private(set) var tally = TransactionTally()
+    package private(set) var tally = TransactionTally()
     /// Expired ids that are waiting to be removed.
     var idle: [String] = []
     let memory: ShardMemory<TransactionFootprint>
@@ -75,7 +75,7 @@ public final class Transactions: CoordinatorLogic {
         var isInherited = false
     }
 
-    public init(
+    package init(
         settings: TransactionSettings, producerIDs: any ProducerIDSource, mutant: Mutant? = nil,
         memory: ShardMemory<TransactionFootprint> = ShardMemory()
     ) {
@@ -96,7 +96,7 @@ public final class Transactions: CoordinatorLogic {
 
     // MARK: - CoordinatorLogic
 
-    public func lead(_ image: TransactionsImage, at now: Instant, in cluster: any ClusterContext) {
+    package func lead(_ image: TransactionsImage, at now: Instant, in cluster: any ClusterContext) {
         resign(.outcomeUnknown)
         self.image = image
         expiryAt = now + settings.expiryInterval
@@ -119,7 +119,7 @@ public final class Transactions: CoordinatorLogic {
         if !open.isEmpty { retryAt = now }
     }
 
-    public func resign(_ error: CoordinatorError) {
+    package func resign(_ error: CoordinatorError) {
         let unanswered = waiting.inOrder.flatMap(\.value)
         waiting = NameTable()
         for one in unanswered { one.fail(error) }
@@ -135,12 +135,12 @@ public final class Transactions: CoordinatorLogic {
         idle = []
     }
 
-    public var nextDeadline: Instant? {
+    package var nextDeadline: Instant? {
         let next = min(expiryAt, retryAt ?? .distantFuture, timeouts.nextTime ?? .distantFuture)
         return next == .distantFuture ? nil : next
     }
 
-    public func timePassed(topics: any TopicView, _ decision: inout TransactionDecision) {
+    package func timePassed(topics: any TopicView, _ decision: inout TransactionDecision) {
         resendMarkers(&decision)
         abortLate(&decision)
         forgetIdle(&decision)

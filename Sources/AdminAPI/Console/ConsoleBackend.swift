@@ -1,32 +1,32 @@
-public import NIOCore
+package import NIOCore
 
 /// Answers what the web console's pages ask below `/console/api/`. It decides itself who is let in, since a browser brings the token only once.
-public protocol ConsoleBackend: Sendable {
+package protocol ConsoleBackend: Sendable {
     /// The task of a GET is cancelled when nobody waits for the answer any more.
     func answer(_ request: ConsoleRequest) async -> ConsoleAnswer
 }
 
 /// A request to the console's API that no other site has made a browser send.
-public struct ConsoleRequest: Sendable {
+package struct ConsoleRequest: Sendable {
     /// The path after `/console/api/`.
-    public var name: String
+    package var name: String
     /// Without escapes.
-    public var query: [String: String]
+    package var query: [String: String]
     /// The JSON of a POST; nil for a GET.
-    public var body: ByteBuffer?
+    package var body: ByteBuffer?
     /// Whether server-sent events are asked for.
-    public var wantsEvents: Bool
+    package var wantsEvents: Bool
     /// The name by which the node was dialled, in lower case, without port and brackets.
-    public var host: String
-    public var authorization: String?
+    package var host: String
+    package var authorization: String?
     /// What a login has returned.
-    public var session: String?
-    public var hasCertificate: Bool
+    package var session: String?
+    package var hasCertificate: Bool
 }
 
-public enum ConsoleAnswer: Sendable {
+package enum ConsoleAnswer: Sendable {
     /// Waits for the next event, and returns it as it is sent; nil ends the stream. Cancelled when nobody listens any more.
-    public typealias Events = @Sendable () async -> ByteBuffer?
+    package typealias Events = @Sendable () async -> ByteBuffer?
 
     case json(ByteBuffer)
     case events(Events)

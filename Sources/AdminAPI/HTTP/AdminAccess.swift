@@ -1,17 +1,17 @@
 /// Who may see more of a node than its health.
-public struct AdminAccess: Sendable {
+package struct AdminAccess: Sendable {
     /// What a request must bring as `Authorization: Bearer TOKEN`, asked for each: it may change. Nil: none will do.
-    public var token: (@Sendable () -> String)?
+    package var token: (@Sendable () -> String)?
     /// Whether it is enough to have shown a certificate with TLS.
-    public var takesCertificates: Bool
+    package var takesCertificates: Bool
 
     /// Without a token and without certificates everybody may.
-    public init(token: (@Sendable () -> String)? = nil, takesCertificates: Bool = false) {
+    package init(token: (@Sendable () -> String)? = nil, takesCertificates: Bool = false) {
         self.token = token
         self.takesCertificates = takesCertificates
     }
 
-    public func admits(authorization: String?, hasCertificate: Bool) -> Bool {
+    package func admits(authorization: String?, hasCertificate: Bool) -> Bool {
         if token == nil && !takesCertificates || takesCertificates && hasCertificate { return true }
         guard let token, let authorization else { return false }
         let parts = authorization.split(separator: " ", maxSplits: 1)

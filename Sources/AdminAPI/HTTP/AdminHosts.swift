@@ -4,7 +4,7 @@ import Glibc
 ///
 /// Any web site can point its own name at the node, and a browser then lets the site read the node's pages (DNS rebinding). Such a request names
 /// the site in its Host header. A site cannot use an IP address for this, or a name that public DNS does not resolve.
-public struct AdminHosts: Sendable {
+package struct AdminHosts: Sendable {
     /// Top-level names that are reserved for private networks, and the one that Kubernetes resolves through its search path.
     private static let privateSuffixes = [".localhost", ".local", ".internal", ".home.arpa", ".svc"]
 
@@ -14,7 +14,7 @@ public struct AdminHosts: Sendable {
     /// - Parameters:
     ///   - names: the node's own.
     ///   - metricsAreOpen: whether `/metrics` is served under any name. Prometheus may use one that the node cannot know.
-    public init(names: [String], metricsAreOpen: Bool) {
+    package init(names: [String], metricsAreOpen: Bool) {
         self.names = Set(names.map(Self.normalized))
         self.metricsAreOpen = metricsAreOpen
     }

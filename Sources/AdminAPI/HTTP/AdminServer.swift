@@ -1,35 +1,35 @@
-public import Logging
-public import NIOCore
+package import Logging
+package import NIOCore
 import NIOHTTP1
 import NIOPosix
-public import Node
-public import Platform
+package import Node
+package import Platform
 
 /// The admin HTTP of a node: health, metrics, what goes on inside. It has a thread of its own, and so answers also while the node's cores do not.
 ///
 /// Start it first; then tell it how far the node is.
-public final class AdminServer: Sendable {
-    public struct Configuration: Sendable {
+package final class AdminServer: Sendable {
+    package struct Configuration: Sendable {
         /// A host name or address; `0.0.0.0` or `::` for all of the machine's.
-        public var host: String
+        package var host: String
         /// 0 lets the system choose; see ``AdminServer/port``.
-        public var port: Int
+        package var port: Int
         /// Of Martlet.
-        public var version: String
+        package var version: String
         /// Changed by PUT /log-level.
-        public var logLevel: LogThreshold
-        public var access = AdminAccess()
+        package var logLevel: LogThreshold
+        package var access = AdminAccess()
         /// Nil: requests may name any host.
-        public var hosts: AdminHosts?
+        package var hosts: AdminHosts?
         /// Makes what puts TLS on connections, given the loops that they live on; nil: nothing does.
-        public var secure: (@Sendable (any EventLoopGroup) throws -> Secure)?
+        package var secure: (@Sendable (any EventLoopGroup) throws -> Secure)?
         /// Nil: the web console is switched off.
-        public var console: (any ConsoleBackend)?
-        public var limits = AdminLimits()
+        package var console: (any ConsoleBackend)?
+        package var limits = AdminLimits()
         /// What swift-metrics was told: on the page of metrics beside what the node knows.
-        public var reported: MetricRegistry
+        package var reported: MetricRegistry
 
-        public init(host: String, port: Int, version: String, logLevel: LogThreshold, reported: MetricRegistry) {
+        package init(host: String, port: Int, version: String, logLevel: LogThreshold, reported: MetricRegistry) {
             self.host = host
             self.port = port
             self.version = version
@@ -39,7 +39,7 @@ public final class AdminServer: Sendable {
     }
 
     /// Puts TLS on a connection, on its loop. `secured` is to be called once that stands, and told whether a certificate was shown.
-    public typealias Secure = @Sendable (any Channel, _ secured: @escaping (_ hasCertificate: Bool) throws -> Void) throws -> Void
+    package typealias Secure = @Sendable (any Channel, _ secured: @escaping (_ hasCertificate: Bool) throws -> Void) throws -> Void
 
     private let threads: MultiThreadedEventLoopGroup
     private let channel: any Channel
@@ -56,11 +56,11 @@ public final class AdminServer: Sendable {
     }
 
     /// The port in use.
-    public var port: Int { channel.localAddress?.port ?? 0 }
+    package var port: Int { channel.localAddress?.port ?? 0 }
 
     /// Opens the socket and answers from now on.
     /// - Throws: ``ListenError``, and what the configuration's `secure` throws.
-    public static func start(_ configuration: Configuration, logger: Logger) async throws -> AdminServer {
+    package static func start(_ configuration: Configuration, logger: Logger) async throws -> AdminServer {
         let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let secure = try configuration.secure?(threads)
         let loop = threads.next()
@@ -108,19 +108,19 @@ public final class AdminServer: Sendable {
     }
 
     /// The node's cores run from now on.
-    public func runs(_ node: Node, on cores: EventLoopCores) { router.runs(node, on: cores) }
+    package func runs(_ node: Node, on cores: EventLoopCores) { router.runs(node, on: cores) }
 
     /// Clients are let in from now on.
-    public func letsClientsIn() { router.letsClientsIn() }
+    package func letsClientsIn() { router.letsClientsIn() }
 
     /// The node is about to stop: whoever spreads clients over nodes shall spare this one.
-    public func stops() { router.stops() }
+    package func stops() { router.stops() }
 
     /// How long answers that are under way may take when the server closes.
     private static let farewellMax: Duration = .seconds(2)
 
     /// Closes everything. To be called while the node's cores still run.
-    public func close() async throws {
+    package func close() async throws {
         try await channel.close()
         let (loop, listener) = (channel.eventLoop, listener)
         let closed = loop.makePromise(of: Void.self)

@@ -1,10 +1,10 @@
-public import CoreMetrics
+package import CoreMetrics
 import Synchronization
 
 /// The end of swift-metrics in this process: what our outer rooms and the libraries that they use report there comes to a page of metrics from here.
 ///
 /// The node's cores do not count this way, but in plain integers of their own, which are added up for a page (``Survey``).
-public final class MetricRegistry: MetricsFactory {
+package final class MetricRegistry: MetricsFactory {
     /// Series of a family. Those beyond are not told.
     private static let seriesMax = 1000
 
@@ -26,7 +26,7 @@ public final class MetricRegistry: MetricsFactory {
 
     private let families = Mutex(Families())
 
-    public init() {}
+    package init() {}
 
     /// Adds all that was reported.
     func write(into text: inout MetricsText) {
@@ -64,22 +64,22 @@ public final class MetricRegistry: MetricsFactory {
 
     // MARK: - MetricsFactory
 
-    public func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler { number(.counter, label, dimensions) }
+    package func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler { number(.counter, label, dimensions) }
 
-    public func makeMeter(label: String, dimensions: [(String, String)]) -> any MeterHandler { number(.gauge, label, dimensions) }
+    package func makeMeter(label: String, dimensions: [(String, String)]) -> any MeterHandler { number(.gauge, label, dimensions) }
 
     /// Told by its last value, also if it was to be aggregated.
-    public func makeRecorder(label: String, dimensions: [(String, String)], aggregate: Bool) -> any RecorderHandler {
+    package func makeRecorder(label: String, dimensions: [(String, String)], aggregate: Bool) -> any RecorderHandler {
         number(.gauge, label, dimensions)
     }
 
-    public func makeTimer(label: String, dimensions: [(String, String)]) -> any TimerHandler {
+    package func makeTimer(label: String, dimensions: [(String, String)]) -> any TimerHandler {
         series(.histogram, label, dimensions, in: \.durations) { ReportedDurations() }
     }
 
     // A series stays: what Prometheus has seen once shall not begin anew.
-    public func destroyCounter(_: any CounterHandler) {}
-    public func destroyMeter(_: any MeterHandler) {}
-    public func destroyRecorder(_: any RecorderHandler) {}
-    public func destroyTimer(_: any TimerHandler) {}
+    package func destroyCounter(_: any CounterHandler) {}
+    package func destroyMeter(_: any MeterHandler) {}
+    package func destroyRecorder(_: any RecorderHandler) {}
+    package func destroyTimer(_: any TimerHandler) {}
 }

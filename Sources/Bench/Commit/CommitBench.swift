@@ -1,31 +1,31 @@
-public import KafkaClient
+package import KafkaClient
 import NIOCore
 import NIOPosix
 
 /// Benchmarks offset commits from many clients, sent as fast as the server accepts them.
-public struct CommitBench: Sendable {
+package struct CommitBench: Sendable {
     /// The results of a run.
-    public struct Report: Sendable, Codable {
-        public var mode = "commit"
-        public var committers: Int
-        public var depth: Int
-        public var offsetsPerCommit: Int
-        public var commits: Int
-        public var seconds: Double
-        public var commitsPerSecond: Double
+    package struct Report: Sendable, Codable {
+        package var mode = "commit"
+        package var committers: Int
+        package var depth: Int
+        package var offsetsPerCommit: Int
+        package var commits: Int
+        package var seconds: Double
+        package var commitsPerSecond: Double
         /// The round-trip time of a commit, in milliseconds.
-        public var latencyMs: LatencySummary
-        public var failed: Int
-        public var retries: Int
-        public var firstError: String?
-        public var clientCPUMicrosecondsPerCommit: Double
-        public var server: ServerCost?
+        package var latencyMs: LatencySummary
+        package var failed: Int
+        package var retries: Int
+        package var firstError: String?
+        package var clientCPUMicrosecondsPerCommit: Double
+        package var server: ServerCost?
     }
 
     private let options: CommitOptions
     private let bootstrap: [BrokerAddress]
 
-    public init(_ options: CommitOptions, bootstrap: [BrokerAddress]) {
+    package init(_ options: CommitOptions, bootstrap: [BrokerAddress]) {
         self.options = options
         self.bootstrap = bootstrap
     }
@@ -33,7 +33,7 @@ public struct CommitBench: Sendable {
     /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
-    public func run() async throws -> Report {
+    package func run() async throws -> Report {
         try options.validate()
         return try await BenchRun.on(threads: options.threads) { group in try await run(on: group) }
     }

@@ -1,28 +1,28 @@
-public import KafkaClient
+package import KafkaClient
 
 /// The options of `bench commit`.
-public struct CommitOptions: Sendable {
+package struct CommitOptions: Sendable {
     /// The topic whose offsets are committed. It is created if it does not exist.
-    public var topic = "bench"
+    package var topic = "bench"
     /// The number of partitions, if the topic is created.
-    public var partitions: Int32 = 6
+    package var partitions: Int32 = 6
     /// Each committer has its own group and connection.
-    public var committers = 32
+    package var committers = 32
     /// The total over all committers.
-    public var commits = 200_000
+    package var commits = 200_000
     /// Partitions in each commit.
-    public var offsetsPerCommit = 1
+    package var offsetsPerCommit = 1
     /// Commits in flight, per committer.
-    public var depth = 1
+    package var depth = 1
     /// The prefix of the group names.
-    public var groupPrefix = "bench-commit"
-    public var threads = 1
+    package var groupPrefix = "bench-commit"
+    package var threads = 1
     /// The server process to measure. It must run on this machine.
-    public var serverPID: Int32?
+    package var serverPID: Int32?
 
-    public var client = ClientOptions()
+    package var client = ClientOptions()
 
-    public init() {}
+    package init() {}
 
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {

@@ -1,40 +1,40 @@
-public import KafkaClient
+package import KafkaClient
 import KafkaMessages
 import NIOCore
 import NIOPosix
 
 /// Benchmarks reading a topic from its beginning, as fast as the server delivers it.
-public struct ConsumeBench: Sendable {
+package struct ConsumeBench: Sendable {
     /// The results of a run.
-    public struct Report: Sendable, Codable {
-        public var mode = "consume"
-        public var topic: String
-        public var partitions: Int
-        public var records: Int
+    package struct Report: Sendable, Codable {
+        package var mode = "consume"
+        package var topic: String
+        package var partitions: Int
+        package var records: Int
         /// The size of the batches as received, excluding the rest of the responses.
-        public var bytes: Int
-        public var requests: Int
-        public var emptyAnswers: Int
-        public var recordsPerRequest: Double
-        public var seconds: Double
-        public var recordsPerSecond: Double
-        public var megabytesPerSecond: Double
+        package var bytes: Int
+        package var requests: Int
+        package var emptyAnswers: Int
+        package var recordsPerRequest: Double
+        package var seconds: Double
+        package var recordsPerSecond: Double
+        package var megabytesPerSecond: Double
         /// The round-trip time of a fetch, in milliseconds. It includes the time that the server waits for records.
-        public var latencyMs: LatencySummary
+        package var latencyMs: LatencySummary
         /// With `--follow`: the time from a batch's largest timestamp to its arrival, in milliseconds.
-        public var ageMs: LatencySummary?
-        public var retries: Int
-        public var damagedBatches: Int
-        public var gaveUp: Bool
-        public var firstError: String?
-        public var clientCPUSecondsPerMillionRecords: Double
-        public var server: ServerUse?
+        package var ageMs: LatencySummary?
+        package var retries: Int
+        package var damagedBatches: Int
+        package var gaveUp: Bool
+        package var firstError: String?
+        package var clientCPUSecondsPerMillionRecords: Double
+        package var server: ServerUse?
     }
 
     private let options: ConsumeOptions
     private let bootstrap: [BrokerAddress]
 
-    public init(_ options: ConsumeOptions, bootstrap: [BrokerAddress]) {
+    package init(_ options: ConsumeOptions, bootstrap: [BrokerAddress]) {
         self.options = options
         self.bootstrap = bootstrap
     }
@@ -42,7 +42,7 @@ public struct ConsumeBench: Sendable {
     /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
-    public func run() async throws -> Report {
+    package func run() async throws -> Report {
         try options.validate()
         return try await BenchRun.on(threads: options.threads) { group in try await run(on: group) }
     }

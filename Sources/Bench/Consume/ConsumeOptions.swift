@@ -1,32 +1,32 @@
-public import KafkaClient
+package import KafkaClient
 
 /// The options of `bench consume`.
-public struct ConsumeOptions: Sendable {
-    public var topic = "bench"
+package struct ConsumeOptions: Sendable {
+    package var topic = "bench"
     /// Stop after this many records. If nil, stop at the end offsets that the partitions had when the run started.
-    public var records: Int?
+    package var records: Int?
     /// Continue past the initial end offsets. Requires ``records``.
-    public var follows = false
+    package var follows = false
     /// The number of clients. Each has a share of the partitions and a connection to each leader.
-    public var connections = 1
+    package var connections = 1
     /// Fetches in flight per connection, each for different partitions.
-    public var depth = 1
+    package var depth = 1
     /// The size limit of a response.
-    public var fetchBytes: Int32 = 50 << 20
+    package var fetchBytes: Int32 = 50 << 20
     /// The size limit of one partition in a response.
-    public var partitionBytes: Int32 = 1 << 20
-    public var minBytes: Int32 = 1
+    package var partitionBytes: Int32 = 1 << 20
+    package var minBytes: Int32 = 1
     /// How long the server may wait for ``minBytes``.
-    public var wait: Duration = .milliseconds(500)
+    package var wait: Duration = .milliseconds(500)
     /// Checks the checksum of each batch.
-    public var verifies = false
-    public var threads = 1
+    package var verifies = false
+    package var threads = 1
     /// The server process to measure. It must run on this machine.
-    public var serverPID: Int32?
+    package var serverPID: Int32?
 
-    public var client = ClientOptions()
+    package var client = ClientOptions()
 
-    public init() {}
+    package init() {}
 
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {

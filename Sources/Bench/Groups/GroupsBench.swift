@@ -1,45 +1,45 @@
-public import KafkaClient
+package import KafkaClient
 import NIOCore
 import NIOPosix
 
 /// Benchmarks many members in many groups: the time until the groups are stable, the heartbeat latency, and the server's resource use.
-public struct GroupsBench: Sendable {
+package struct GroupsBench: Sendable {
     /// The results of a run.
-    public struct Report: Sendable, Codable {
-        public var mode = "groups"
-        public var members: Int
-        public var groups: Int
+    package struct Report: Sendable, Codable {
+        package var mode = "groups"
+        package var members: Int
+        package var groups: Int
         /// The time until all members were connected.
-        public var connectSeconds: Double?
+        package var connectSeconds: Double?
         /// The time from the first JoinGroup until every group was stable with all its members. All members join at once.
-        public var stableSeconds: Double?
+        package var stableSeconds: Double?
         /// The average number of generations that a group needed to become stable. The minimum is 1.
-        public var generationsPerGroup: Double?
-        public var heartbeatIntervalMs: Double
+        package var generationsPerGroup: Double?
+        package var heartbeatIntervalMs: Double
         /// The round-trip time of a heartbeat while the groups were stable, in milliseconds. The members' heartbeats are spread over the
         /// interval.
-        public var heartbeatMs: LatencySummary?
+        package var heartbeatMs: LatencySummary?
         /// The load generator's event loop lag during that time. This part of the heartbeat latency is not caused by the server.
-        public var generatorLagMs: LatencySummary?
+        package var generatorLagMs: LatencySummary?
         /// The average over the measured heartbeats; nil without members.
-        public var clientCPUMicrosecondsPerHeartbeat: Double?
-        public var offsetGroups: Int
-        public var offsets: Int
+        package var clientCPUMicrosecondsPerHeartbeat: Double?
+        package var offsetGroups: Int
+        package var offsets: Int
         /// The time until all offsets were committed.
-        public var fillSeconds: Double?
+        package var fillSeconds: Double?
         /// The duration of one ListGroups across all nodes, in milliseconds.
-        public var listMs: LatencySummary?
-        public var listedGroups: Int?
+        package var listMs: LatencySummary?
+        package var listedGroups: Int?
         /// The server's cost from the first connection until all members were stable and all offsets committed.
-        public var serverAtStart: ServerCost?
+        package var serverAtStart: ServerCost?
         /// The server's cost while heartbeats were measured. An operation is one heartbeat.
-        public var serverAtRest: ServerCost?
+        package var serverAtRest: ServerCost?
     }
 
     private let options: GroupsOptions
     private let bootstrap: [BrokerAddress]
 
-    public init(_ options: GroupsOptions, bootstrap: [BrokerAddress]) {
+    package init(_ options: GroupsOptions, bootstrap: [BrokerAddress]) {
         self.options = options
         self.bootstrap = bootstrap
     }
@@ -47,7 +47,7 @@ public struct GroupsBench: Sendable {
     /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
-    public func run() async throws -> Report {
+    package func run() async throws -> Report {
         try options.validate()
         return try await BenchRun.on(threads: options.threads) { group in try await run(on: group) }
     }

@@ -1,31 +1,31 @@
-public import KafkaClient
+package import KafkaClient
 
 /// The options of `bench groups`.
-public struct GroupsOptions: Sendable {
+package struct GroupsOptions: Sendable {
     /// The total over all groups; may be 0. Each member has its own connection.
-    public var members = 1000
-    public var groups = 100
-    public var heartbeatInterval: Duration = .milliseconds(3000)
-    public var sessionTimeout: Duration = .seconds(45)
+    package var members = 1000
+    package var groups = 100
+    package var heartbeatInterval: Duration = .milliseconds(3000)
+    package var sessionTimeout: Duration = .seconds(45)
     /// How long heartbeats are measured once all groups are stable.
-    public var measured: Duration = .seconds(10)
+    package var measured: Duration = .seconds(10)
     /// The number of groups without members for which offsets are committed first; may be 0.
-    public var offsetGroups = 0
+    package var offsetGroups = 0
     /// The total number of offsets over those groups.
-    public var offsets = 0
+    package var offsets = 0
     /// How many times ListGroups is timed at the end; may be 0.
-    public var lists = 5
+    package var lists = 5
     /// The topic to subscribe to and commit offsets for. It is created if it does not exist and offsets are to be committed.
-    public var topic = "bench"
+    package var topic = "bench"
     /// The prefix of the group names.
-    public var groupPrefix = "bench-groups"
-    public var threads = 1
+    package var groupPrefix = "bench-groups"
+    package var threads = 1
     /// The server process to measure. It must run on this machine.
-    public var serverPID: Int32?
+    package var serverPID: Int32?
 
-    public var client = ClientOptions()
+    package var client = ClientOptions()
 
-    public init() {}
+    package init() {}
 
     /// The number of offsets for each of the ``offsetGroups``.
     var offsetsPerGroup: Int { offsetGroups > 0 ? (offsets + offsetGroups - 1) / offsetGroups : 0 }

@@ -1,18 +1,18 @@
 /// A histogram of durations with logarithmic buckets. It gives any percentile to within 1.6 %, in constant memory.
-public struct LatencyHistogram: Sendable {
+package struct LatencyHistogram: Sendable {
     /// Each doubling of the value is divided into 2^`stepBits` buckets.
     private static let stepBits = 6
     private static let steps = 1 << stepBits
 
     private var buckets = [UInt64](repeating: 0, count: (64 - stepBits + 1) * steps)
-    public private(set) var count: UInt64 = 0
+    package private(set) var count: UInt64 = 0
     /// The exact maximum; 0 if the histogram is empty.
-    public private(set) var maxNanoseconds: UInt64 = 0
+    package private(set) var maxNanoseconds: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
     /// Records a duration. A negative one, which can occur when a clock is set back, counts as 0.
-    public mutating func record(nanoseconds: Int64) {
+    package mutating func record(nanoseconds: Int64) {
         let value = UInt64(max(0, nanoseconds))
         buckets[Self.bucket(of: value)] += 1
         count += 1
@@ -20,14 +20,14 @@ public struct LatencyHistogram: Sendable {
     }
 
     /// Adds the samples of another histogram.
-    public mutating func merge(_ other: LatencyHistogram) {
+    package mutating func merge(_ other: LatencyHistogram) {
         for index in buckets.indices { buckets[index] += other.buckets[index] }
         count += other.count
         maxNanoseconds = max(maxNanoseconds, other.maxNanoseconds)
     }
 
     /// The percentile for `share` (0...1), rounded up to the end of its bucket; 0 if the histogram is empty.
-    public func percentile(_ share: Double) -> UInt64 {
+    package func percentile(_ share: Double) -> UInt64 {
         guard count > 0 else { return 0 }
         let wanted = max(1, UInt64((share * Double(count)).rounded(.up)))
         var seen: UInt64 = 0

@@ -1,13 +1,13 @@
 /// The percentiles of a histogram, in milliseconds.
-public struct LatencySummary: Sendable, Codable, Hashable {
-    public var count: UInt64
-    public var p50: Double
-    public var p90: Double
-    public var p99: Double
-    public var p999: Double
-    public var max: Double
+package struct LatencySummary: Sendable, Codable, Hashable {
+    package var count: UInt64
+    package var p50: Double
+    package var p90: Double
+    package var p99: Double
+    package var p999: Double
+    package var max: Double
 
-    public init(_ histogram: LatencyHistogram) {
+    package init(_ histogram: LatencyHistogram) {
         func milliseconds(_ nanoseconds: UInt64) -> Double { rounded(Double(nanoseconds) / 1e6, 4) }
         count = histogram.count
         p50 = milliseconds(histogram.percentile(0.5))

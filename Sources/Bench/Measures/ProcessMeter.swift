@@ -1,31 +1,31 @@
 import Glibc
 
 /// Reads the resource use of a local process from `/proc`.
-public struct ProcessMeter: Sendable {
-    public struct Sample: Sendable {
+package struct ProcessMeter: Sendable {
+    package struct Sample: Sendable {
         /// The CPU time of all threads in user mode.
-        public var userSeconds: Double
+        package var userSeconds: Double
         /// The CPU time of all threads in kernel mode.
-        public var systemSeconds: Double
+        package var systemSeconds: Double
         /// Resident anonymous memory in bytes. It excludes the page cache and mapped files.
-        public var anonymousBytes: Int64
+        package var anonymousBytes: Int64
 
-        public var cpuSeconds: Double { userSeconds + systemSeconds }
+        package var cpuSeconds: Double { userSeconds + systemSeconds }
     }
 
-    public struct Unreadable: Error, CustomStringConvertible {
-        public let path: String
-        public var description: String { "cannot read \(path): is a process with that id running on this machine?" }
+    package struct Unreadable: Error, CustomStringConvertible {
+        package let path: String
+        package var description: String { "cannot read \(path): is a process with that id running on this machine?" }
     }
 
-    public let pid: Int32
+    package let pid: Int32
 
-    public init(pid: Int32) { self.pid = pid }
+    package init(pid: Int32) { self.pid = pid }
 
     /// This process.
-    public static var own: ProcessMeter { ProcessMeter(pid: getpid()) }
+    package static var own: ProcessMeter { ProcessMeter(pid: getpid()) }
 
-    public func sample() throws(Unreadable) -> Sample {
+    package func sample() throws(Unreadable) -> Sample {
         let stat = try read("/proc/\(pid)/stat")
         // The second field is the program's name in parentheses, and may contain any character.
         let fields = stat[(stat.lastIndex(of: ")") ?? stat.startIndex)...].split(separator: " ")

@@ -1,14 +1,14 @@
 /// The CPU time and memory that a server process used for a number of operations of one kind.
-public struct ServerCost: Sendable, Codable, Hashable {
-    public var pid: Int32
-    public var cpuSeconds: Double
-    public var cpuSecondsUser: Double
-    public var cpuSecondsSystem: Double
+package struct ServerCost: Sendable, Codable, Hashable {
+    package var pid: Int32
+    package var cpuSeconds: Double
+    package var cpuSecondsUser: Double
+    package var cpuSecondsSystem: Double
     /// Nil if no operations were counted.
-    public var cpuMicrosecondsPerOperation: Double?
+    package var cpuMicrosecondsPerOperation: Double?
     /// Anonymous resident memory before and after, in mebibytes.
-    public var rssAnonMiBBefore: Double
-    public var rssAnonMiB: Double
+    package var rssAnonMiBBefore: Double
+    package var rssAnonMiB: Double
 
     init(pid: Int32, before: ProcessMeter.Sample, after: ProcessMeter.Sample, operations: Int) {
         self.pid = pid

@@ -1,13 +1,13 @@
 /// The CPU time and memory that a server process used for a number of records.
-public struct ServerUse: Sendable, Codable, Hashable {
-    public var pid: Int32
-    public var cpuSeconds: Double
-    public var cpuSecondsUser: Double
-    public var cpuSecondsSystem: Double
-    public var cpuSecondsPerMillionRecords: Double
+package struct ServerUse: Sendable, Codable, Hashable {
+    package var pid: Int32
+    package var cpuSeconds: Double
+    package var cpuSecondsUser: Double
+    package var cpuSecondsSystem: Double
+    package var cpuSecondsPerMillionRecords: Double
     /// Anonymous resident memory before and after, in mebibytes.
-    public var rssAnonMiBBefore: Double
-    public var rssAnonMiB: Double
+    package var rssAnonMiBBefore: Double
+    package var rssAnonMiB: Double
 
     init(pid: Int32, before: ProcessMeter.Sample, after: ProcessMeter.Sample, records: Int) {
         self.pid = pid

@@ -1,9 +1,9 @@
 /// Compares a server's latency with a plain append and sync on the same disk.
-public struct SyncComparison: Sendable, Codable {
-    public var latencyMs: LatencySummary
+package struct SyncComparison: Sendable, Codable {
+    package var latencyMs: LatencySummary
     /// The server's latency divided by the probe's.
-    public var ratioP50: Double
-    public var ratioP99: Double
+    package var ratioP50: Double
+    package var ratioP99: Double
 
     init(_ probe: LatencyHistogram, below server: LatencyHistogram) {
         let (bare, latency) = (LatencySummary(probe), LatencySummary(server))

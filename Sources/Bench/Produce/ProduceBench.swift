@@ -1,40 +1,40 @@
-public import KafkaClient
+package import KafkaClient
 import KafkaMessages
 import KafkaRecords
 import NIOCore
 import NIOPosix
 
 /// Benchmarks producing to a topic, as fast as the server accepts records or at a fixed rate.
-public struct ProduceBench: Sendable {
+package struct ProduceBench: Sendable {
     /// The results of a run.
-    public struct Report: Sendable, Codable {
-        public var mode = "produce"
-        public var topic: String
-        public var partitions: Int
-        public var records: Int
+    package struct Report: Sendable, Codable {
+        package var mode = "produce"
+        package var topic: String
+        package var partitions: Int
+        package var records: Int
         /// The size of the batches as sent, excluding the rest of the requests.
-        public var bytes: Int
-        public var requests: Int
-        public var recordsPerRequest: Double
-        public var seconds: Double
-        public var recordsPerSecond: Double
-        public var megabytesPerSecond: Double
+        package var bytes: Int
+        package var requests: Int
+        package var recordsPerRequest: Double
+        package var seconds: Double
+        package var recordsPerSecond: Double
+        package var megabytesPerSecond: Double
         /// The time from sending a batch to its response, in milliseconds. With a rate, it starts when the batch's first record was due.
-        public var latencyMs: LatencySummary
-        public var failedRecords: Int
-        public var retries: Int
+        package var latencyMs: LatencySummary
+        package var failedRecords: Int
+        package var retries: Int
         /// Nil if transactions were not requested.
-        public var transactions: Int?
-        public var firstError: String?
-        public var clientCPUSecondsPerMillionRecords: Double
-        public var server: ServerUse?
-        public var probe: SyncComparison?
+        package var transactions: Int?
+        package var firstError: String?
+        package var clientCPUSecondsPerMillionRecords: Double
+        package var server: ServerUse?
+        package var probe: SyncComparison?
     }
 
     private let options: ProduceOptions
     private let bootstrap: [BrokerAddress]
 
-    public init(_ options: ProduceOptions, bootstrap: [BrokerAddress]) {
+    package init(_ options: ProduceOptions, bootstrap: [BrokerAddress]) {
         self.options = options
         self.bootstrap = bootstrap
     }
@@ -42,7 +42,7 @@ public struct ProduceBench: Sendable {
     /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``, ``SyncProbe/Failure``.
-    public func run() async throws -> Report {
+    package func run() async throws -> Report {
         try options.validate()
         return try await BenchRun.on(threads: options.threads) { group in try await run(on: group) }
     }

@@ -1,48 +1,48 @@
-public import KafkaClient
-public import KafkaRecords
+package import KafkaClient
+package import KafkaRecords
 
 /// The options of `bench produce`.
-public struct ProduceOptions: Sendable {
-    public var topic = "bench"
+package struct ProduceOptions: Sendable {
+    package var topic = "bench"
     /// The number of partitions to write to, and to create if the topic does not exist.
-    public var partitions: Int32 = 6
-    public var replicationFactor: Int16?
-    public var records = 1_000_000
+    package var partitions: Int32 = 6
+    package var replicationFactor: Int16?
+    package var records = 1_000_000
     /// Bytes of each record's value.
-    public var recordBytes = 100
+    package var recordBytes = 100
     /// The number of distinct keys per client and partition; 0 for no keys.
-    public var keys = 0
+    package var keys = 0
     /// A batch is sent when one more record would exceed this many bytes, ...
-    public var batchBytes = 1_000_000
+    package var batchBytes = 1_000_000
     /// ... or when it has this many records, ...
-    public var batchRecords = 10_000
+    package var batchRecords = 10_000
     /// ... or when its first record has waited this long. This matters only with a rate: otherwise another record is always ready.
-    public var linger: Duration = .milliseconds(5)
+    package var linger: Duration = .milliseconds(5)
     /// -1 (all), 0 or 1.
-    public var acks: Int16 = -1
-    public var codec: CompressionCodec = .none
+    package var acks: Int16 = -1
+    package var codec: CompressionCodec = .none
     /// The number of clients. Each has a connection to each leader.
-    public var connections = 1
+    package var connections = 1
     /// Requests in flight, per connection.
-    public var depth = 5
+    package var depth = 5
     /// Send batches with sequence numbers (KIP-98), at most five in flight per partition.
-    public var isIdempotent = false
+    package var isIdempotent = false
     /// The duration of each client's transactions; nil for no transactions.
-    public var transactionLength: Duration?
+    package var transactionLength: Duration?
     /// Records per second over all connections; nil for no limit.
-    public var rate: Double?
+    package var rate: Double?
     /// Whether batches have sequence numbers.
     var isNumbered: Bool { isIdempotent || transactionLength != nil }
     /// Threads of the load generator.
-    public var threads = 1
+    package var threads = 1
     /// The server process to measure. It must run on this machine.
-    public var serverPID: Int32?
+    package var serverPID: Int32?
     /// A directory in which to append and sync between requests, for comparison. Requires one connection with depth 1.
-    public var probeDirectory: String?
+    package var probeDirectory: String?
 
-    public var client = ClientOptions()
+    package var client = ClientOptions()
 
-    public init() {}
+    package init() {}
 
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {

@@ -1,15 +1,15 @@
-public import KafkaClient
+package import KafkaClient
 import NIOCore
 import NIOPosix
 
 /// Benchmarks the coordinator's latency with one group that rebalances repeatedly.
-public struct RebalanceBench: Sendable {
-    public struct Kind: Sendable, Codable {
+package struct RebalanceBench: Sendable {
+    package struct Kind: Sendable, Codable {
         /// The time from the last JoinGroup request to the last response, plus the same for SyncGroup, in milliseconds. It excludes the
         /// time that the coordinator waited for members.
-        public var coordinatorMs: LatencySummary
+        package var coordinatorMs: LatencySummary
         /// The time from the triggering JoinGroup or LeaveGroup until the last member had its assignment, in milliseconds.
-        public var totalMs: LatencySummary
+        package var totalMs: LatencySummary
 
         init(_ kind: RebalanceDriver.Kind) {
             coordinatorMs = LatencySummary(kind.coordinator)
@@ -18,26 +18,26 @@ public struct RebalanceBench: Sendable {
     }
 
     /// The results of a run.
-    public struct Report: Sendable, Codable {
-        public var mode = "rebalance"
-        public var members: Int
-        public var rounds: Int
+    package struct Report: Sendable, Codable {
+        package var mode = "rebalance"
+        package var members: Int
+        package var rounds: Int
         /// Nil if members sent heartbeats continuously during each rebalance.
-        public var heartbeatIntervalMs: Double?
+        package var heartbeatIntervalMs: Double?
         /// The rebalances in which the last member joined.
-        public var join: Kind
+        package var join: Kind
         /// The rebalances in which the last member left.
-        public var leave: Kind
-        public var seconds: Double
-        public var clientCPUSeconds: Double
+        package var leave: Kind
+        package var seconds: Double
+        package var clientCPUSeconds: Double
         /// The server's cost. An operation is one rebalance.
-        public var server: ServerCost?
+        package var server: ServerCost?
     }
 
     private let options: RebalanceOptions
     private let bootstrap: [BrokerAddress]
 
-    public init(_ options: RebalanceOptions, bootstrap: [BrokerAddress]) {
+    package init(_ options: RebalanceOptions, bootstrap: [BrokerAddress]) {
         self.options = options
         self.bootstrap = bootstrap
     }
@@ -45,7 +45,7 @@ public struct RebalanceBench: Sendable {
     /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
-    public func run() async throws -> Report {
+    package func run() async throws -> Report {
         try options.validate()
         return try await BenchRun.on(threads: 1) { group in try await run(on: group) }
     }

@@ -1,25 +1,25 @@
-public import KafkaClient
+package import KafkaClient
 
 /// The options of `bench rebalance`.
-public struct RebalanceOptions: Sendable {
+package struct RebalanceOptions: Sendable {
     /// The size of the group. Its last member leaves and rejoins.
-    public var members = 3
+    package var members = 3
     /// A round is one leave and one join.
-    public var rounds = 50
+    package var rounds = 50
     /// The interval of the heartbeats by which members learn of a rebalance, as real clients do. If nil, they send one every few
     /// milliseconds during a rebalance, so that only the coordinator's time is measured.
-    public var heartbeatInterval: Duration?
+    package var heartbeatInterval: Duration?
     /// The wait between two rebalances.
-    public var pause: Duration = .milliseconds(50)
-    public var topic = "bench"
+    package var pause: Duration = .milliseconds(50)
+    package var topic = "bench"
     /// The group's name; must not be in use.
-    public var group = "bench-rebalance"
+    package var group = "bench-rebalance"
     /// The server process to measure. It must run on this machine.
-    public var serverPID: Int32?
+    package var serverPID: Int32?
 
-    public var client = ClientOptions()
+    package var client = ClientOptions()
 
-    public init() {}
+    package init() {}
 
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {

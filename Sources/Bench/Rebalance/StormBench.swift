@@ -1,14 +1,14 @@
-public import KafkaClient
+package import KafkaClient
 import NIOCore
 import NIOPosix
 
 /// Benchmarks how a large group that rebalances continuously affects the heartbeats of other groups, its neighbours.
-public struct StormBench: Sendable {
-    public struct Phase: Sendable, Codable {
+package struct StormBench: Sendable {
+    package struct Phase: Sendable, Codable {
         /// The latency of the neighbours' heartbeats, in milliseconds.
-        public var heartbeatMs: LatencySummary
+        package var heartbeatMs: LatencySummary
         /// The lag of the event loop that runs the neighbours. This part of their latency is not caused by the server.
-        public var generatorLagMs: LatencySummary
+        package var generatorLagMs: LatencySummary
 
         init(_ taken: (heartbeats: LatencyHistogram, lag: LatencyHistogram)) {
             heartbeatMs = LatencySummary(taken.heartbeats)
@@ -17,29 +17,29 @@ public struct StormBench: Sendable {
     }
 
     /// The results of a run.
-    public struct Report: Sendable, Codable {
-        public var mode = "storm"
-        public var stormMembers: Int
-        public var neighbours: Int
-        public var heartbeatIntervalMs: Double
+    package struct Report: Sendable, Codable {
+        package var mode = "storm"
+        package var stormMembers: Int
+        package var neighbours: Int
+        package var heartbeatIntervalMs: Double
         /// Measured while the large group is stable.
-        public var peace: Phase
+        package var peace: Phase
         /// Measured while the large group rebalances.
-        public var storm: Phase
+        package var storm: Phase
         /// The increase in the neighbours' p99 latency during the storm.
-        public var movedP99Ms: Double
-        public var rebalances: UInt64
+        package var movedP99Ms: Double
+        package var rebalances: UInt64
         /// The duration of a rebalance, from the first member's join to the last member's assignment, in milliseconds.
-        public var rebalanceMs: LatencySummary
-        public var clientCPUSeconds: Double
+        package var rebalanceMs: LatencySummary
+        package var clientCPUSeconds: Double
         /// The server's cost during the storm. An operation is one rebalance.
-        public var server: ServerCost?
+        package var server: ServerCost?
     }
 
     private let options: StormOptions
     private let bootstrap: [BrokerAddress]
 
-    public init(_ options: StormOptions, bootstrap: [BrokerAddress]) {
+    package init(_ options: StormOptions, bootstrap: [BrokerAddress]) {
         self.options = options
         self.bootstrap = bootstrap
     }
@@ -47,7 +47,7 @@ public struct StormBench: Sendable {
     /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
-    public func run() async throws -> Report {
+    package func run() async throws -> Report {
         try options.validate()
         // The storm gets its own thread, so that it does not delay the neighbours' heartbeats inside the load generator.
         return try await BenchRun.on(threads: 2) { group in try await run(loops: Array(group.makeIterator())) }

@@ -1,26 +1,26 @@
-public import KafkaClient
+package import KafkaClient
 
 /// The options of `bench rebalance --storm-members`.
-public struct StormOptions: Sendable {
+package struct StormOptions: Sendable {
     /// The size of the group that rebalances continuously.
-    public var members = 1000
+    package var members = 1000
     /// The client software that its members report. Martlet holds the heartbeats of this client open. Other clients learn of a rebalance at
     /// their next heartbeat, every 3 s.
-    public var software = (name: "librdkafka", version: "2.6.0")
+    package var software = (name: "librdkafka", version: "2.6.0")
     /// The total number of members in the other groups, which have three each.
-    public var neighbours = 30
-    public var heartbeatInterval: Duration = .milliseconds(100)
+    package var neighbours = 30
+    package var heartbeatInterval: Duration = .milliseconds(100)
     /// How long the neighbours are measured, first without the storm and then during it.
-    public var measured: Duration = .seconds(10)
-    public var topic = "bench"
+    package var measured: Duration = .seconds(10)
+    package var topic = "bench"
     /// The prefix of the group names.
-    public var groupPrefix = "bench-storm"
+    package var groupPrefix = "bench-storm"
     /// The server process to measure. It must run on this machine.
-    public var serverPID: Int32?
+    package var serverPID: Int32?
 
-    public var client = ClientOptions()
+    package var client = ClientOptions()
 
-    public init() {}
+    package init() {}
 
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {

@@ -1,30 +1,30 @@
-public import KafkaClient
+package import KafkaClient
 import NIOCore
 import NIOPosix
 
 /// Benchmarks consume-transform-produce transactions: records to many partitions, a group offset, then the commit.
-public struct TransactionBench: Sendable {
+package struct TransactionBench: Sendable {
     /// The results of a run.
-    public struct Report: Sendable, Codable {
-        public var mode = "transactions"
-        public var producers: Int
-        public var recordsPerTransaction: Int
-        public var transactions: Int
-        public var seconds: Double
-        public var transactionsPerSecond: Double
+    package struct Report: Sendable, Codable {
+        package var mode = "transactions"
+        package var producers: Int
+        package var recordsPerTransaction: Int
+        package var transactions: Int
+        package var seconds: Double
+        package var transactionsPerSecond: Double
         /// The time from the first record to the commit's response, in milliseconds.
-        public var latencyMs: LatencySummary
+        package var latencyMs: LatencySummary
         /// The number of retried requests.
-        public var retries: Int
-        public var clientCPUMicrosecondsPerTransaction: Double
-        public var server: ServerCost?
-        public var probe: SyncComparison?
+        package var retries: Int
+        package var clientCPUMicrosecondsPerTransaction: Double
+        package var server: ServerCost?
+        package var probe: SyncComparison?
     }
 
     private let options: TransactionOptions
     private let bootstrap: [BrokerAddress]
 
-    public init(_ options: TransactionOptions, bootstrap: [BrokerAddress]) {
+    package init(_ options: TransactionOptions, bootstrap: [BrokerAddress]) {
         self.options = options
         self.bootstrap = bootstrap
     }
@@ -32,7 +32,7 @@ public struct TransactionBench: Sendable {
     /// Runs the benchmark to completion.
     ///
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``, ``SyncProbe/Failure``.
-    public func run() async throws -> Report {
+    package func run() async throws -> Report {
         try options.validate()
         return try await BenchRun.on(threads: options.threads) { group in try await run(on: group) }
     }

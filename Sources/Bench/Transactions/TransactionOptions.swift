@@ -1,31 +1,31 @@
-public import KafkaClient
+package import KafkaClient
 
 /// The options of `bench transactions`.
-public struct TransactionOptions: Sendable {
+package struct TransactionOptions: Sendable {
     /// The topic to write to. It is created if it does not exist.
-    public var topic = "bench"
+    package var topic = "bench"
     /// The number of partitions, if the topic is created. Each transaction writes to all partitions.
-    public var partitions: Int32 = 6
+    package var partitions: Int32 = 6
     /// Each producer has its own transactional id, group and connections.
-    public var producers = 1
+    package var producers = 1
     /// The total over all producers.
-    public var transactions = 1000
+    package var transactions = 1000
     /// Records per transaction, spread over the partitions.
-    public var records = 100
-    public var recordBytes = 100
+    package var records = 100
+    package var recordBytes = 100
     /// Whether each transaction also commits a consumer group offset.
-    public var commitsOffsets = true
+    package var commitsOffsets = true
     /// The prefix of the transactional ids.
-    public var prefix = "bench-transactions"
-    public var threads = 1
+    package var prefix = "bench-transactions"
+    package var threads = 1
     /// A directory in which to append and sync one partition's share of the bytes before each transaction, for comparison; nil for none.
-    public var probeDirectory: String?
+    package var probeDirectory: String?
     /// The server process to measure. It must run on this machine.
-    public var serverPID: Int32?
+    package var serverPID: Int32?
 
-    public var client = ClientOptions()
+    package var client = ClientOptions()
 
-    public init() {}
+    package init() {}
 
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {

@@ -1,15 +1,15 @@
 /// The value of `archive.origin`: the topic of an earlier cluster from whose archived records a new topic is restored.
-public struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
+package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     /// The earlier topic's id, in Kafka's base64 form.
-    public var topicID: String
+    package var topicID: String
     /// The highest leader epoch of the earlier topic's partitions. The new topic's epochs are higher, so the epochs that consumers remember
     /// stay valid.
-    public var epoch: Int32
+    package var epoch: Int32
 
-    public init(topicID: String, epoch: Int32) { (self.topicID, self.epoch) = (topicID, epoch) }
+    package init(topicID: String, epoch: Int32) { (self.topicID, self.epoch) = (topicID, epoch) }
 
     /// - Returns: nil if the text is not of the form `TOPIC-ID:EPOCH`.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         let isPlain = parts[0].utf8.allSatisfy {
             ($0 | 0x20 >= 0x61 && $0 | 0x20 <= 0x7A) || ($0 >= 0x30 && $0 <= 0x39) || $0 == 0x2D || $0 == 0x5F
@@ -20,5 +20,5 @@ public struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
         self.init(topicID: String(parts[0]), epoch: epoch)
     }
 
-    public var description: String { "\(topicID):\(epoch)" }
+    package var description: String { "\(topicID):\(epoch)" }
 }

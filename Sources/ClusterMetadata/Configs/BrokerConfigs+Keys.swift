@@ -1,5 +1,5 @@
 import Authentication
-public import Authorization
+package import Authorization
 import Environment
 
 // The broker settings that have an effect. A new key also needs a place in `sections`.
@@ -7,229 +7,229 @@ import Environment
 extension BrokerConfigs {
     // MARK: Node identity and listeners
 
-    public static let nodeID = start(
+    package static let nodeID = start(
         "node.id", .int, "1", .atLeast(0), "The id of this node. It must be unique in the cluster and never change.")
-    public static let brokerID = start("broker.id", .int, "-1", "The older name of node.id.")
-    public static let brokerRack = start("broker.rack", .string, nil, "The rack or zone of this node. Replicas are spread across racks.")
-    public static let replicaSelectorClass = start(
+    package static let brokerID = start("broker.id", .int, "-1", "The older name of node.id.")
+    package static let brokerRack = start("broker.rack", .string, nil, "The rack or zone of this node. Replicas are spread across racks.")
+    package static let replicaSelectorClass = start(
         "replica.selector.class", .string, nil, .oneOf(selectors.map { "org.apache.kafka.common.replica.\($0)" }),
         "Which replica consumers fetch from. With RackAwareReplicaSelector, a consumer that sets client.rack fetches from a replica in that rack. Otherwise all consumers fetch from leaders."
     )
-    public static let listeners = start(
+    package static let listeners = start(
         "listeners", .list, "PLAINTEXT://127.0.0.1:9092", .notEmpty,
         "The addresses on which this node listens for clients, as NAME://HOST:PORT.")
-    public static let advertisedListeners = start(
+    package static let advertisedListeners = start(
         "advertised.listeners", .list, nil,
         "The addresses that this node advertises to clients, as NAME://HOST:PORT. Defaults to its listeners.")
-    public static let listenerSecurityProtocolMap = start(
+    package static let listenerSecurityProtocolMap = start(
         "listener.security.protocol.map", .string, "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
         "The security protocol of each listener, as NAME:PROTOCOL. Required for listeners with names other than PLAINTEXT and SSL.")
-    public static let logDir = start("log.dir", .string, nil, "The data directory of this node.")
+    package static let logDir = start("log.dir", .string, nil, "The data directory of this node.")
     /// Kafka's type is a list, but the value is read as one path, which may contain a comma.
-    public static let logDirs = start(
+    package static let logDirs = start(
         "log.dirs", ConfigType<String>(.list, unset: "") { $0 }, nil, "The data directory of this node. Only one directory is supported.")
-    public static let nodeState = key(
+    package static let nodeState = key(
         "node.state", ConfigType<NodeState>(.string) { NodeState(rawValue: $0) }, NodeState.active.rawValue,
         .oneOf(NodeState.allCases.map(\.rawValue)),
         .ofNode,
         "The state that the cluster assigns to this node: active; drained (it leads nothing); or leaving (it is being decommissioned, and its replicas move to other nodes)."
     )
-    public static let nodeAllowLowerFaultTolerance = key(
+    package static let nodeAllowLowerFaultTolerance = key(
         "node.allow.lower.fault.tolerance", .boolean, "false", .any, .ofNode,
         "Whether this node may be decommissioned although the cluster then survives fewer node failures. Set together with node.state=leaving, as martlet cluster remove-node --allow-lower-fault-tolerance does."
     )
 
     // MARK: TLS
 
-    public static let sslKeystoreLocation = start(
+    package static let sslKeystoreLocation = start(
         "ssl.keystore.location", .string, nil, "A PEM file with this node's certificate and private key.")
-    public static let sslTruststoreLocation = start(
+    package static let sslTruststoreLocation = start(
         "ssl.truststore.location", .string, nil, "A PEM file with the CAs that are trusted to issue client certificates.")
-    public static let sslKeyPassword = start("ssl.key.password", .password, nil, "The password of the encrypted private key.")
-    public static let sslClientAuth = start(
+    package static let sslKeyPassword = start("ssl.key.password", .password, nil, "The password of the encrypted private key.")
+    package static let sslClientAuth = start(
         "ssl.client.auth", .string, "none", .oneOf(["none", "requested", "required"]),
         "Whether clients must present a certificate. A certificate that is presented must be valid.")
-    public static let sslEnabledProtocols = start(
+    package static let sslEnabledProtocols = start(
         "ssl.enabled.protocols", .list, "TLSv1.2,TLSv1.3", .listOf(["TLSv1.2", "TLSv1.3"]), "The enabled TLS versions.")
-    public static let sslCipherSuites = start(
+    package static let sslCipherSuites = start(
         "ssl.cipher.suites", .list, nil,
         "The TLS 1.2 cipher suites that clients may choose. The three suites of TLS 1.3 are always enabled.")
-    public static let sslPrincipalMappingRules = start(
+    package static let sslPrincipalMappingRules = start(
         "ssl.principal.mapping.rules", .string, "DEFAULT",
         "Rules that map a client certificate to a principal: DEFAULT, or RULE:PATTERN/REPLACEMENT/ optionally followed by L or U.")
-    public static let sslKeystoreType = start(
+    package static let sslKeystoreType = start(
         "ssl.keystore.type", .string, "PEM", .oneOf(["PEM"]), "The file format of ssl.keystore.location.")
-    public static let sslTruststoreType = start(
+    package static let sslTruststoreType = start(
         "ssl.truststore.type", .string, "PEM", .oneOf(["PEM"]), "The file format of ssl.truststore.location.")
 
     // MARK: Authentication
 
-    public static let saslEnabledMechanisms = start(
+    package static let saslEnabledMechanisms = start(
         "sasl.enabled.mechanisms", .list, "SCRAM-SHA-512,SCRAM-SHA-256",
         "The SASL mechanisms enabled on SASL_PLAINTEXT and SASL_SSL listeners: SCRAM-SHA-512, SCRAM-SHA-256, OAUTHBEARER, PLAIN.")
-    public static let connectionsMaxReauth = start(
+    package static let connectionsMaxReauth = start(
         "connections.max.reauth.ms", .milliseconds(.long), "0", .atLeast(0),
         "How long a SASL session lasts. The client must then re-authenticate, or its connection is closed. 0: as long as the connection.")
-    public static let connectionFailedAuthenticationDelay = start(
+    package static let connectionFailedAuthenticationDelay = start(
         "connection.failed.authentication.delay.ms", .milliseconds(.int), "100", .atLeast(0),
         "How long the response to a failed authentication is delayed, to slow down password guessing.")
-    public static let saslServerMaxReceiveSize = start(
+    package static let saslServerMaxReceiveSize = start(
         "sasl.server.max.receive.size", .int, "524288", .atLeast(1), "The maximum size of a request before authentication, in bytes.")
-    public static let saslOAuthBearerJWKSEndpointURL = start(
+    package static let saslOAuthBearerJWKSEndpointURL = start(
         "sasl.oauthbearer.jwks.endpoint.url", .string, nil,
         "The URL at which the provider of OAUTHBEARER tokens publishes its keys (JWKS): https://..., or file:///... for a file.")
-    public static let saslOAuthBearerJWKSEndpointTokenFile = start(
+    package static let saslOAuthBearerJWKSEndpointTokenFile = start(
         "sasl.oauthbearer.jwks.endpoint.token.file", .string, nil,
         "A file with a bearer token that is sent with each request for the provider's keys (JWKS). It is read again for every request.")
-    public static let saslOAuthBearerJWKSEndpointRefresh = start(
+    package static let saslOAuthBearerJWKSEndpointRefresh = start(
         "sasl.oauthbearer.jwks.endpoint.refresh.ms", .milliseconds(.long), "3600000", .atLeast(1),
         "How often the provider's keys (JWKS) are reloaded.")
-    public static let saslOAuthBearerJWKSEndpointRetryBackoff = start(
+    package static let saslOAuthBearerJWKSEndpointRetryBackoff = start(
         "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", .milliseconds(.long), "100", .atLeast(1),
         "How long to wait before the first retry when loading the provider's keys (JWKS) fails.")
-    public static let saslOAuthBearerJWKSEndpointRetryBackoffMax = start(
+    package static let saslOAuthBearerJWKSEndpointRetryBackoffMax = start(
         "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", .milliseconds(.long), "10000", .atLeast(1),
         "The longest wait between two attempts to load the provider's keys (JWKS).")
-    public static let saslOAuthBearerExpectedAudience = start(
+    package static let saslOAuthBearerExpectedAudience = start(
         "sasl.oauthbearer.expected.audience", .list, nil,
         "The accepted audiences (aud): a token must name one of them. Not set: tokens that name any audience are rejected.")
-    public static let saslOAuthBearerExpectedIssuer = start(
+    package static let saslOAuthBearerExpectedIssuer = start(
         "sasl.oauthbearer.expected.issuer", .string, nil,
         "The issuer (iss) that a token must name. Not set: any token signed with one of the provider's keys is accepted.")
-    public static let saslOAuthBearerExpectedScope = start(
+    package static let saslOAuthBearerExpectedScope = start(
         "sasl.oauthbearer.expected.scope", .string, "", "The scopes that a token must have, separated by spaces.")
-    public static let saslOAuthBearerClockSkew = start(
+    package static let saslOAuthBearerClockSkew = start(
         "sasl.oauthbearer.clock.skew.seconds", .seconds, "\(tokenRules.clockSkew.components.seconds)", .atLeast(0),
         "How far the provider's clock may differ from this node's clock.")
-    public static let saslOAuthBearerSubClaimName = start(
+    package static let saslOAuthBearerSubClaimName = start(
         "sasl.oauthbearer.sub.claim.name", .string, tokenRules.subjectClaim, .notEmpty, "The claim that holds the user name in a token.")
-    public static let saslOAuthBearerScopeClaimName = start(
+    package static let saslOAuthBearerScopeClaimName = start(
         "sasl.oauthbearer.scope.claim.name", .string, tokenRules.scopeClaim, .notEmpty, "The claim that holds the scopes in a token.")
-    public static let delegationTokenSecretKey = start(
+    package static let delegationTokenSecretKey = start(
         "delegation.token.secret.key", .password, nil,
         "The secret from which the passwords of delegation tokens are derived. It must be the same on all nodes. Not set: delegation tokens are disabled."
     )
-    public static let delegationTokenMaxLifetimeMilliseconds = start(
+    package static let delegationTokenMaxLifetimeMilliseconds = start(
         "delegation.token.max.lifetime.ms", .long, "604800000", .atLeast(1),
         "The maximum lifetime of a delegation token, however often it is renewed.")
-    public static let delegationTokenExpiryTimeMilliseconds = start(
+    package static let delegationTokenExpiryTimeMilliseconds = start(
         "delegation.token.expiry.time.ms", .long, "86400000", .atLeast(1), "How long a delegation token is valid unless it is renewed.")
 
     // MARK: Authorization
 
-    public static let authorizerClassName = start(
+    package static let authorizerClassName = start(
         "authorizer.class.name", .string, "",
         "Set to org.apache.kafka.metadata.authorizer.StandardAuthorizer to enable authorization: clients may do only what ACLs allow. Not set: every client may do everything."
     )
-    public static let superUsers = start(
+    package static let superUsers = start(
         "super.users", .string, "", "Principals that may do everything, as User:NAME, separated by semicolons.")
-    public static let allowEveryoneIfNoACLFound = start(
+    package static let allowEveryoneIfNoACLFound = start(
         "allow.everyone.if.no.acl.found", .boolean, "false", .any, "Whether to allow access to resources that have no ACL.")
-    public static let authorizerTrial = start(
+    package static let authorizerTrial = start(
         "authorizer.trial", .boolean, "false", .any,
         "Whether authorization runs as a dry run: nothing is denied, and martlet acls refused lists what would be denied.")
-    public static let securityDowngradeEnable = key(
+    package static let securityDowngradeEnable = key(
         "security.downgrade.enable", .boolean, "false", .any, .ofCluster, isToldOnlyWhenSet: true,
         "Whether nodes serve clients although they do not enforce the cluster's ACLs, or have a listener with a weaker protocol. Set it before the rolling restart that turns ACLs off. The cluster resets it when all nodes agree again."
     )
-    public static let quotaWindowNum = start(
+    package static let quotaWindowNum = start(
         "quota.window.num", .int, "11", .within(1, 3600),
         "The number of quota windows. An idle client may burst up to (quota.window.num - 1) * quota.window.size.seconds seconds of its quota."
     )
-    public static let quotaWindowSize = start(
+    package static let quotaWindowSize = start(
         "quota.window.size.seconds", .seconds, "1", .within(1, 3600), "The length of one quota window, in seconds.")
 
     // MARK: Topics
 
-    public static let autoCreateTopicsEnable = live(
+    package static let autoCreateTopicsEnable = live(
         "auto.create.topics.enable", .boolean, "true", .any,
         "Whether a topic is created automatically when a client requests one that does not exist.")
-    public static let numPartitions = live("num.partitions", .int32, "1", .atLeast(1), "The default number of partitions of a new topic.")
-    public static let defaultReplicationFactor = live(
+    package static let numPartitions = live("num.partitions", .int32, "1", .atLeast(1), "The default number of partitions of a new topic.")
+    package static let defaultReplicationFactor = live(
         "default.replication.factor", .optionalInt, nil, .within(1, 32767),
         "The default replication factor of a new topic. Not set: 3, or the number of nodes if there are fewer.")
-    public static let deleteTopicEnable = live("delete.topic.enable", .boolean, "true", .any, "Whether topics may be deleted.")
-    public static let logCleanerBackoff = live(
+    package static let deleteTopicEnable = live("delete.topic.enable", .boolean, "true", .any, "Whether topics may be deleted.")
+    package static let logCleanerBackoff = live(
         "log.cleaner.backoff.ms", .milliseconds(.long), "15000", .atLeast(0),
         "How long to wait before checking again when there is no log to compact.")
-    public static let logCleanerDedupeBufferSize = live(
+    package static let logCleanerDedupeBufferSize = live(
         "log.cleaner.dedupe.buffer.size", .long, "134217728", .atLeast(1 << 20),
         "Bytes of memory for the keys of the log that is being compacted, about 50 per key. A log with more keys is compacted in several passes."
     )
-    public static let logCleanerEnable = start("log.cleaner.enable", .boolean, "true", .any, "Whether logs are compacted.")
-    public static let logRetentionCheckInterval = start(
+    package static let logCleanerEnable = start("log.cleaner.enable", .boolean, "true", .any, "Whether logs are compacted.")
+    package static let logRetentionCheckInterval = start(
         "log.retention.check.interval.ms", .milliseconds(.long), milliseconds(limits.recordLog.retentionInterval), .atLeast(1),
         "How often to check for segments that exceed retention. The check runs every ten seconds while the disk is nearly full.")
 
     // MARK: Topic defaults in coarser units
 
-    public static let logRetentionHours = start(
+    package static let logRetentionHours = start(
         "log.retention.hours", .int, "168",
         "Hours after which a segment is deleted. Applies if neither log.retention.ms nor log.retention.minutes is set.")
-    public static let logRetentionMinutes = start(
+    package static let logRetentionMinutes = start(
         "log.retention.minutes", .optionalInt, nil, "Minutes after which a segment is deleted. Applies if log.retention.ms is not set.")
-    public static let logRollHours = start(
+    package static let logRollHours = start(
         "log.roll.hours", .int, "168", .atLeast(1), "Hours after which a new segment is rolled. Applies if log.roll.ms is not set.")
 
     // MARK: Connections and requests
 
-    public static let maxConnections = live(
+    package static let maxConnections = live(
         "max.connections", .int, "\(limits.connections.connectionsMax)", .atLeast(1),
         "The maximum number of client connections to a node. At the limit, new connections are closed.")
-    public static let maxConnectionsPerIP = live(
+    package static let maxConnectionsPerIP = live(
         "max.connections.per.ip", .int, "\(limits.connections.connectionsPerAddressMax)", .atLeast(0),
         "The maximum number of connections from one address to a node. At the limit, new connections are closed. With 0, only the addresses in max.connections.per.ip.overrides can connect."
     )
-    public static let maxConnectionsPerIPOverrides = live(
+    package static let maxConnectionsPerIPOverrides = live(
         "max.connections.per.ip.overrides", .string, "", .addressCounts,
         "Connection limits for single addresses, which override max.connections.per.ip.")
-    public static let connectionsMaxIdle = start(
+    package static let connectionsMaxIdle = start(
         "connections.max.idle.ms", .milliseconds(.long), milliseconds(limits.connections.idleMax), .either(-1, orWithin: 1, .max),
         "A connection that sends no request for this long is closed. -1: idle connections stay open.")
-    public static let socketRequestMaxBytes = start(
+    package static let socketRequestMaxBytes = start(
         "socket.request.max.bytes", .int, "\(limits.connections.frameBytesMax)", .atLeast(1),
         "The maximum size of a request, in bytes. A larger request closes its connection.")
-    public static let fetchMaxBytes = start(
+    package static let fetchMaxBytes = start(
         "fetch.max.bytes", .int, "\(limits.fetchBytesMax)", .atLeast(1024),
         "The maximum bytes of records in a fetch response. A single batch that is larger is still returned in full.")
-    public static let maxIncrementalFetchSessionCacheSlots = start(
+    package static let maxIncrementalFetchSessionCacheSlots = start(
         "max.incremental.fetch.session.cache.slots", .int, "\(limits.fetchSessionsMax)", .atLeast(0),
         "The maximum number of incremental fetch sessions. Further clients must list all their partitions in each fetch.")
-    public static let maxRequestPartitionSizeLimit = start(
+    package static let maxRequestPartitionSizeLimit = start(
         "max.request.partition.size.limit", .int, "\(limits.metadata.describedPartitionsMax)", .atLeast(1),
         "The maximum number of partitions in one DescribeTopicPartitions response. Clients request the rest in further pages.")
 
     // MARK: Producers and transactions
 
-    public static let producerIDExpiration = live(
+    package static let producerIDExpiration = live(
         "producer.id.expiration.ms", .milliseconds(.int), "86400000", .atLeast(1),
         "How long the sequence numbers of an idle producer are retained.")
-    public static let transactionMaxTimeoutMilliseconds = live(
+    package static let transactionMaxTimeoutMilliseconds = live(
         "transaction.max.timeout.ms", .int32, "900000", .atLeast(1),
         "The maximum transaction timeout that a producer may request. A transaction that is open for longer than its timeout is aborted.")
-    public static let transactionalIDExpirationMilliseconds = live(
+    package static let transactionalIDExpirationMilliseconds = live(
         "transactional.id.expiration.ms", .int, "604800000", .atLeast(1), "How long an unused transactional id is retained.")
-    public static let transactionRemoveExpiredTransactionCleanupInterval = start(
+    package static let transactionRemoveExpiredTransactionCleanupInterval = start(
         "transaction.remove.expired.transaction.cleanup.interval.ms", .milliseconds(.int), "3600000", .atLeast(1),
         "How often to check for expired transactional ids.")
 
     // MARK: Consumer groups and offsets
 
-    public static let groupMinSessionTimeoutMilliseconds = live(
+    package static let groupMinSessionTimeoutMilliseconds = live(
         "group.min.session.timeout.ms", .int32, "6000", .atLeast(1), "The minimum session timeout that a member may request.")
-    public static let groupMaxSessionTimeoutMilliseconds = live(
+    package static let groupMaxSessionTimeoutMilliseconds = live(
         "group.max.session.timeout.ms", .int32, "1800000", .atLeast(1), "The maximum session timeout that a member may request.")
-    public static let groupMaxSize = live(
+    package static let groupMaxSize = live(
         "group.max.size", .int32, "2147483647", .atLeast(1), "The maximum number of members in a group. Further members are rejected.")
-    public static let groupResetOperation = live(
+    package static let groupResetOperation = live(
         "group.reset.operation", ConfigType<AccessOperation>(.string) { AccessOperation(name: $0) }, "read", .oneOf(["read", "delete"]),
         "The ACL operation on a group that a client needs to change the group's offsets without being a member: read (as in Kafka; consumers need it anyway) or delete."
     )
-    public static let offsetMetadataMaxBytes = live(
+    package static let offsetMetadataMaxBytes = live(
         "offset.metadata.max.bytes", .int, "4096", .atLeast(0), "The maximum length of the metadata of a committed offset, in characters.")
-    public static let offsetsRetention = live(
+    package static let offsetsRetention = live(
         "offsets.retention.minutes", .minutes, "10080", .atLeast(1), "How long the committed offsets of an empty group are retained.")
-    public static let offsetsRetentionCheckInterval = live(
+    package static let offsetsRetentionCheckInterval = live(
         "offsets.retention.check.interval.ms", .milliseconds(.long), "600000", .atLeast(1), "How often to check for expired offsets.")
 
     // MARK: Helpers

@@ -1,6 +1,6 @@
 extension BrokerConfigs {
     /// Every broker setting, in the order of the documentation.
-    public static let sections: [Section] = [
+    package static let sections: [Section] = [
         Section(title: "Node identity and listeners", configs: identity),
         Section(title: "TLS", configs: tls),
         Section(title: "Authentication", configs: authentication),

@@ -1,21 +1,21 @@
 /// The broker settings: those of Kafka 4.2 that have an effect in Martlet, and those that Kafka's tools expect. The configuration file
 /// accepts them too. ``sections`` lists them.
-public enum BrokerConfigs {
+package enum BrokerConfigs {
     /// Related settings, as the documentation groups them.
-    public struct Section: Sendable {
-        public var title: String
-        public var configs: [ConfigDefinition]
+    package struct Section: Sendable {
+        package var title: String
+        package var configs: [ConfigDefinition]
     }
 
     /// Sorted by name.
-    public static let all: [ConfigDefinition] = sections.flatMap(\.configs).sorted { $0.name < $1.name }
+    package static let all: [ConfigDefinition] = sections.flatMap(\.configs).sorted { $0.name < $1.name }
 
     private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
 
-    public static func definition(_ name: String) -> ConfigDefinition? { byName[name] }
+    package static func definition(_ name: String) -> ConfigDefinition? { byName[name] }
 
     /// Checks a value for a broker setting. Returns nil if it is valid.
-    public static func validate(key: String, value: String) -> ConfigProblem? {
+    package static func validate(key: String, value: String) -> ConfigProblem? {
         do throws(ConfigProblem) {
             _ = try normalized(key, value)
             return nil
@@ -25,7 +25,7 @@ public enum BrokerConfigs {
     }
 
     /// Checks the constraints between settings that are each valid. Returns nil if they hold.
-    public static func problem(together configs: [String: String]) -> ConfigProblem? {
+    package static func problem(together configs: [String: String]) -> ConfigProblem? {
         let (perAddress, overrides) = (maxConnectionsPerIP, maxConnectionsPerIPOverrides)
         if perAddress.value(in: configs) == 0, ConfigKind.list(overrides.value(in: configs)).isEmpty {
             return ConfigProblem(perAddress.name, "0", allowed: "0 only together with \(overrides.name): otherwise no client could connect")
@@ -36,7 +36,7 @@ public enum BrokerConfigs {
     }
 
     /// Validates a value, and returns its canonical form.
-    public static func normalized(_ name: String, _ value: String) throws(ConfigProblem) -> String {
+    package static func normalized(_ name: String, _ value: String) throws(ConfigProblem) -> String {
         guard let definition = byName[name] else { throw ConfigProblem(unknown: name, of: "node") }
         return try definition.normalized(value)
     }

@@ -1,25 +1,25 @@
-public import Environment
+package import Environment
 
 /// The broker settings that are in force on one node. The node's own dynamic value comes first, then the cluster's dynamic default, then
 /// the value that the node was started with, then the key's default.
-public struct BrokerSettings: Sendable {
+package struct BrokerSettings: Sendable {
     private var ofNode: [String: String] = [:]
     private var ofCluster: [String: String] = [:]
     private let staticConfigs: [String: String]
 
     /// The settings that a node was started with. They are enough for keys that cannot change while it runs.
-    public init(staticConfigs: [String: String]) { self.staticConfigs = staticConfigs }
+    package init(staticConfigs: [String: String]) { self.staticConfigs = staticConfigs }
 
-    public init(of node: NodeID, in image: MetadataImage, staticConfigs: [String: String]) {
+    package init(of node: NodeID, in image: MetadataImage, staticConfigs: [String: String]) {
         self.init(staticConfigs: staticConfigs)
         ofNode = image.brokerConfigs[node] ?? [:]
         ofCluster = image.brokerConfigs[MetadataImage.clusterDefaults] ?? [:]
     }
 
-    public subscript<Value>(key: BrokerKey<Value>) -> Value { key.value(of: explicitText(key.name)) }
+    package subscript<Value>(key: BrokerKey<Value>) -> Value { key.value(of: explicitText(key.name)) }
 
     /// The value if an operator has set it, and nil in place of the default.
-    public func explicit<Value>(_ key: BrokerKey<Value>) -> Value? { key.parse(explicitText(key.name)) }
+    package func explicit<Value>(_ key: BrokerKey<Value>) -> Value? { key.parse(explicitText(key.name)) }
 
     // Lookups by name serve DescribeConfigs and AlterConfigs, where a client supplies the name.
 
@@ -46,14 +46,14 @@ public struct BrokerSettings: Sendable {
 
 extension MetadataImage {
     /// A topic's settings as one node sees them.
-    public func settings(of topic: TopicRecord, node: NodeID, staticConfigs: [String: String]) -> TopicSettings {
+    package func settings(of topic: TopicRecord, node: NodeID, staticConfigs: [String: String]) -> TopicSettings {
         let broker = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
         return TopicSettings { topic.configs[$0] ?? broker.topicDefault(named: $0) }
     }
 
     /// The defaults for a new topic.
     /// - Parameter hasArchive: whether the deciding node has tiered storage.
-    public func topicDefaults(node: NodeID, staticConfigs: [String: String], hasArchive: Bool = false) -> TopicDefaults {
+    package func topicDefaults(node: NodeID, staticConfigs: [String: String], hasArchive: Bool = false) -> TopicDefaults {
         let broker = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
         // By default, acknowledged records survive the loss of a node if the cluster is large enough.
         let replicationFactor = broker[BrokerConfigs.defaultReplicationFactor] ?? max(1, min(3, nodesForReplicas.count))

@@ -4,7 +4,7 @@ import KafkaProtocol
 extension MetadataImage {
     /// Read-only facts about the cluster. DescribeConfigs reports them as broker settings, because Kafka's protocol has no other place for
     /// them.
-    public var facts: [ConfigValue] {
+    package var facts: [ConfigValue] {
         let voters = nodesInOrder.compactMap { node in
             node.endpoint(listener: Endpoint.peers).map { "\(node.id)@\($0.host.contains(":") ? "[\($0.host)]" : $0.host):\($0.port)" }
         }
@@ -35,7 +35,7 @@ extension MetadataImage {
 
     /// The settings that a node was started with and that have no definition here: Martlet's own, and per-listener ones. An empty value
     /// stands for a secret.
-    public static func undefinedSettings(in staticConfigs: [String: String]) -> [ConfigValue] {
+    package static func undefinedSettings(in staticConfigs: [String: String]) -> [ConfigValue] {
         staticConfigs.filter { BrokerConfigs.definition($0.key) == nil }.sorted { $0.key < $1.key }.map { name, value in
             fact(name, value.isEmpty ? .password : .string, value, "A setting that this node was started with.")
         }

@@ -1,8 +1,8 @@
 /// A setting's name, type, default and allowed values. ``TopicConfigs`` and ``BrokerConfigs`` are the tables of definitions, and both use
 /// the names of Kafka 4.2.
-public struct ConfigDefinition: Sendable {
+package struct ConfigDefinition: Sendable {
     /// What Martlet does with a setting.
-    public enum Effect: Sendable {
+    package enum Effect: Sendable {
         /// The setting has an effect.
         case honoured
         /// The setting is stored and reported, because Kafka's tools set it, but has no effect.
@@ -10,7 +10,7 @@ public struct ConfigDefinition: Sendable {
     }
 
     /// When and how a broker setting can be changed.
-    public enum Update: Sendable {
+    package enum Update: Sendable {
         /// By AlterConfigs, for one node or as the cluster's default. The configuration file may also set it.
         case dynamic
         /// Only by AlterConfigs, and only for one node.
@@ -21,19 +21,19 @@ public struct ConfigDefinition: Sendable {
         case atStart
     }
 
-    public var name: String
-    public var kind: ConfigKind
+    package var name: String
+    package var kind: ConfigKind
     /// nil: the setting has no default.
-    public var defaultValue: String?
-    public var rule: ConfigRule
-    public var effect: Effect
-    public var update: Update
+    package var defaultValue: String?
+    package var rule: ConfigRule
+    package var effect: Effect
+    package var update: Update
     /// The description in DescribeConfigs and in the documentation.
-    public var documentation: String
+    package var documentation: String
     /// Whether DescribeConfigs omits the setting unless it is set. Kafka does that for some settings, and its tools expect the same list.
-    public var isToldOnlyWhenSet = false
+    package var isToldOnlyWhenSet = false
 
-    public init(
+    package init(
         _ name: String, _ kind: ConfigKind, _ defaultValue: String?, _ rule: ConfigRule = .any, _ effect: Effect = .stored,
         _ update: Update = .dynamic, _ documentation: String
     ) {
@@ -47,20 +47,20 @@ public struct ConfigDefinition: Sendable {
     }
 
     /// Whether the value is a secret, which is never reported.
-    public var isSensitive: Bool { kind == .password }
+    package var isSensitive: Bool { kind == .password }
 
     /// The unit of a number; nil for a plain count, and for other types.
-    public var unit: ConfigUnit? { kind.isNumber ? ConfigUnit(settingNamed: name) : nil }
+    package var unit: ConfigUnit? { kind.isNumber ? ConfigUnit(settingNamed: name) : nil }
 
     /// A description of the allowed values; nil if any text is allowed.
-    public var allowed: String? {
+    package var allowed: String? {
         guard kind.isNumber else { return rule.allowed ?? kind.allowed }
         guard let values = rule.allowed else { return unit.map { "a number of \($0)" } ?? "a number" }
         return "\(unit?.description ?? "a number"), \(values)"
     }
 
     /// Validates a value, and returns the canonical form that is stored and that keys parse.
-    public func normalized(_ value: String) throws(ConfigProblem) -> String {
+    package func normalized(_ value: String) throws(ConfigProblem) -> String {
         let text = ConfigKind.trimmed(value)
         switch kind {
         case .boolean:
@@ -94,12 +94,12 @@ public struct ConfigDefinition: Sendable {
 }
 
 /// Why a setting is invalid. The message names the setting, its value and the allowed values.
-public struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible {
-    public var message: String
+package struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible {
+    package var message: String
     /// The message for a client. It uses Kafka's wording, because scripts match it.
-    public var answer: String
+    package var answer: String
 
-    public init(_ name: String, _ value: String, allowed: String) {
+    package init(_ name: String, _ value: String, allowed: String) {
         message = "\(name)=\(value) is not valid: expected \(allowed)"
         answer = "Invalid value \(value) for configuration \(name): expected \(allowed)"
     }
@@ -109,10 +109,10 @@ public struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible 
 
     /// An unknown setting.
     /// - Parameter kind: the type of resource, such as "topic".
-    public init(unknown name: String, of kind: String) {
+    package init(unknown name: String, of kind: String) {
         message = "\(name) is not a \(kind) setting"
         answer = "Unknown \(kind) config name: \(name)"
     }
 
-    public var description: String { message }
+    package var description: String { message }
 }

@@ -2,11 +2,11 @@ import Environment
 
 /// The declaration of a setting that has an effect: its name, type, unit and default. Code reads the setting only through its key, and the
 /// tables of ``BrokerConfigs`` and ``TopicConfigs`` list the keys' definitions. `scripts/check-settings` fails if nothing reads a key.
-public final class ConfigKey<Definition: Sendable, Value: Sendable>: Sendable {
-    public let name: String
+package final class ConfigKey<Definition: Sendable, Value: Sendable>: Sendable {
+    package let name: String
     /// The setting's row in its table.
-    public let definition: Definition
-    public let defaultValue: Value
+    package let definition: Definition
+    package let defaultValue: Value
     private let type: ConfigType<Value>
 
     init(_ definition: Definition, _ config: ConfigDefinition, _ type: ConfigType<Value>) {
@@ -20,17 +20,17 @@ public final class ConfigKey<Definition: Sendable, Value: Sendable>: Sendable {
     }
 
     /// The value that a text stands for; nil if there is no text, or it is not of the setting's type.
-    public func parse(_ text: String?) -> Value? { text.flatMap(type.parse) }
+    package func parse(_ text: String?) -> Value? { text.flatMap(type.parse) }
 
     /// The value that a text stands for, or else the default.
-    public func value(of text: String?) -> Value { parse(text) ?? defaultValue }
+    package func value(of text: String?) -> Value { parse(text) ?? defaultValue }
 
     /// The value among settings by name, or else the default.
-    public func value(in configs: [String: String]) -> Value { value(of: configs[name]) }
+    package func value(in configs: [String: String]) -> Value { value(of: configs[name]) }
 }
 
-public typealias BrokerKey<Value: Sendable> = ConfigKey<ConfigDefinition, Value>
-public typealias TopicKey<Value: Sendable> = ConfigKey<TopicConfigs.Definition, Value>
+package typealias BrokerKey<Value: Sendable> = ConfigKey<ConfigDefinition, Value>
+package typealias TopicKey<Value: Sendable> = ConfigKey<TopicConfigs.Definition, Value>
 
 /// Connects the type that DescribeConfigs reports for a setting with the Swift type, and the unit, in which code reads it.
 struct ConfigType<Value: Sendable>: Sendable {

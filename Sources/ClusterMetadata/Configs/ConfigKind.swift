@@ -1,9 +1,9 @@
 /// The type of a setting's value. The raw values are those of DescribeConfigs (KIP-569).
-public enum ConfigKind: Int8, Sendable {
+package enum ConfigKind: Int8, Sendable {
     case boolean = 1
     case string, int, short, long, double, list, `class`, password
 
-    public var isNumber: Bool { [.short, .int, .long, .double].contains(self) }
+    package var isNumber: Bool { [.short, .int, .long, .double].contains(self) }
 
     /// A description of this type's values; nil if any text is allowed.
     var allowed: String? {
@@ -34,7 +34,7 @@ public enum ConfigKind: Int8, Sendable {
     }
 
     /// Splits a comma-separated list, and trims each element.
-    public static func list(_ text: String) -> [String] {
+    package static func list(_ text: String) -> [String] {
         guard !trimmed(text).isEmpty else { return [] }
         return text.split(separator: ",", omittingEmptySubsequences: false).map { trimmed(String($0)) }
     }

@@ -1,5 +1,5 @@
 /// A constraint on a setting's values, in addition to its ``ConfigKind``.
-public enum ConfigRule: Hashable, Sendable {
+package enum ConfigRule: Hashable, Sendable {
     case any
     case notEmpty
     case atLeast(Int64)
@@ -71,7 +71,7 @@ public enum ConfigRule: Hashable, Sendable {
     }
 
     /// Parses `10.0.0.1:200` or `::1:200`. Host names are rejected, because they would never be resolved.
-    public static func addressCount(_ text: String) -> (address: String, count: Int)? {
+    package static func addressCount(_ text: String) -> (address: String, count: Int)? {
         guard let colon = text.lastIndex(of: ":"), let count = Int(text[text.index(after: colon)...]), count >= 0 else { return nil }
         let address = text[..<colon]
         let parts = address.split(separator: ".", omittingEmptySubsequences: false)

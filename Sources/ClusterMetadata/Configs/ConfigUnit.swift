@@ -1,8 +1,8 @@
 /// The unit of a numeric setting.
-public enum ConfigUnit: String, Sendable, CustomStringConvertible {
+package enum ConfigUnit: String, Sendable, CustomStringConvertible {
     case bytes, milliseconds, minutes, hours
 
-    public var description: String { rawValue }
+    package var description: String { rawValue }
 
     /// Kafka's setting names end in their unit.
     init?(settingNamed name: String) {

@@ -1,30 +1,30 @@
-public import Environment
+package import Environment
 
 /// Where a setting's value comes from. The raw values are those of DescribeConfigs (KIP-226).
-public enum ConfigSource: Int8, Sendable {
+package enum ConfigSource: Int8, Sendable {
     case topic = 1
     case node, clusterDefault, `static`, `default`
     case nodeLogger, clientMetrics, group
 }
 
 /// A setting's current value, and its synonyms in order of precedence.
-public struct ConfigValue: Sendable {
-    public struct Synonym: Hashable, Sendable {
-        public var name: String
-        public var value: String
-        public var source: ConfigSource
+package struct ConfigValue: Sendable {
+    package struct Synonym: Hashable, Sendable {
+        package var name: String
+        package var value: String
+        package var source: ConfigSource
     }
 
-    public var definition: ConfigDefinition
-    public var value: String?
+    package var definition: ConfigDefinition
+    package var value: String?
     /// Where `value` comes from. A setting given in a coarser unit (hours for milliseconds) counts here, though no synonym names it.
-    public var source: ConfigSource
-    public var synonyms: [Synonym]
+    package var source: ConfigSource
+    package var synonyms: [Synonym]
 }
 
 extension MetadataImage {
     /// A topic's settings as one node sees them, sorted by name. `own` are the values that the topic sets.
-    public func describe(topicConfigs own: [String: String], node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
+    package func describe(topicConfigs own: [String: String], node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let settings = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
         return TopicConfigs.all.filter { !$0.config.isToldOnlyWhenSet || own[$0.config.name] != nil }.map { definition in
             let name = definition.config.name
@@ -43,7 +43,7 @@ extension MetadataImage {
     }
 
     /// A node's settings, sorted by name.
-    public func describe(brokerConfigsOf node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
+    package func describe(brokerConfigsOf node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let settings = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
         let told = BrokerConfigs.all.filter { !$0.isToldOnlyWhenSet || settings.explicitText($0.name) != nil }
         return told.map { definition in
@@ -54,7 +54,7 @@ extension MetadataImage {
     }
 
     /// A group's settings, sorted by name. A group that sets none has the defaults.
-    public func describe(groupConfigsOf group: String, node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
+    package func describe(groupConfigsOf group: String, node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let own = groupConfigs[group] ?? [:]
         return GroupConfigs.all(in: self, node: node, staticConfigs: staticConfigs).map { definition in
             let name = definition.name
@@ -67,7 +67,7 @@ extension MetadataImage {
     }
 
     /// The cluster-wide dynamic defaults, sorted by name.
-    public func describeClusterDefaults() -> [ConfigValue] {
+    package func describeClusterDefaults() -> [ConfigValue] {
         (brokerConfigs[Self.clusterDefaults] ?? [:]).sorted { $0.key < $1.key }.compactMap { name, value in
             BrokerConfigs.definition(name).map { definition in
                 let synonym = ConfigValue.Synonym(name: name, value: value, source: .clusterDefault)

@@ -1,8 +1,8 @@
-public import Environment
+package import Environment
 
 /// The per-group settings of Kafka 4.2 (KIP-848 and its successors). None has an effect yet. Broker settings supply the defaults and bounds
 /// of the `consumer.*` settings.
-public enum GroupConfigs {
+package enum GroupConfigs {
     private struct Entry: Sendable {
         var config: ConfigDefinition
         /// The names of the broker settings that hold the default, the minimum and the maximum.
@@ -10,18 +10,18 @@ public enum GroupConfigs {
     }
 
     /// All definitions as one node sees them, sorted by name.
-    public static func all(in image: MetadataImage, node: NodeID, staticConfigs: [String: String]) -> [ConfigDefinition] {
+    package static func all(in image: MetadataImage, node: NodeID, staticConfigs: [String: String]) -> [ConfigDefinition] {
         entries.map { resolved($0, image, node, staticConfigs) }
     }
 
-    public static func definition(
+    package static func definition(
         _ name: String, in image: MetadataImage, node: NodeID, staticConfigs: [String: String]
     ) -> ConfigDefinition? {
         entries.first { $0.config.name == name }.map { resolved($0, image, node, staticConfigs) }
     }
 
     /// Checks the constraints between a group's settings. Returns nil if they hold.
-    public static func problem(together configs: [String: String]) -> ConfigProblem? {
+    package static func problem(together configs: [String: String]) -> ConfigProblem? {
         for kind in ["consumer", "share", "streams"] {
             guard let session = configs["\(kind).session.timeout.ms"].flatMap({ Int64($0) }),
                 let heartbeat = configs["\(kind).heartbeat.interval.ms"].flatMap({ Int64($0) }), heartbeat >= session

@@ -1,13 +1,13 @@
 /// The name of a SeaweedMQ topic: `NAMESPACE/NAME`.
-public struct NamespacedName: Hashable, Sendable {
-    public var namespace: String
-    public var name: String
+package struct NamespacedName: Hashable, Sendable {
+    package var namespace: String
+    package var name: String
 
     /// SeaweedMQ uses each part as a directory name.
     private static let bytesMax = 249
 
     /// - Returns: nil if the text is not a valid name.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         let parts = text.split(separator: "/", omittingEmptySubsequences: false)
         guard parts.count == 2,
             parts.allSatisfy({ part in
@@ -18,7 +18,7 @@ public struct NamespacedName: Hashable, Sendable {
     }
 
     /// The target that a value of `seaweedmq.topic` names once it is stored: white space around it is dropped.
-    public init?(setting value: String) { self.init(ConfigKind.trimmed(value)) }
+    package init?(setting value: String) { self.init(ConfigKind.trimmed(value)) }
 
     private static func isAllowed(_ byte: UInt8) -> Bool {
         switch byte {

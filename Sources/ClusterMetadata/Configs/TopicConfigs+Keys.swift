@@ -2,88 +2,88 @@
 
 extension TopicConfigs {
     /// `.ofNode` keeps it when AlterConfigs replaces all of a topic's settings: such a client does not know this one.
-    public static let archiveOrigin = key(
+    package static let archiveOrigin = key(
         "archive.origin", .string, "", .any, broker: nil, update: .ofNode, isToldOnlyWhenSet: true,
         "The topic of an earlier cluster whose archived records this topic was restored from. Set by `martlet archive restore`.")
-    public static let cleanupPolicy = key(
+    package static let cleanupPolicy = key(
         "cleanup.policy", .list, "delete", .listOf(["compact", "delete"]), broker: "log.cleanup.policy",
         "What happens to old records: delete removes segments that exceed retention, and compact keeps the newest record of each key. Both may be given. An empty list keeps all records."
     )
-    public static let compressionGzipLevel = key(
+    package static let compressionGzipLevel = key(
         "compression.gzip.level", .int, "-1", .either(-1, orWithin: 1, 9), broker: "compression.gzip.level",
         "The compression level when compression.type is gzip. -1 is the codec's default.")
-    public static let compressionLz4Level = key(
+    package static let compressionLz4Level = key(
         "compression.lz4.level", .int, "9", .within(1, 17), broker: "compression.lz4.level",
         "The compression level when compression.type is lz4.")
-    public static let compressionType = key(
+    package static let compressionType = key(
         "compression.type", .string, "producer", .oneOf(["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]),
         broker: "compression.type", "How record batches are compressed on disk. The value producer keeps the codec that the producer chose."
     )
-    public static let compressionZstdLevel = key(
+    package static let compressionZstdLevel = key(
         "compression.zstd.level", .int, "3", .within(-131_072, 22), broker: "compression.zstd.level",
         "The compression level when compression.type is zstd.")
-    public static let deleteRetentionMilliseconds = key(
+    package static let deleteRetentionMilliseconds = key(
         "delete.retention.ms", .long, "86400000", .atLeast(0), broker: "log.cleaner.delete.retention.ms",
         "How long compaction keeps a tombstone (a record without a value, which deletes its key). A consumer must read the topic within this time to see every deletion."
     )
-    public static let indexIntervalBytes = key(
+    package static let indexIntervalBytes = key(
         "index.interval.bytes", .int, "4096", .atLeast(0), broker: "log.index.interval.bytes",
         "Bytes of records between two entries of a segment's offset index.")
-    public static let localRetentionBytes = key(
+    package static let localRetentionBytes = key(
         "local.retention.bytes", .long, "-2", .atLeast(-2), broker: "log.local.retention.bytes",
         "With tiered storage, the bytes of a partition that also stay on the nodes' disks. -2: use retention.bytes.")
-    public static let localRetentionMilliseconds = key(
+    package static let localRetentionMilliseconds = key(
         "local.retention.ms", .long, "-2", .atLeast(-2), broker: "log.local.retention.ms",
         "With tiered storage, how long records also stay on the nodes' disks. -2: use retention.ms.")
-    public static let maxCompactionLagMilliseconds = key(
+    package static let maxCompactionLagMilliseconds = key(
         "max.compaction.lag.ms", .long, longest, .atLeast(1), broker: "log.cleaner.max.compaction.lag.ms",
         "The maximum time that a record may wait for compaction.")
-    public static let maxDecompressedMessageBytes = key(
+    package static let maxDecompressedMessageBytes = key(
         "max.decompressed.message.bytes", .int, "2147483639", .within(0, 2_147_483_639), broker: "max.decompressed.message.bytes",
         isToldOnlyWhenSet: true,
         "The maximum size of a record in a compressed batch after decompression, in bytes. A batch with a larger record is rejected (INVALID_RECORD)."
     )
-    public static let maxMessageBytes = key(
+    package static let maxMessageBytes = key(
         "max.message.bytes", .int, "1048588", .atLeast(0), broker: "message.max.bytes",
         "The maximum size of a produced record batch, in bytes.")
-    public static let messageTimestampAfterMaxMilliseconds = key(
+    package static let messageTimestampAfterMaxMilliseconds = key(
         "message.timestamp.after.max.ms", .long, "3600000", .atLeast(0), broker: "log.message.timestamp.after.max.ms",
         "How much later than the node's clock a record's timestamp may be.")
-    public static let messageTimestampBeforeMaxMilliseconds = key(
+    package static let messageTimestampBeforeMaxMilliseconds = key(
         "message.timestamp.before.max.ms", .long, longest, .atLeast(0), broker: "log.message.timestamp.before.max.ms",
         "How much earlier than the node's clock a record's timestamp may be.")
-    public static let messageTimestampType = key(
+    package static let messageTimestampType = key(
         "message.timestamp.type", .string, "CreateTime", .oneOf(["CreateTime", "LogAppendTime"]), broker: "log.message.timestamp.type",
         "Whether a record's timestamp is the producer's create time or the log append time.")
-    public static let minCleanableDirtyRatio = key(
+    package static let minCleanableDirtyRatio = key(
         "min.cleanable.dirty.ratio", .double, "0.5", .fraction, broker: "log.cleaner.min.cleanable.ratio",
         "The fraction of a log that must be uncompacted before the log is compacted again.")
-    public static let minCompactionLagMilliseconds = key(
+    package static let minCompactionLagMilliseconds = key(
         "min.compaction.lag.ms", .long, "0", .atLeast(0), broker: "log.cleaner.min.compaction.lag.ms",
         "The minimum time that a record stays uncompacted.")
-    public static let remoteLogCopyDisable = key(
+    package static let remoteLogCopyDisable = key(
         "remote.log.copy.disable", .boolean, "false", .any, broker: nil,
         "Whether uploads of this topic to the archive are stopped. Records that are already archived stay readable.")
-    public static let remoteLogDeleteOnDisable = key(
+    package static let remoteLogDeleteOnDisable = key(
         "remote.log.delete.on.disable", .boolean, "false", .any, broker: nil,
         "Must be true to disable remote.storage.enable. The topic's records that exist only in the archive are then deleted.")
-    public static let remoteStorageEnable = key(
+    package static let remoteStorageEnable = key(
         "remote.storage.enable", .boolean, "false", .any, broker: nil,
         "Whether the topic uses tiered storage (KIP-405): its records are copied to the archive, an S3-compatible object store.")
-    public static let retentionBytes = key(
+    package static let retentionBytes = key(
         "retention.bytes", .long, "-1", .atLeast(-1), broker: "log.retention.bytes",
         "The size of a partition, in bytes, above which its oldest segments are deleted. -1: no limit.")
-    public static let retentionMilliseconds = key(
+    package static let retentionMilliseconds = key(
         "retention.ms", .long, "604800000", .atLeast(-1), broker: "log.retention.ms",
         coarser: [(BrokerConfigs.logRetentionMinutes.name, 60000), (BrokerConfigs.logRetentionHours.name, hour)],
         "The time after which a segment is deleted, counted from its newest record. -1: never.")
-    public static let seaweedmqTopic = key(
+    package static let seaweedmqTopic = key(
         "seaweedmq.topic", .string, "", .namespacedName, broker: nil, isToldOnlyWhenSet: true,
         "The SeaweedMQ topic to which records are also published, as NAMESPACE/NAME.")
-    public static let segmentBytes = key(
+    package static let segmentBytes = key(
         "segment.bytes", .int, "1073741824", .atLeast(1 << 20), broker: "log.segment.bytes",
         "The size of a segment file, in bytes. Retention deletes whole segments.")
-    public static let segmentMilliseconds = key(
+    package static let segmentMilliseconds = key(
         "segment.ms", .long, "604800000", .atLeast(1), broker: "log.roll.ms", coarser: [(BrokerConfigs.logRollHours.name, hour)],
         "The time after which a new segment is rolled even if the current one is not full.")
 

@@ -1,23 +1,23 @@
 /// The topic settings: all of Kafka 4.2, a later release's limit on decompressed records, and Martlet's own.
-public enum TopicConfigs {
+package enum TopicConfigs {
     /// A topic's setting, and where its default comes from.
-    public struct Definition: Sendable {
-        public var config: ConfigDefinition
+    package struct Definition: Sendable {
+        package var config: ConfigDefinition
         /// The broker setting that applies when the topic sets no value; nil if there is none.
-        public var brokerName: String?
+        package var brokerName: String?
         /// Broker settings in coarser units, which apply when `brokerName` is not set. `unit` is in milliseconds.
-        public var coarser: [(name: String, unit: Int64)] = []
+        package var coarser: [(name: String, unit: Int64)] = []
     }
 
     /// Sorted by name.
-    public static let all: [Definition] = (honoured + withoutEffect).sorted { $0.config.name < $1.config.name }
+    package static let all: [Definition] = (honoured + withoutEffect).sorted { $0.config.name < $1.config.name }
 
     private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.config.name, $0) })
 
-    public static func definition(_ name: String) -> Definition? { byName[name] }
+    package static func definition(_ name: String) -> Definition? { byName[name] }
 
     /// Checks a value for a topic setting. Returns nil if it is valid.
-    public static func validate(key: String, value: String) -> ConfigProblem? {
+    package static func validate(key: String, value: String) -> ConfigProblem? {
         do throws(ConfigProblem) {
             _ = try normalized(key, value)
             return nil
@@ -27,13 +27,13 @@ public enum TopicConfigs {
     }
 
     /// Validates a value, and returns its canonical form.
-    public static func normalized(_ name: String, _ value: String) throws(ConfigProblem) -> String {
+    package static func normalized(_ name: String, _ value: String) throws(ConfigProblem) -> String {
         guard let definition = byName[name] else { throw ConfigProblem(unknown: name, of: "topic") }
         return try definition.config.normalized(value)
     }
 
     /// Checks the constraints between settings that are each valid. Returns nil if they hold.
-    public static func problem(together configs: [String: String]) -> ConfigProblem? {
+    package static func problem(together configs: [String: String]) -> ConfigProblem? {
         let (low, high) = (minCompactionLagMilliseconds, maxCompactionLagMilliseconds)
         if let least = low.parse(configs[low.name]), let most = high.parse(configs[high.name]), least > most {
             return ConfigProblem(low.name, String(least), allowed: "at most \(high.name) (\(most))")

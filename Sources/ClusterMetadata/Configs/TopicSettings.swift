@@ -1,65 +1,65 @@
 /// A topic's effective settings: its own values, or else the dynamic or static broker settings, or else the defaults.
-public struct TopicSettings: Hashable, Sendable {
-    public enum Cleanup: Hashable, Sendable {
+package struct TopicSettings: Hashable, Sendable {
+    package enum Cleanup: Hashable, Sendable {
         case delete, compact, compactAndDelete
         /// The empty list: records are neither deleted nor compacted.
         case keep
 
-        public var deletes: Bool { self == .delete || self == .compactAndDelete }
-        public var compacts: Bool { self == .compact || self == .compactAndDelete }
+        package var deletes: Bool { self == .delete || self == .compactAndDelete }
+        package var compacts: Bool { self == .compact || self == .compactAndDelete }
     }
-    public enum TimestampType: Hashable, Sendable { case createTime, logAppendTime }
+    package enum TimestampType: Hashable, Sendable { case createTime, logAppendTime }
 
     /// `cleanup.policy`.
-    public var cleanup: Cleanup
+    package var cleanup: Cleanup
     /// `retention.ms`; nil: no limit.
-    public var retentionMilliseconds: Int64?
+    package var retentionMilliseconds: Int64?
     /// `retention.bytes`, per partition; nil: no limit.
-    public var retentionBytes: Int64?
+    package var retentionBytes: Int64?
     /// `segment.bytes`.
-    public var segmentBytes: Int64
+    package var segmentBytes: Int64
     /// `segment.ms`.
-    public var segmentMilliseconds: Int64
+    package var segmentMilliseconds: Int64
     /// `max.message.bytes`, per record batch.
-    public var messageBytesMax: Int
+    package var messageBytesMax: Int
     /// `max.decompressed.message.bytes`, per record in a compressed batch.
-    public var decompressedRecordBytesMax: Int
+    package var decompressedRecordBytesMax: Int
     /// `message.timestamp.type`.
-    public var timestampType: TimestampType
+    package var timestampType: TimestampType
     /// `message.timestamp.before.max.ms`; nil: no limit.
-    public var timestampBeforeMax: Int64?
+    package var timestampBeforeMax: Int64?
     /// `message.timestamp.after.max.ms`; nil: no limit.
-    public var timestampAfterMax: Int64?
+    package var timestampAfterMax: Int64?
     /// `compression.type`; nil keeps what the producer chose. Otherwise `uncompressed`, `gzip`, `snappy`, `lz4`, `zstd`.
-    public var compression: String?
+    package var compression: String?
     /// `compression.gzip.level`, `.lz4.level` or `.zstd.level`, whichever fits ``compression``; nil leaves it to the library.
-    public var compressionLevel: Int32?
+    package var compressionLevel: Int32?
     /// `index.interval.bytes`.
-    public var indexIntervalBytes: Int
+    package var indexIntervalBytes: Int
     /// `min.cleanable.dirty.ratio`.
-    public var dirtyRatioMin: Double
+    package var dirtyRatioMin: Double
     /// `min.compaction.lag.ms`.
-    public var compactionLagMin: Int64
+    package var compactionLagMin: Int64
     /// `max.compaction.lag.ms`.
-    public var compactionLagMax: Int64
+    package var compactionLagMax: Int64
     /// `delete.retention.ms`.
-    public var tombstoneMilliseconds: Int64
+    package var tombstoneMilliseconds: Int64
 
     /// `remote.storage.enable`.
-    public var isArchived: Bool
+    package var isArchived: Bool
     /// The inverse of `remote.log.copy.disable`.
-    public var archiveTakesRecords: Bool
+    package var archiveTakesRecords: Bool
     /// `local.retention.ms`; nil: records stay on the nodes for as long as in the archive.
-    public var localRetentionMilliseconds: Int64?
+    package var localRetentionMilliseconds: Int64?
     /// `local.retention.bytes`.
-    public var localRetentionBytes: Int64?
+    package var localRetentionBytes: Int64?
     /// `archive.origin`
-    public var archiveOrigin: ArchiveOrigin?
+    package var archiveOrigin: ArchiveOrigin?
     /// `seaweedmq.topic`; nil: the topic is not published.
-    public var published: NamespacedName?
+    package var published: NamespacedName?
 
     /// - Parameter resolved: returns the text of a setting by name. A setting without a valid text has its key's default.
-    public init(resolved: (String) -> String?) {
+    package init(resolved: (String) -> String?) {
         func value<Value>(_ key: TopicKey<Value>) -> Value { key.value(of: resolved(key.name)) }
         func nonNegative(_ key: TopicKey<Int64>) -> Int64? { Optional(value(key)).flatMap { $0 < 0 ? nil : $0 } }
         func finite(_ key: TopicKey<Int64>) -> Int64? { Optional(value(key)).flatMap { $0 == .max ? nil : $0 } }

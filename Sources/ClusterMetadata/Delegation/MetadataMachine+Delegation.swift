@@ -1,5 +1,5 @@
 package import Coordination
-public import Environment
+package import Environment
 import NIOCore
 import Raft
 import Replication
@@ -34,7 +34,7 @@ extension MetadataMachine {
 
     /// Once a turn, after the log has been applied.
     /// - Returns: when there is more to do.
-    public func timePassed(at now: Instant) -> Instant? {
+    package func timePassed(at now: Instant) -> Instant? {
         guard !delegation.isEmpty else { return nil }
         if isLeading {
             for operation in delegation.takeAll() { carryOut(operation) }

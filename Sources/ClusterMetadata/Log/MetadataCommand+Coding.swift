@@ -1,7 +1,7 @@
 import Authentication
-public import Coordination
+package import Coordination
 import Environment
-public import NIOCore
+package import NIOCore
 
 extension MetadataCommand {
     private static let versions = FormatVersions(since: 1)
@@ -18,7 +18,7 @@ extension MetadataCommand {
 
     /// Encodes the kind, the version and then the fields.
     /// - Parameter level: the cluster's feature level, which selects the version.
-    public func encoded(at level: Int16) -> ByteBuffer {
+    package func encoded(at level: Int16) -> ByteBuffer {
         var writer = EntryWriter()
         func begin(_ kind: Kind, _ versions: FormatVersions = Self.versions) {
             writer.int(kind.rawValue)
@@ -113,7 +113,7 @@ extension MetadataCommand {
     }
 
     /// - Throws: on an unknown kind or version. A newer release wrote the entry, and this node must stop.
-    public init(decoding bytes: ByteBuffer) throws(EntryCodingError) {
+    package init(decoding bytes: ByteBuffer) throws(EntryCodingError) {
         var reader = EntryReader(bytes)
         let rawKind: UInt8 = try reader.int()
         let version: UInt8 = try reader.int()

@@ -1,12 +1,12 @@
-public import Authentication
-public import Authorization
-public import Environment
-public import KafkaProtocol
-public import Quotas
+package import Authentication
+package import Authorization
+package import Environment
+package import KafkaProtocol
+package import Quotas
 
 /// An entry of the metadata log. A command is validated before it is proposed, so replay applies it unconditionally. A command whose target
 /// is gone, such as a deleted topic, changes nothing.
-public enum MetadataCommand: Sendable {
+package enum MetadataCommand: Sendable {
     case formCluster(id: KafkaUUID)
     case registerNode(NodeRecord)
     /// Since `FeatureLevel.nodeSecurity`.
@@ -59,21 +59,21 @@ extension MetadataCommand {
 }
 
 /// A partition's target replicas. The first is the preferred leader.
-public struct ReplicaMove: Hashable, Sendable {
-    public var partition: Int32
-    public var replicas: [NodeID]
+package struct ReplicaMove: Hashable, Sendable {
+    package var partition: Int32
+    package var replicas: [NodeID]
 
-    public init(partition: Int32, replicas: [NodeID]) {
+    package init(partition: Int32, replicas: [NodeID]) {
         self.partition = partition
         self.replicas = replicas
     }
 }
 
-public struct ConfigUpdate: Hashable, Sendable {
-    public var name: String
-    public var value: String?
+package struct ConfigUpdate: Hashable, Sendable {
+    package var name: String
+    package var value: String?
 
-    public init(name: String, value: String?) {
+    package init(name: String, value: String?) {
         self.name = name
         self.value = value
     }

@@ -1,8 +1,8 @@
 import Authentication
-public import Coordination
+package import Coordination
 import Environment
 import KafkaProtocol
-public import NIOCore
+package import NIOCore
 import Replication
 
 extension MetadataImage {
@@ -15,7 +15,7 @@ extension MetadataImage {
 
     /// The image as a checkpoint stores it, in the format version of its feature level. Collections are sorted, so equal images give equal
     /// bytes.
-    public var encoded: ByteBuffer {
+    package var encoded: ByteBuffer {
         var writer = EntryWriter()
         let format = Self.versions.written(at: featureLevel)
         writer.int(Int16(format))
@@ -85,7 +85,7 @@ extension MetadataImage {
         return writer.buffer
     }
 
-    public init(decoding bytes: ByteBuffer) throws(EntryCodingError) {
+    package init(decoding bytes: ByteBuffer) throws(EntryCodingError) {
         var reader = EntryReader(bytes)
         let format: Int16 = try reader.int()
         guard Self.versions.level(of: Int(format)) != nil else {

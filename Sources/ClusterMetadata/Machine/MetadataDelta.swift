@@ -1,34 +1,34 @@
-public import Environment
-public import KafkaProtocol
+package import Environment
+package import KafkaProtocol
 
 /// What a batch of commands changed. The cores use it to open, close and reconfigure their replicas.
-public struct MetadataDelta: Sendable {
-    public struct Created: Sendable {
-        public var topic: KafkaUUID
-        public var name: String
-        public var index: Int32
-        public var record: PartitionRecord
+package struct MetadataDelta: Sendable {
+    package struct Created: Sendable {
+        package var topic: KafkaUUID
+        package var name: String
+        package var index: Int32
+        package var record: PartitionRecord
     }
 
-    public var created: [Created] = []
-    public var removed: [RaftGroupID] = []
+    package var created: [Created] = []
+    package var removed: [RaftGroupID] = []
     /// Partitions whose target replicas changed.
-    public var moved: [Created] = []
+    package var moved: [Created] = []
     /// The names of the topics that these commands deleted.
-    public var topicsDeleted: [String] = []
-    public var shardsPlaced = false
+    package var topicsDeleted: [String] = []
+    package var shardsPlaced = false
     /// The previous replicas of each coordinator's shards, by the id of its first Raft group. New shards have no entry.
-    public var formerShardReplicas: [RaftGroupID: [NodeID]] = [:]
+    package var formerShardReplicas: [RaftGroupID: [NodeID]] = [:]
     /// Topics whose settings changed.
-    public var topicsConfigured: Set<KafkaUUID> = []
+    package var topicsConfigured: Set<KafkaUUID> = []
     /// Broker settings changed, so the effective settings of any topic may have changed.
-    public var brokersConfigured = false
+    package var brokersConfigured = false
     /// A node was added, removed or changed its registration, or the feature level was raised.
-    public var nodesChanged = false
+    package var nodesChanged = false
 
-    public init() {}
+    package init() {}
 
-    public var isEmpty: Bool {
+    package var isEmpty: Bool {
         created.isEmpty && removed.isEmpty && topicsDeleted.isEmpty && topicsConfigured.isEmpty && !brokersConfigured && !nodesChanged
             && !shardsPlaced && moved.isEmpty
     }

@@ -1,20 +1,20 @@
 import Coordination
 import DequeModule
-public import Environment
-public import NIOCore
-public import Raft
-public import Replication
+package import Environment
+package import NIOCore
+package import Raft
+package import Replication
 
 /// The metadata group's state machine. Confined to the core that owns the Raft group.
 ///
 /// While this node leads the group, it is the controller. It decides each operation on the pending image, which includes all proposed
 /// commands, and responds when they are committed.
-public final class MetadataMachine: StateMachine {
-    public static let directory = "metadata"
+package final class MetadataMachine: StateMachine {
+    package static let directory = "metadata"
 
     /// Set once, right after the replica is added to its core. The replica owns this machine.
-    public unowned var replica: Replica!
-    public private(set) var image: MetadataImage
+    package unowned var replica: Replica!
+    package private(set) var image: MetadataImage
     private let cell: MetadataCell
     let environment: any NodeEnvironment
     /// Sends a numbered request to the controller on another node.
@@ -27,7 +27,7 @@ public final class MetadataMachine: StateMachine {
     private var leadership: Leadership?
     /// When to checkpoint a change of users, tokens or ACLs; nil if none is waiting. A node that restarts without a majority knows only its
     /// checkpoint, and uses that to admit the operator who recovers the cluster.
-    public private(set) var checkpointDue: Instant?
+    package private(set) var checkpointDue: Instant?
     private var lastAccessChange = LogIndex.zero
 
     /// Changes within this time share one checkpoint.
@@ -60,13 +60,13 @@ public final class MetadataMachine: StateMachine {
         cell.publish(image)
     }
 
-    public var isLeading: Bool { leadership != nil }
+    package var isLeading: Bool { leadership != nil }
 
     // MARK: - Operations
 
     /// Decides an operation and replicates its commands. Calls `done` once they, and all commands that the decision saw, are committed. If
     /// another node is the controller, the commands are forwarded to it, and `decide` may be called more than once.
-    public func perform<Value>(
+    package func perform<Value>(
         _ decide: @escaping (MetadataImage) -> MetadataDecision<Value>, done: @escaping (Result<Value, MetadataError>) -> Void
     ) {
         guard let image = leadership?.pending else { return delegate(decide, done: done) }
@@ -106,7 +106,7 @@ public final class MetadataMachine: StateMachine {
 
     // MARK: - StateMachine
 
-    public func replay(_ entries: [LogEntry], at now: Instant) -> Int {
+    package func replay(_ entries: [LogEntry], at now: Instant) -> Int {
         var delta = MetadataDelta()
         let version = image.version
         for entry in entries where entry.kind == .normal {
@@ -136,7 +136,7 @@ public final class MetadataMachine: StateMachine {
         }
     }
 
-    public func roleChanged(_ role: GroupRole, at now: Instant) {
+    package func roleChanged(_ role: GroupRole, at now: Instant) {
         let lost = leadership
         leadership = nil
         if case .leader = role { leadership = Leadership(pending: image, lastProposed: replica.applied) }
@@ -144,7 +144,7 @@ public final class MetadataMachine: StateMachine {
         roleChange(role)
     }
 
-    public func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
+    package func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
         let checkpoint = MetadataCheckpoint(mark: mark, image: image)
         let disk = environment.disk
         return Checkpoint(work: {
@@ -152,12 +152,12 @@ public final class MetadataMachine: StateMachine {
         })
     }
 
-    public func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
+    package func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
         if outcome.isDurable, mark.index >= lastAccessChange { checkpointDue = nil }
     }
 
     /// Whether the host should begin a checkpoint now. It becomes due again until one has succeeded.
-    public func takeDueCheckpoint(at now: Instant) -> Bool {
+    package func takeDueCheckpoint(at now: Instant) -> Bool {
         guard let due = checkpointDue, due <= now else { return false }
         checkpointDue = now + Self.checkpointDelay
         return true
@@ -172,9 +172,9 @@ public final class MetadataMachine: StateMachine {
         }
     }
 
-    public func snapshot(at mark: SnapshotMark) -> ByteBuffer { image.encoded }
+    package func snapshot(at mark: SnapshotMark) -> ByteBuffer { image.encoded }
 
-    public func receiveSnapshot(
+    package func receiveSnapshot(
         _ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?
     ) -> (any SnapshotIntake)? {
         do throws(EntryCodingError) {
@@ -200,15 +200,15 @@ public final class MetadataMachine: StateMachine {
         if !delta.isEmpty { changed(delta, image) }
     }
 
-    public func remove(at now: Instant) { violated("the metadata Raft group must never be removed") }
+    package func remove(at now: Instant) { violated("the metadata Raft group must never be removed") }
 }
 
 /// The result of deciding an operation: the commands to replicate, if any, and the value for the response.
-public struct MetadataDecision<Value> {
-    public var commands: [MetadataCommand]
-    public var value: Value
+package struct MetadataDecision<Value> {
+    package var commands: [MetadataCommand]
+    package var value: Value
 
-    public init(_ commands: [MetadataCommand], _ value: Value) {
+    package init(_ commands: [MetadataCommand], _ value: Value) {
         self.commands = commands
         self.value = value
     }
@@ -216,7 +216,7 @@ public struct MetadataDecision<Value> {
 
 extension MetadataDecision: Sendable where Value: Sendable {}
 
-public enum MetadataError: Error, Sendable {
+package enum MetadataError: Error, Sendable {
     /// Another node is the controller, or none is known.
     case notController(leader: NodeID?)
     case refused(ProposalRefused)

@@ -1,7 +1,7 @@
-public import Environment
+package import Environment
 
 /// A resource that has settings.
-public enum ConfigTarget: Hashable, Sendable {
+package enum ConfigTarget: Hashable, Sendable {
     case topic(String)
     case node(NodeID)
     /// The defaults for all nodes.
@@ -11,22 +11,22 @@ public enum ConfigTarget: Hashable, Sendable {
 }
 
 /// Changes to the settings of one resource, which are applied atomically.
-public struct ConfigAlteration: Sendable {
-    public var resource: ConfigTarget
-    public var operations: [ConfigOperation]
+package struct ConfigAlteration: Sendable {
+    package var resource: ConfigTarget
+    package var operations: [ConfigOperation]
     /// True for AlterConfigs, which resets the settings that it omits. False for IncrementalAlterConfigs, which keeps them (KIP-339).
-    public var replacesAll: Bool
+    package var replacesAll: Bool
 
-    public init(resource: ConfigTarget, operations: [ConfigOperation], replacesAll: Bool) {
+    package init(resource: ConfigTarget, operations: [ConfigOperation], replacesAll: Bool) {
         self.resource = resource
         self.operations = operations
         self.replacesAll = replacesAll
     }
 }
 
-public struct ConfigOperation: Hashable, Sendable {
+package struct ConfigOperation: Hashable, Sendable {
     /// The raw values are those of IncrementalAlterConfigs.
-    public enum Verb: Int8, Sendable {
+    package enum Verb: Int8, Sendable {
         case set = 0
         /// Resets the setting to its default.
         case delete
@@ -36,11 +36,11 @@ public struct ConfigOperation: Hashable, Sendable {
         case subtract
     }
 
-    public var name: String
-    public var verb: Verb
-    public var value: String?
+    package var name: String
+    package var verb: Verb
+    package var value: String?
 
-    public init(name: String, verb: Verb, value: String?) {
+    package init(name: String, verb: Verb, value: String?) {
         self.name = name
         self.verb = verb
         self.value = value

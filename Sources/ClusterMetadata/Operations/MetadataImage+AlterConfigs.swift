@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 
 extension MetadataImage {
     /// Decides changes to settings. Each resource succeeds or fails independently.
@@ -7,7 +7,7 @@ extension MetadataImage {
     ///   settings.
     /// - Parameter hasArchive: whether that node has tiered storage.
     /// - Returns: an error or nil for each resource, in request order.
-    public func alterConfigs(
+    package func alterConfigs(
         _ wanted: [ConfigAlteration], node: NodeID, staticConfigs: [String: String], hasArchive: Bool = false, limits: MetadataLimits,
         validateOnly: Bool = false
     ) -> MetadataDecision<[OperationError?]> {

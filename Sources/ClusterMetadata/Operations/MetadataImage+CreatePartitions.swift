@@ -1,14 +1,14 @@
-public import Environment
+package import Environment
 
 /// A request to add partitions to a topic.
-public struct PartitionIncrease: Sendable {
-    public var topic: String
+package struct PartitionIncrease: Sendable {
+    package var topic: String
     /// The new total number of partitions.
-    public var count: Int32
+    package var count: Int32
     /// The replicas of each new partition; nil: placed by ``ReplicaPlacement``.
-    public var assignments: [[NodeID]]?
+    package var assignments: [[NodeID]]?
 
-    public init(topic: String, count: Int32, assignments: [[NodeID]]?) {
+    package init(topic: String, count: Int32, assignments: [[NodeID]]?) {
         self.topic = topic
         self.count = count
         self.assignments = assignments
@@ -18,7 +18,7 @@ public struct PartitionIncrease: Sendable {
 extension MetadataImage {
     /// Decides requests to add partitions. Each topic succeeds or fails independently, and later ones see the effect of earlier ones.
     /// - Returns: the new partitions or an error for each topic, in request order.
-    public func createPartitions(
+    package func createPartitions(
         _ wanted: [PartitionIncrease], limits: MetadataLimits, validateOnly: Bool = false
     ) -> MetadataDecision<[Result<[PartitionRecord], OperationError>]> {
         var after = self

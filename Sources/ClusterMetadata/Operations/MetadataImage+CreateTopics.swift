@@ -1,11 +1,11 @@
-public import Environment
+package import Environment
 
 extension MetadataImage {
     /// Decides the creation of topics. Each succeeds or fails independently, and later ones see the effect of earlier ones.
     ///
     /// - Parameter validateOnly: whether to return the results without any commands.
     /// - Returns: the new record or an error for each topic, in request order.
-    public func createTopics(
+    package func createTopics(
         _ wanted: [TopicCreation], defaults: TopicDefaults, limits: MetadataLimits, validateOnly: Bool = false
     ) -> MetadataDecision<[Result<TopicRecord, OperationError>]> {
         var after = self

@@ -1,14 +1,14 @@
-public import Environment
-public import KafkaProtocol
+package import Environment
+package import KafkaProtocol
 
 /// Identifies a topic by name or by id.
-public enum TopicSelector: Hashable, Sendable {
+package enum TopicSelector: Hashable, Sendable {
     case name(String)
     case id(KafkaUUID)
 }
 
 extension MetadataImage {
-    public func topic(_ selector: TopicSelector) -> TopicRecord? {
+    package func topic(_ selector: TopicSelector) -> TopicRecord? {
         switch selector {
         case .name(let name): topics[name]
         case .id(let id): topic(id: id)
@@ -17,7 +17,7 @@ extension MetadataImage {
 
     /// For each name of a deleted topic, the time up to which committed offsets belong to the deleted topic: now, or just before the topic
     /// was created again. A name is omitted if the new topic's id does not contain its creation time.
-    public func ends(ofDeleted topics: Set<String>, at now: WallTime) -> [String: WallTime] {
+    package func ends(ofDeleted topics: Set<String>, at now: WallTime) -> [String: WallTime] {
         var ends: [String: WallTime] = [:]
         for name in topics {
             guard let topic = self.topics[name] else {
@@ -31,7 +31,7 @@ extension MetadataImage {
 
     /// Decides the deletion of topics. Each succeeds or fails independently.
     /// - Returns: the deleted record or an error for each topic, in request order.
-    public func deleteTopics(_ wanted: [TopicSelector]) -> MetadataDecision<[Result<TopicRecord, OperationError>]> {
+    package func deleteTopics(_ wanted: [TopicSelector]) -> MetadataDecision<[Result<TopicRecord, OperationError>]> {
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { selector -> Result<TopicRecord, OperationError> in
             guard let topic = topic(selector) else { return .failure(unknown(selector)) }

@@ -1,19 +1,19 @@
-public import Environment
-public import Replication
+package import Environment
+package import Replication
 
 extension FeatureLevel {
     /// The feature name under which Kafka's tools see the cluster's feature level.
-    public static let name = "martlet.version"
+    package static let name = "martlet.version"
     /// The feature from which clients learn which transaction protocol to use.
-    public static let transactionName = "transaction.version"
+    package static let transactionName = "transaction.version"
     /// KIP-890: partitions and groups join transactions implicitly, and each transaction has its own epoch. Older clients still use the
     /// earlier protocol.
-    public static let transactionVersion: Int16 = 2
+    package static let transactionVersion: Int16 = 2
 }
 
 extension MetadataImage {
     /// The highest level that all nodes support, if it is above the cluster's.
-    public var nextFeatureLevel: Int16? {
+    package var nextFeatureLevel: Int16? {
         guard let newest = nodes.values.map(\.features.upperBound).min(), newest > featureLevel,
             nodes.values.allSatisfy({ $0.features.contains(newest) })
         else { return nil }
@@ -21,13 +21,13 @@ extension MetadataImage {
     }
 
     /// Why a node that supports these levels cannot join the cluster; nil if it can.
-    public func objection(to node: NodeID, knowing features: ClosedRange<Int16>) -> String? {
+    package func objection(to node: NodeID, knowing features: ClosedRange<Int16>) -> String? {
         featureObjection(to: node, knowing: features.lowerBound, features.upperBound, at: featureLevel)
     }
 
     /// Decides an UpdateFeatures request. The controller raises the level automatically, so there is rarely anything to do.
     /// - Returns: an error, or nil if the cluster has the level or will have it.
-    public func updateFeature(_ name: String, to level: Int16) -> MetadataDecision<OperationError?> {
+    package func updateFeature(_ name: String, to level: Int16) -> MetadataDecision<OperationError?> {
         func refuse(_ message: String) -> MetadataDecision<OperationError?> {
             MetadataDecision([], OperationError(.invalidFeatureLevel, message))
         }

@@ -1,13 +1,13 @@
-public import Environment
+package import Environment
 
 /// A request to reassign a partition.
-public struct PartitionMove: Sendable {
-    public var topic: String
-    public var partition: Int32
+package struct PartitionMove: Sendable {
+    package var topic: String
+    package var partition: Int32
     /// nil cancels the reassignment in progress.
-    public var replicas: [NodeID]?
+    package var replicas: [NodeID]?
 
-    public init(topic: String, partition: Int32, replicas: [NodeID]?) {
+    package init(topic: String, partition: Int32, replicas: [NodeID]?) {
         self.topic = topic
         self.partition = partition
         self.replicas = replicas
@@ -18,7 +18,7 @@ extension MetadataImage {
     /// Decides partition reassignments. Each succeeds or fails independently.
     /// - Parameter changesFactor: whether a reassignment may change the replication factor.
     /// - Returns: an error or nil for each partition, in request order.
-    public func movePartitions(_ wanted: [PartitionMove], changesFactor: Bool = true) -> MetadataDecision<[OperationError?]> {
+    package func movePartitions(_ wanted: [PartitionMove], changesFactor: Bool = true) -> MetadataDecision<[OperationError?]> {
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { move -> OperationError? in
             do throws(OperationError) {
@@ -52,7 +52,7 @@ extension MetadataImage {
     }
 
     /// Ends the reassignments whose Raft groups have reached these replicas, unless a partition has been reassigned again since.
-    public func endMoves(arrivedAt replicas: [RaftGroupID: [NodeID]]) -> MetadataDecision<Void> {
+    package func endMoves(arrivedAt replicas: [RaftGroupID: [NodeID]]) -> MetadataDecision<Void> {
         let ended = topics.values.flatMap { topic in
             topic.partitions.filter { replicas[$0.group] == $0.replicas && moves[$0.group] != nil }.map(\.group)
         }
@@ -61,7 +61,7 @@ extension MetadataImage {
 
     /// Unregisters a node. It must have no replicas and no votes.
     /// - Parameter votes: how many Raft groups of the metadata, the coordinators and moving partitions may still count it as a voter.
-    public func unregister(_ node: NodeID, votes: Int = 0) -> MetadataDecision<OperationError?> {
+    package func unregister(_ node: NodeID, votes: Int = 0) -> MetadataDecision<OperationError?> {
         guard nodes[node] != nil else {
             return MetadataDecision([], OperationError(.unknownNode, "Broker ID \(node) is not currently registered"))
         }
@@ -84,7 +84,7 @@ extension MetadataImage {
     }
 
     /// The number of current or target replicas on a node, including those of coordinator shards.
-    public func holdings(of node: NodeID) -> Int {
+    package func holdings(of node: NodeID) -> Int {
         partitionsHeld(by: node) + coordinators.reduce(0) { $0 + ($1.replicas.contains(node) ? Int($1.count) : 0) }
     }
 

@@ -1,10 +1,10 @@
-public import Environment
+package import Environment
 
 // What an operation would count towards `controller_mutation_rate`. Each is checked by itself, because the quota may reject other
 // operations of the same request. Placing one partition stands for placing all, so that a check costs no more than the request's size.
 extension MetadataImage {
     /// - Returns: the partitions that the topic would have; 0 if it would be rejected.
-    public func partitionsCreated(by topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits) -> Int {
+    package func partitionsCreated(by topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits) -> Int {
         var probe = topic
         var count = topic.assignments.count
         if topic.assignments.isEmpty {
@@ -18,7 +18,7 @@ extension MetadataImage {
     }
 
     /// - Returns: the partitions that would be added; 0 if the increase would be rejected.
-    public func partitionsCreated(by increase: PartitionIncrease, limits: MetadataLimits) -> Int {
+    package func partitionsCreated(by increase: PartitionIncrease, limits: MetadataLimits) -> Int {
         guard let current = topics[increase.topic]?.partitions.count else { return 0 }
         let count = Int(increase.count) - current
         var probe = increase

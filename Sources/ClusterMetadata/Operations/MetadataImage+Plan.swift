@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 import Replication
 
 // The changes that the controller makes on its own. It plans repeatedly, until no command results.
@@ -10,7 +10,7 @@ extension MetadataImage {
     /// The next commands towards the desired state: the highest feature level that all nodes support, coordinator shards on three nodes if
     /// there are that many, and no replicas on nodes that are leaving.
     /// - Parameter living: the nodes that are responsive. Other nodes get no new replicas.
-    public func plan(living: Set<NodeID>) -> [MetadataCommand] {
+    package func plan(living: Set<NodeID>) -> [MetadataCommand] {
         let targets = nodesForReplicas.map(\.id).filter(living.contains)
         var commands = nextFeatureLevel.map { [MetadataCommand.raiseFeatureLevel($0)] } ?? []
         if let placement = shards {
@@ -23,7 +23,7 @@ extension MetadataImage {
 
     /// The placement that puts the transaction coordinator's shards on the same nodes as the group coordinator's; nil if they are there
     /// already, or cannot be created yet.
-    public var nextTransactionShards: ShardPlacement? {
+    package var nextTransactionShards: ShardPlacement? {
         guard featureLevel >= FeatureLevel.transactions, let shards, shards.replicas != transactionShards?.replicas else { return nil }
         if var placement = transactionShards {
             placement.replicas = shards.replicas

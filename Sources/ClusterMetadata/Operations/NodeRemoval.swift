@@ -1,9 +1,9 @@
-public import Environment
+package import Environment
 
 /// Whether a node can be decommissioned, and what that costs. The controller and `martlet cluster remove-node` both decide with it.
-public struct NodeRemoval: Sendable {
+package struct NodeRemoval: Sendable {
     /// The per-node setting with which an operator accepts that the removal lowers fault tolerance.
-    public static let consentSetting = BrokerConfigs.nodeAllowLowerFaultTolerance.name
+    package static let consentSetting = BrokerConfigs.nodeAllowLowerFaultTolerance.name
 
     private let node: NodeID
     private let remaining: Int
@@ -17,16 +17,16 @@ public struct NodeRemoval: Sendable {
     ///   - remaining: the number of other nodes that are not being decommissioned.
     ///   - voters: the number of voters of the metadata and of each coordinator shard.
     ///   - topics: the largest replication factor of each topic's partitions.
-    public init(of node: NodeID, remaining: Int, voters: Int, topics: [(name: String, replicas: Int)]) {
+    package init(of node: NodeID, remaining: Int, voters: Int, topics: [(name: String, replicas: Int)]) {
         (self.node, self.remaining, self.voters) = (node, remaining, voters)
         topicsTooWide = topics.filter { $0.replicas > remaining }.sorted { $0.name < $1.name }
     }
 
     /// How many nodes of a Raft group may fail while it keeps a majority.
-    public static func failuresTolerated(byVoters count: Int) -> Int { max(0, count - 1) / 2 }
+    package static func failuresTolerated(byVoters count: Int) -> Int { max(0, count - 1) / 2 }
 
     /// Why the removal could never finish; nil if it can.
-    public var obstacle: String? {
+    package var obstacle: String? {
         guard remaining > 0 else { return "node \(node) cannot be removed: no other node would remain" }
         guard !topicsTooWide.isEmpty else { return nil }
         let named = topicsTooWide.prefix(Self.namedMax).map { "\($0.name) (\($0.replicas))" }.joined(separator: ", ")
@@ -36,7 +36,7 @@ public struct NodeRemoval: Sendable {
     }
 
     /// How the removal lowers fault tolerance; nil if it does not.
-    public var toleranceLoss: String? {
+    package var toleranceLoss: String? {
         let (before, after) = (Self.failuresTolerated(byVoters: voters), Self.failuresTolerated(byVoters: min(voters, remaining)))
         guard after < before else { return nil }
         let consequence =
@@ -48,7 +48,7 @@ public struct NodeRemoval: Sendable {
     }
 
     /// Why the removal must not start; nil if it may.
-    public func refusal(hasConsent: Bool) -> String? {
+    package func refusal(hasConsent: Bool) -> String? {
         if let obstacle { return obstacle }
         guard !hasConsent, let toleranceLoss else { return nil }
         return "\(toleranceLoss). Add a node first, or run `martlet cluster remove-node \(node) --allow-lower-fault-tolerance`"
@@ -89,5 +89,5 @@ extension MetadataImage {
     }
 
     /// Whether the node was decommissioned. It must not register again until an operator adds it back.
-    public func wasRemoved(_ node: NodeID) -> Bool { nodes[node] == nil && state(of: node) == .leaving }
+    package func wasRemoved(_ node: NodeID) -> Bool { nodes[node] == nil && state(of: node) == .leaving }
 }

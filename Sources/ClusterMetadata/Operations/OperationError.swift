@@ -1,6 +1,6 @@
 /// Why a metadata operation was rejected, with the message for the client. The gateway maps it to a Kafka error code.
-public struct OperationError: Error, Hashable, Sendable {
-    public enum Kind: Hashable, Sendable {
+package struct OperationError: Error, Hashable, Sendable {
+    package enum Kind: Hashable, Sendable {
         case invalidTopicName
         case topicExists
         case unknownTopic
@@ -32,10 +32,10 @@ public struct OperationError: Error, Hashable, Sendable {
         case limitExceeded
     }
 
-    public var kind: Kind
-    public var message: String?
+    package var kind: Kind
+    package var message: String?
 
-    public init(_ kind: Kind, _ message: String? = nil) {
+    package init(_ kind: Kind, _ message: String? = nil) {
         self.kind = kind
         self.message = message
     }

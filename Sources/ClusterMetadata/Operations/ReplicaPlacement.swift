@@ -1,13 +1,13 @@
-public import Environment
+package import Environment
 
 /// Places the replicas of new partitions round-robin, so that leaders and replicas spread evenly. Racks alternate in the round, so that a
 /// partition's replicas are in as many racks as possible.
-public struct ReplicaPlacement: Sendable {
+package struct ReplicaPlacement: Sendable {
     /// The nodes in the order of the round, and each one's rack.
     private let round: [(node: NodeID, rack: String?)]
 
     /// - Parameter nodes: the nodes that may get replicas.
-    public init(_ nodes: [NodeRecord]) {
+    package init(_ nodes: [NodeRecord]) {
         var byRack: [String: [NodeRecord]] = [:]
         for node in nodes.sorted(by: { $0.id < $1.id }) { byRack[node.rack ?? "", default: []].append(node) }
         let racks = byRack.keys.sorted().compactMap { byRack[$0] }
@@ -17,14 +17,14 @@ public struct ReplicaPlacement: Sendable {
         }
     }
 
-    public var nodeCount: Int { round.count }
+    package var nodeCount: Int { round.count }
 
     /// The replicas of the partition at `position`, counted over all topics. The first is the preferred leader.
     ///
     /// After each full round, the followers shift one place further from their leader. The load of a failed node then spreads over all
     /// other nodes.
     /// - Returns: empty if there are fewer nodes than `count`.
-    public func replicas(_ count: Int, position: Int) -> [NodeID] {
+    package func replicas(_ count: Int, position: Int) -> [NodeID] {
         guard count > 0, count <= round.count else { return [] }
         let leader = position % round.count
         let others = round.count - 1

@@ -1,20 +1,20 @@
-public import Environment
-public import KafkaProtocol
+package import Environment
+package import KafkaProtocol
 
 /// A request to create a topic.
-public struct TopicCreation: Sendable {
-    public var name: String
+package struct TopicCreation: Sendable {
+    package var name: String
     /// The caller generates the id, so that the decision needs no random numbers.
-    public var id: KafkaUUID
+    package var id: KafkaUUID
     /// -1: the cluster's default.
-    public var partitions: Int32
+    package var partitions: Int32
     /// -1: the cluster's default.
-    public var replicationFactor: Int16
+    package var replicationFactor: Int16
     /// Empty: placed by ``ReplicaPlacement``.
-    public var assignments: [ManualAssignment]
-    public var configs: [ConfigUpdate]
+    package var assignments: [ManualAssignment]
+    package var configs: [ConfigUpdate]
 
-    public init(
+    package init(
         name: String, id: KafkaUUID, partitions: Int32 = -1, replicationFactor: Int16 = -1, assignments: [ManualAssignment] = [],
         configs: [ConfigUpdate] = []
     ) {
@@ -28,28 +28,28 @@ public struct TopicCreation: Sendable {
 }
 
 /// A manual assignment of a partition's replicas. The first is the preferred leader.
-public struct ManualAssignment: Hashable, Sendable {
-    public var partition: Int32
-    public var replicas: [NodeID]
+package struct ManualAssignment: Hashable, Sendable {
+    package var partition: Int32
+    package var replicas: [NodeID]
 
-    public init(partition: Int32, replicas: [NodeID]) {
+    package init(partition: Int32, replicas: [NodeID]) {
         self.partition = partition
         self.replicas = replicas
     }
 }
 
 /// The values for a new topic whose request does not specify them.
-public struct TopicDefaults: Hashable, Sendable {
+package struct TopicDefaults: Hashable, Sendable {
     /// `num.partitions`
-    public var partitions: Int32
+    package var partitions: Int32
     /// `default.replication.factor`
-    public var replicationFactor: Int16
+    package var replicationFactor: Int16
     /// Whether the deciding node has tiered storage.
-    public var hasArchive = false
+    package var hasArchive = false
     /// The defaults of the settings that the validation of tiered storage reads.
     var configs: [String: String] = [:]
 
-    public init(partitions: Int32, replicationFactor: Int16) {
+    package init(partitions: Int32, replicationFactor: Int16) {
         self.partitions = partitions
         self.replicationFactor = replicationFactor
     }

@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 import KafkaProtocol
 
 /// The security settings that each node has registered, and what the cluster demands of every node as a result.
@@ -12,23 +12,23 @@ import KafkaProtocol
 ///   new listener needs only a majority, because a node that lacks it still serves clients.
 /// - ACL enforcement, authentication and the protection of a listener end only with ``downgradeSetting``, or when the cluster's only node
 ///   restarts without them.
-public struct ClusterSecurity: Hashable, Sendable {
+package struct ClusterSecurity: Hashable, Sendable {
     /// The dynamic setting that lets weaker nodes serve during a rolling restart.
-    public static let downgradeSetting = BrokerConfigs.securityDowngradeEnable.name
+    package static let downgradeSetting = BrokerConfigs.securityDowngradeEnable.name
 
-    public internal(set) var nodes: [NodeID: NodeSecurity] = [:]
+    package internal(set) var nodes: [NodeID: NodeSecurity] = [:]
     /// Whether the first demands have been set.
-    public internal(set) var isEstablished = false
+    package internal(set) var isEstablished = false
     /// The most that a node may allow without an ACL; nil if the cluster does not enforce ACLs.
-    public internal(set) var exemptions: AclExemptions?
+    package internal(set) var exemptions: AclExemptions?
     /// The listeners that a node needs in order to lead.
-    public internal(set) var listeners: [String: ListenerProtection] = [:]
+    package internal(set) var listeners: [String: ListenerProtection] = [:]
     /// Whether every listener that other machines can reach must authenticate its clients.
-    public internal(set) var requiresAuthentication = false
+    package internal(set) var requiresAuthentication = false
     /// Whether a SCRAM user has been created, changed or deleted at this feature level. ``FirstUser`` is not created after that.
-    public internal(set) var hasHadUsers = false
+    package internal(set) var hasHadUsers = false
 
-    public var enforcesAcls: Bool { exemptions != nil }
+    package var enforcesAcls: Bool { exemptions != nil }
 
     /// Whether a node with these settings is weaker than the cluster demands, and how.
     func shortfall(of settings: NodeSecurity) -> SecurityShortfall? {

@@ -1,15 +1,15 @@
-public import Environment
+package import Environment
 import KafkaProtocol
 import Replication
 
 /// Why a node must serve no client.
-public enum SecurityShortfall: Hashable, Sendable {
+package enum SecurityShortfall: Hashable, Sendable {
     case aclsNotEnforced
     case weakListener(name: String, has: ListenerProtection, needs: ListenerProtection)
     case unauthenticatedListener(name: String)
 
     /// What is wrong, as a clause about the node.
-    public var text: String {
+    package var text: String {
         switch self {
         case .aclsNotEnforced: "the cluster enforces ACLs, and this node would not"
         case .weakListener(let name, let has, let needs): "its listener \(name) uses \(has), and the cluster's uses \(needs)"
@@ -17,7 +17,7 @@ public enum SecurityShortfall: Hashable, Sendable {
         }
     }
 
-    public var remedy: String {
+    package var remedy: String {
         let fix =
             switch self {
             case .aclsNotEnforced: "restart the node with the cluster's `authorizer.class.name`, and without `authorizer.trial`"
@@ -30,27 +30,29 @@ public enum SecurityShortfall: Hashable, Sendable {
 
 extension MetadataImage {
     /// Whether an operator lets nodes serve that are weaker than the cluster.
-    public var allowsSecurityDowngrade: Bool { BrokerConfigs.securityDowngradeEnable.value(in: brokerConfigs[Self.clusterDefaults] ?? [:]) }
+    package var allowsSecurityDowngrade: Bool {
+        BrokerConfigs.securityDowngradeEnable.value(in: brokerConfigs[Self.clusterDefaults] ?? [:])
+    }
 
     /// Why a node with these settings must serve no client; nil if it may.
-    public func shortfall(of settings: NodeSecurity) -> SecurityShortfall? {
+    package func shortfall(of settings: NodeSecurity) -> SecurityShortfall? {
         allowsSecurityDowngrade ? nil : security.shortfall(of: settings)
     }
 
     /// The nodes whose registered settings forbid them to serve clients.
-    public var nodesServingNoClient: Set<NodeID> { Set(security.nodes.keys.filter { shortfall(ofNode: $0) != nil }) }
+    package var nodesServingNoClient: Set<NodeID> { Set(security.nodes.keys.filter { shortfall(ofNode: $0) != nil }) }
 
     /// The same for the settings that a node has registered.
-    public func shortfall(ofNode node: NodeID) -> SecurityShortfall? { security.nodes[node].flatMap { shortfall(of: $0) } }
+    package func shortfall(ofNode node: NodeID) -> SecurityShortfall? { security.nodes[node].flatMap { shortfall(of: $0) } }
 
     /// The cluster's listeners whose clients cannot use the node, sorted by name.
-    public func missingListeners(of node: NodeID) -> [String] {
+    package func missingListeners(of node: NodeID) -> [String] {
         guard let settings = security.nodes[node] else { return [] }
         return security.listeners.filter { !settings.offers($0.key, $0.value) }.keys.sorted()
     }
 
     /// Whether newer metadata than this could forbid the node to serve. A node that restarts must then catch up first.
-    public func mayHaveShortfall(_ settings: NodeSecurity, on node: NodeID) -> Bool {
+    package func mayHaveShortfall(_ settings: NodeSecurity, on node: NodeID) -> Bool {
         guard security.isEstablished else { return security.nodes.values.contains(where: \.enforcesAcls) }
         guard let registered = security.nodes[node], !allowsSecurityDowngrade else { return true }
         if registered.requiresAuthentication, settings.exposedListener != nil { return true }
@@ -58,7 +60,7 @@ extension MetadataImage {
     }
 
     /// What a node with these settings allows without an ACL: only what the cluster allows too. nil if it does not enforce ACLs.
-    public func exemptions(for settings: NodeSecurity) -> AclExemptions? {
+    package func exemptions(for settings: NodeSecurity) -> AclExemptions? {
         guard let own = settings.exemptions, let agreed = security.exemptions else { return settings.exemptions }
         // An operator on the machine keeps a way in that needs no other node.
         let isAnonymousLocal = settings.openListeners.isEmpty
@@ -68,7 +70,7 @@ extension MetadataImage {
     }
 
     /// The command that registers these settings; nil if they are registered, or cannot be yet.
-    public func registration(of settings: NodeSecurity, on node: NodeID) -> MetadataCommand? {
+    package func registration(of settings: NodeSecurity, on node: NodeID) -> MetadataCommand? {
         guard featureLevel >= FeatureLevel.nodeSecurity, nodes[node] != nil, security.nodes[node] != settings else { return nil }
         return .registerSecurity(node, settings)
     }

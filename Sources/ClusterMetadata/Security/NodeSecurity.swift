@@ -1,22 +1,22 @@
-public import Authorization
-public import KafkaProtocol
+package import Authorization
+package import KafkaProtocol
 
 /// What a listener demands of its clients.
-public struct ListenerProtection: OptionSet, Hashable, Sendable, CustomStringConvertible {
-    public let rawValue: UInt8
+package struct ListenerProtection: OptionSet, Hashable, Sendable, CustomStringConvertible {
+    package let rawValue: UInt8
 
-    public init(rawValue: UInt8) { self.rawValue = rawValue }
+    package init(rawValue: UInt8) { self.rawValue = rawValue }
 
-    public static let tls = ListenerProtection(rawValue: 1)
-    public static let sasl = ListenerProtection(rawValue: 2)
+    package static let tls = ListenerProtection(rawValue: 1)
+    package static let sasl = ListenerProtection(rawValue: 2)
     /// `ssl.client.auth=required`, on a listener without SASL.
-    public static let clientCertificate = ListenerProtection(rawValue: 4)
+    package static let clientCertificate = ListenerProtection(rawValue: 4)
 
     /// Whether every client must prove who it is.
-    public var authenticates: Bool { !isDisjoint(with: [.sasl, .clientCertificate]) }
+    package var authenticates: Bool { !isDisjoint(with: [.sasl, .clientCertificate]) }
 
     /// Whether it lacks the encryption or the authentication that the other has.
-    public func isWeaker(than other: ListenerProtection) -> Bool {
+    package func isWeaker(than other: ListenerProtection) -> Bool {
         other.contains(.tls) && !contains(.tls) || other.authenticates && !authenticates
     }
 
@@ -26,36 +26,36 @@ public struct ListenerProtection: OptionSet, Hashable, Sendable, CustomStringCon
     }
 
     /// Kafka's name of the security protocol.
-    public var description: String {
+    package var description: String {
         (contains(.sasl) ? "SASL_" : "") + (contains(.tls) ? "SSL" : "PLAINTEXT")
             + (contains(.clientCertificate) ? " with client certificates" : "")
     }
 }
 
 /// What is allowed without an ACL.
-public struct AclExemptions: Hashable, Sendable {
+package struct AclExemptions: Hashable, Sendable {
     /// `super.users`
-    public var superUsers: Set<Name>
+    package var superUsers: Set<Name>
     /// `allow.everyone.if.no.acl.found`
-    public var allowsEveryone: Bool
+    package var allowsEveryone: Bool
 
-    public init(superUsers: Set<Name> = [], allowsEveryone: Bool = false) {
+    package init(superUsers: Set<Name> = [], allowsEveryone: Bool = false) {
         self.superUsers = superUsers
         self.allowsEveryone = allowsEveryone
     }
 }
 
 /// The listeners and security settings that a node registers. It holds no secret.
-public struct NodeSecurity: Hashable, Sendable {
-    public struct Listener: Hashable, Sendable {
-        public var name: String
-        public var protection: ListenerProtection
+package struct NodeSecurity: Hashable, Sendable {
+    package struct Listener: Hashable, Sendable {
+        package var name: String
+        package var protection: ListenerProtection
         /// It is bound to a loopback address, and advertises one.
-        public var isLoopback: Bool
+        package var isLoopback: Bool
         /// False for a loopback listener in a cluster of several machines: its address cannot lead a client to the other nodes.
-        public var isShared: Bool
+        package var isShared: Bool
 
-        public init(_ name: String, _ protection: ListenerProtection, isLoopback: Bool = false, isShared: Bool = true) {
+        package init(_ name: String, _ protection: ListenerProtection, isLoopback: Bool = false, isShared: Bool = true) {
             self.name = name
             self.protection = protection
             self.isLoopback = isLoopback
@@ -64,33 +64,33 @@ public struct NodeSecurity: Hashable, Sendable {
     }
 
     /// The principal of a client that does not authenticate.
-    public static let anonymous = Name("User:ANONYMOUS")
+    package static let anonymous = Name("User:ANONYMOUS")
 
     /// Sorted by name.
-    public let listeners: [Listener]
+    package let listeners: [Listener]
     /// nil if the node does not enforce ACLs: it has no authorizer, or runs a trial.
-    public let exemptions: AclExemptions?
+    package let exemptions: AclExemptions?
     /// Other settings that decide who a client is or what it may do. The health verdict compares them among the nodes that have them.
-    public let settings: [String: String]
+    package let settings: [String: String]
 
-    public init(listeners: [Listener], exemptions: AclExemptions?, settings: [String: String] = [:]) {
+    package init(listeners: [Listener], exemptions: AclExemptions?, settings: [String: String] = [:]) {
         self.listeners = listeners.sorted { $0.name < $1.name }
         self.exemptions = exemptions
         self.settings = settings
     }
 
     /// - Parameter authorization: nil if the node has no authorizer.
-    public init(listeners: [Listener], authorization: Authorizer.Settings?, settings: [String: String] = [:]) {
+    package init(listeners: [Listener], authorization: Authorizer.Settings?, settings: [String: String] = [:]) {
         let exemptions = authorization.flatMap {
             $0.isTrial ? nil : AclExemptions(superUsers: $0.superUsers, allowsEveryone: $0.sharesUnruled)
         }
         self.init(listeners: listeners, exemptions: exemptions, settings: settings)
     }
 
-    public var enforcesAcls: Bool { exemptions != nil }
+    package var enforcesAcls: Bool { exemptions != nil }
 
     /// The listeners that admit clients without authentication, other than a plaintext listener for this machine.
-    public var openListeners: [Listener] {
+    package var openListeners: [Listener] {
         listeners.filter { !$0.protection.authenticates && !($0.isLoopback && $0.protection.isEmpty) }
     }
 

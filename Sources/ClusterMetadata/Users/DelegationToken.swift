@@ -1,27 +1,27 @@
-public import Authentication
-public import Environment
-public import KafkaProtocol
+package import Authentication
+package import Environment
+package import KafkaProtocol
 import Replication
 
 /// A temporary credential that a user gives to programs, so that they do not need the user's own password (KIP-48).
-public struct DelegationToken: Sendable {
-    public var id: String
+package struct DelegationToken: Sendable {
+    package var id: String
     /// The principal as which the token authenticates, such as `User:alice`.
-    public var owner: Name
+    package var owner: Name
     /// The principal that created the token.
-    public var requester: Name
+    package var requester: Name
     /// Further principals that may renew and expire the token.
-    public var renewers: [Name]
-    public var issued: WallTime
+    package var renewers: [Name]
+    package var issued: WallTime
     /// When the token expires unless it is renewed.
-    public var expires: WallTime
+    package var expires: WallTime
     /// The end of the token's maximum lifetime, which renewal cannot extend.
-    public var expiresAtLatest: WallTime
+    package var expiresAtLatest: WallTime
     /// See ``TokenSecret/fingerprint(of:)``.
-    public var fingerprint: [UInt8]
-    public var credentials: [ScramMechanism: ScramCredential]
+    package var fingerprint: [UInt8]
+    package var credentials: [ScramMechanism: ScramCredential]
 
-    public init(
+    package init(
         id: String, owner: Name, requester: Name, renewers: [Name], issued: WallTime, expires: WallTime, expiresAtLatest: WallTime,
         fingerprint: [UInt8], credentials: [ScramMechanism: ScramCredential]
     ) {
@@ -30,19 +30,19 @@ public struct DelegationToken: Sendable {
         (self.fingerprint, self.credentials) = (fingerprint, credentials)
     }
 
-    public func concerns(_ principal: Name) -> Bool { principal == owner || principal == requester || renewers.contains(principal) }
+    package func concerns(_ principal: Name) -> Bool { principal == owner || principal == requester || renewers.contains(principal) }
 }
 
 extension MetadataImage {
     /// The maximum number of tokens in a cluster, small enough for a linear search. Requesters divide it by `FairShare`.
-    public static let tokensMax = 10_000
+    package static let tokensMax = 10_000
     /// The maximum total bytes of the principal names in a token.
     private static let tokenNamesBytesMax = 4096
     private static let tokenRenewersMax = 100
 
     /// Decides the creation of a token, and deletes the expired ones.
     /// - Returns: an error, or nil if the token is created.
-    public func createToken(_ token: DelegationToken) -> MetadataDecision<OperationError?> {
+    package func createToken(_ token: DelegationToken) -> MetadataDecision<OperationError?> {
         do throws(OperationError) {
             try require(FeatureLevel.tokens, toStore: "tokens")
             guard token.renewers.count <= Self.tokenRenewersMax else {
@@ -74,7 +74,7 @@ extension MetadataImage {
     /// - Parameters:
     ///   - fingerprint: the fingerprint of the password that the client presented.
     ///   - end: the new expiry time. nil deletes the token.
-    public func changeToken(
+    package func changeToken(
         _ fingerprint: [UInt8], by principal: Name, at now: WallTime, to end: WallTime?
     ) -> MetadataDecision<Result<WallTime, OperationError>> {
         guard var token = tokens.unordered.first(where: { $0.fingerprint == fingerprint }) else {

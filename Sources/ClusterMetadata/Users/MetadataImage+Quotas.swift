@@ -1,13 +1,13 @@
 import KafkaProtocol
-public import Quotas
+package import Quotas
 import Replication
 
 /// Changes to the quotas of one entity, by their names in the request. nil removes a quota.
-public struct QuotaChange: Sendable {
-    public var entity: QuotaEntity
-    public var values: [String: Double?]
+package struct QuotaChange: Sendable {
+    package var entity: QuotaEntity
+    package var values: [String: Double?]
 
-    public init(_ entity: QuotaEntity, _ values: [String: Double?]) {
+    package init(_ entity: QuotaEntity, _ values: [String: Double?]) {
         self.entity = entity
         self.values = values
     }
@@ -15,13 +15,13 @@ public struct QuotaChange: Sendable {
 
 extension MetadataImage {
     /// The maximum number of entities with quotas in a cluster.
-    public static let quotasMax = 100_000
+    package static let quotasMax = 100_000
     /// The maximum bytes of a user name, client id or address.
     private static let nameBytesMax = 4096
 
     /// Decides changes to quotas. Each entity succeeds or fails independently.
     /// - Returns: an error or nil for each entity.
-    public func alterQuotas(_ changes: [QuotaChange], validateOnly: Bool) -> MetadataDecision<[OperationError?]> {
+    package func alterQuotas(_ changes: [QuotaChange], validateOnly: Bool) -> MetadataDecision<[OperationError?]> {
         decide(changes, validateOnly: validateOnly) { (image, change) throws(OperationError) in try image.command(for: change) }
     }
 

@@ -1,19 +1,19 @@
-public import Authorization
+package import Authorization
 import KafkaProtocol
 import Replication
 
 /// An ACL as CreateAcls sends it, with raw values that are not validated yet.
-public struct WantedRule: Sendable {
-    public var resourceType: Int8
-    public var resourceName: String
+package struct WantedRule: Sendable {
+    package var resourceType: Int8
+    package var resourceName: String
     /// Literal or prefixed, see `RuleFilter.Names`.
-    public var patternType: Int8
-    public var principal: String
-    public var host: String
-    public var operation: Int8
-    public var permission: Int8
+    package var patternType: Int8
+    package var principal: String
+    package var host: String
+    package var operation: Int8
+    package var permission: Int8
 
-    public init(
+    package init(
         resourceType: Int8, resourceName: String, patternType: Int8, principal: String, host: String, operation: Int8, permission: Int8
     ) {
         (self.resourceType, self.resourceName, self.patternType) = (resourceType, resourceName, patternType)
@@ -23,13 +23,13 @@ public struct WantedRule: Sendable {
 
 extension MetadataImage {
     /// The maximum number of ACLs in a cluster.
-    public static let rulesMax = 100_000
+    package static let rulesMax = 100_000
     /// The maximum bytes of an ACL's resource name, principal and host, each.
     private static let partBytesMax = 4096
 
     /// Decides the creation of ACLs. Each succeeds or fails independently, and creating one that exists succeeds.
     /// - Returns: an error or nil for each ACL.
-    public func createRules(_ wanted: [WantedRule]) -> MetadataDecision<[OperationError?]> {
+    package func createRules(_ wanted: [WantedRule]) -> MetadataDecision<[OperationError?]> {
         var added: Set<AccessRule> = []
         let outcomes = wanted.map { wanted -> OperationError? in
             do throws(OperationError) {
@@ -50,7 +50,7 @@ extension MetadataImage {
 
     /// Decides the deletion of all ACLs that match the filters.
     /// - Returns: the matching ACLs for each filter. An ACL may match several filters.
-    public func deleteRules(_ filters: [RuleFilter]) -> MetadataDecision<[[AccessRule]]> {
+    package func deleteRules(_ filters: [RuleFilter]) -> MetadataDecision<[[AccessRule]]> {
         let found = filters.map(rules.matching)
         let removed = Set(found.joined())
         return MetadataDecision(removed.isEmpty ? [] : [.removeRules(removed.sorted())], found)

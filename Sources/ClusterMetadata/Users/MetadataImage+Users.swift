@@ -3,14 +3,14 @@ import KafkaProtocol
 import Replication
 
 /// A change to a user's SCRAM credential.
-public struct CredentialChange: Sendable {
-    public var user: String
+package struct CredentialChange: Sendable {
+    package var user: String
     /// The raw value from the request.
-    public var mechanism: Int8
+    package var mechanism: Int8
     /// nil: the user's credential is deleted.
-    public var credential: NewCredential?
+    package var credential: NewCredential?
 
-    public init(user: String, mechanism: Int8, credential: NewCredential? = nil) {
+    package init(user: String, mechanism: Int8, credential: NewCredential? = nil) {
         self.user = user
         self.mechanism = mechanism
         self.credential = credential
@@ -18,12 +18,12 @@ public struct CredentialChange: Sendable {
 }
 
 /// A password as the client sends it. The client has salted it, so the node never learns the password itself.
-public struct NewCredential: Sendable {
-    public var salt: [UInt8]
-    public var saltedPassword: [UInt8]
-    public var iterations: Int32
+package struct NewCredential: Sendable {
+    package var salt: [UInt8]
+    package var saltedPassword: [UInt8]
+    package var iterations: Int32
 
-    public init(salt: [UInt8], saltedPassword: [UInt8], iterations: Int32) {
+    package init(salt: [UInt8], saltedPassword: [UInt8], iterations: Int32) {
         self.salt = salt
         self.saltedPassword = saltedPassword
         self.iterations = iterations
@@ -32,14 +32,14 @@ public struct NewCredential: Sendable {
 
 extension MetadataImage {
     /// The maximum number of SCRAM users in a cluster.
-    public static let usersMax = 100_000
+    package static let usersMax = 100_000
     /// The maximum bytes of a user name, a salt and a salted password, each.
     private static let partBytesMax = 1024
 
     /// Decides changes to credentials. Each user succeeds or fails independently. As in Kafka, a request may change at most one credential
     /// of a user.
     /// - Returns: an error or nil for each user, in order of first appearance.
-    public func alterCredentials(_ changes: [CredentialChange]) -> MetadataDecision<[(user: String, refusal: OperationError?)]> {
+    package func alterCredentials(_ changes: [CredentialChange]) -> MetadataDecision<[(user: String, refusal: OperationError?)]> {
         var counts = NameTable<Int>()
         for change in changes { counts[change.user, default: 0] += 1 }
         let first = changes.compactMap { change -> (change: CredentialChange, count: Int)? in

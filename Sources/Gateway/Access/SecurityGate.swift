@@ -1,5 +1,5 @@
-public import Authorization
-public import ClusterMetadata
+package import Authorization
+package import ClusterMetadata
 
 /// Keeps one core from serving clients while the node's security settings are weaker than the cluster's. Confined to its core.
 struct SecurityGate {
@@ -18,10 +18,10 @@ struct SecurityGate {
 
 extension GatewayShared {
     /// Why this node must serve no client; nil if it may. Any thread.
-    public var securityShortfall: SecurityShortfall? { security.flatMap { metadata.current.shortfall(of: $0) } }
+    package var securityShortfall: SecurityShortfall? { security.flatMap { metadata.current.shortfall(of: $0) } }
 
     /// The node's authorizer settings, without the exemptions that the cluster does not share; nil if it has no authorizer.
-    public func authorization(in image: MetadataImage) -> Authorizer.Settings? {
+    package func authorization(in image: MetadataImage) -> Authorizer.Settings? {
         guard var settings = authorization, let exemptions = security.flatMap({ image.exemptions(for: $0) }) else { return authorization }
         (settings.superUsers, settings.sharesUnruled) = (exemptions.superUsers, exemptions.allowsEveryone)
         return settings
@@ -30,5 +30,5 @@ extension GatewayShared {
 
 extension SecurityShortfall {
     /// For the node's log, its readiness check and its admin port.
-    public var refusal: String { "this node serves no client, because \(text): \(remedy)" }
+    package var refusal: String { "this node serves no client, because \(text): \(remedy)" }
 }

@@ -111,11 +111,11 @@ struct AnswerQueue {
 }
 
 /// The position of a response on its connection. Requests are numbered from 0 as they are read.
-public struct AnswerSlot: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct AnswerSlot: Hashable, Comparable, Sendable, CustomStringConvertible {
     let rawValue: UInt64
 
     init(_ rawValue: UInt64) { self.rawValue = rawValue }
 
-    public static func < (a: AnswerSlot, b: AnswerSlot) -> Bool { a.rawValue < b.rawValue }
-    public var description: String { "\(rawValue)" }
+    package static func < (a: AnswerSlot, b: AnswerSlot) -> Bool { a.rawValue < b.rawValue }
+    package var description: String { "\(rawValue)" }
 }

@@ -1,30 +1,30 @@
 /// Traffic counters for the client connections of one core.
-public struct ClientTraffic: Sendable {
+package struct ClientTraffic: Sendable {
     /// Bytes of requests, length prefixes included.
-    public internal(set) var bytesIn: UInt64 = 0
+    package internal(set) var bytesIn: UInt64 = 0
     /// Bytes of responses, length prefixes included.
-    public internal(set) var bytesOut: UInt64 = 0
-    public internal(set) var opened: UInt64 = 0
+    package internal(set) var bytesOut: UInt64 = 0
+    package internal(set) var opened: UInt64 = 0
     /// By ``CloseReason/kind``.
-    public internal(set) var closed: [CloseReason.Kind: UInt64] = [:]
+    package internal(set) var closed: [CloseReason.Kind: UInt64] = [:]
     /// Connections rejected at the node's limit of connections or open files.
-    public internal(set) var refusedByNode: UInt64 = 0
+    package internal(set) var refusedByNode: UInt64 = 0
     /// Connections rejected at the limit for their address.
-    public internal(set) var refusedByAddress: UInt64 = 0
+    package internal(set) var refusedByAddress: UInt64 = 0
     /// How often a connection stopped reading because it reached a limit.
-    public internal(set) var throttled: UInt64 = 0
+    package internal(set) var throttled: UInt64 = 0
     /// Connections that closed before the TLS handshake completed.
-    public internal(set) var unsecured: UInt64 = 0
+    package internal(set) var unsecured: UInt64 = 0
 
     init() {}
 }
 
 extension CoreConnections {
     /// Counts a connection that closed before the TLS handshake completed.
-    public func noteUnsecured() { traffic.unsecured += 1 }
+    package func noteUnsecured() { traffic.unsecured += 1 }
 
     /// Counts a rejected connection.
-    public func note(refused admission: ConnectionRegistry.Admission) {
+    package func note(refused admission: ConnectionRegistry.Admission) {
         switch admission {
         case .admitted: break
         case .nodeFull, .filesFull: traffic.refusedByNode += 1
@@ -35,11 +35,11 @@ extension CoreConnections {
 
 extension CloseReason {
     /// The few categories by which metrics count closed connections.
-    public enum Kind: String, CaseIterable, Sendable {
+    package enum Kind: String, CaseIterable, Sendable {
         case client, broken, idle, stalled, malformed, unserved, server, shutdown
     }
 
-    public var kind: Kind {
+    package var kind: Kind {
         switch self {
         case .peer: .client
         case .transport: .broken
@@ -54,13 +54,13 @@ extension CloseReason {
 }
 
 /// What a connection has done since it was opened.
-public struct ConnectionCounters: Hashable, Sendable {
+package struct ConnectionCounters: Hashable, Sendable {
     /// Requests passed to the server.
-    public var requests: UInt64 = 0
+    package var requests: UInt64 = 0
     /// Bytes received, length prefixes included.
-    public var bytesIn: UInt64 = 0
+    package var bytesIn: UInt64 = 0
     /// Bytes written to the output, length prefixes included.
-    public var bytesOut: UInt64 = 0
+    package var bytesOut: UInt64 = 0
 
-    public init() {}
+    package init() {}
 }

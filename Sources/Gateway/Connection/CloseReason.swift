@@ -1,8 +1,8 @@
-public import Environment
-public import KafkaProtocol
+package import Environment
+package import KafkaProtocol
 
 /// Why a client connection ended.
-public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
+package enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// The client closed it.
     case peer
     /// A network error, with the system's message.
@@ -36,7 +36,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// No authentication within `ConnectionLimits.handshakeMax`.
     static let authenticationTimeout = CloseReason.server("the client did not authenticate in time")
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .peer: "closed by the client"
         case .transport(let text): "transport error: \(text)"
@@ -56,7 +56,7 @@ public enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Routine reasons are logged at `debug`, and those that may interest an operator at `info`.
-    public var logLevel: LogLevel {
+    package var logLevel: LogLevel {
         switch self {
         case .peer, .transport, .idle, .awaitingRecovery, .shutdown, .authentication: .debug
         case .stalledFrame, .frameLength, .malformedHeader, .unservedApi, .unservedVersion, .server: .info

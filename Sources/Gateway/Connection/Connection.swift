@@ -1,13 +1,13 @@
-public import Environment
-public import KafkaProtocol
-public import NIOCore
+package import Environment
+package import KafkaProtocol
+package import NIOCore
 
 /// A client connection, without any I/O of its own. Confined to its core.
 ///
 /// Bytes arrive through ``received(_:at:)``. Complete requests go to the ``RequestServer`` at once, in order. Responses may be produced in
 /// any order, but are sent in request order. At a limit of `ConnectionLimits` the connection stops reading and starting requests, and it
 /// resumes at half of that limit. So a client that does not read its responses uses bounded memory and delays no other connection.
-public final class Connection {
+package final class Connection {
     private enum State {
         /// Each request starts as soon as it is complete.
         case serving
@@ -18,15 +18,15 @@ public final class Connection {
         case closed
     }
 
-    public let id: ConnectionID
+    package let id: ConnectionID
     /// The client's address, for logs and DescribeGroups.
-    public let remote: String
-    public let listener: ListenerName
+    package let remote: String
+    package let listener: ListenerName
     /// Set by authentication.
-    public var principal: Principal = .anonymous { didSet { identifyClient() } }
+    package var principal: Principal = .anonymous { didSet { identifyClient() } }
     /// Set by ApiVersions v3 and later (KIP-511); nil for older clients.
-    public var clientSoftware: ClientSoftware?
-    public private(set) var counters = ConnectionCounters()
+    package var clientSoftware: ClientSoftware?
+    package private(set) var counters = ConnectionCounters()
 
     var authentication = ConnectionAuthentication()
     var quotas = ConnectionQuotas()
@@ -68,7 +68,7 @@ public final class Connection {
     }
 
     /// False once either side has closed the connection. Later responses are dropped.
-    public var isOpen: Bool { if case .closed = state { false } else { true } }
+    package var isOpen: Bool { if case .closed = state { false } else { true } }
 
     private var isPaused: Bool { if case .paused = state { true } else { false } }
 
@@ -98,12 +98,12 @@ public final class Connection {
     var latestClientID: String? { clientID.clientID }
 
     /// Requests started and not yet answered.
-    public var requestsInFlight: Int { answers.count }
+    package var requestsInFlight: Int { answers.count }
 
     // MARK: From the socket
 
     /// Accepts any fragment of the byte stream. The requests that it completes start before this returns, as far as the limits allow.
-    public func received(_ bytes: ByteBuffer, at now: Instant) {
+    package func received(_ bytes: ByteBuffer, at now: Instant) {
         guard acceptsRequests else { return }
         lastReceived = now
         counters.bytesIn &+= UInt64(bytes.readableBytes)
@@ -117,13 +117,13 @@ public final class Connection {
     }
 
     /// The client closed the connection, or a network error broke it. `text` describes the error.
-    public func closedByPeer(broken text: String? = nil) {
+    package func closedByPeer(broken text: String? = nil) {
         guard isOpen else { return }
         ended(text.map { .transport($0) } ?? .peer)
     }
 
     /// Called when the socket stops or resumes accepting bytes. See ``ConnectionOutput/write(_:)``.
-    public func writabilityChanged(_ writable: Bool) {
+    package func writabilityChanged(_ writable: Bool) {
         guard isOpen, output.isWritable != writable else { return }
         output.isWritable = writable
         if writable { resumeIfRelieved() }
@@ -132,7 +132,7 @@ public final class Connection {
     // MARK: From the server
 
     /// Queues a response frame, length prefix included. It is sent at the end of a turn, after all earlier responses.
-    public func answer(_ slot: AnswerSlot, _ answer: WireOutput) {
+    package func answer(_ slot: AnswerSlot, _ answer: WireOutput) {
         guard isOpen else { return }
         if answers.isFirst(slot) {
             memory.give(answers.popWaiting())
@@ -146,7 +146,7 @@ public final class Connection {
     }
 
     /// Marks a request as having no response (Produce with acks=0), so that later responses do not wait for it.
-    public func noAnswer(_ slot: AnswerSlot) {
+    package func noAnswer(_ slot: AnswerSlot) {
         guard isOpen else { return }
         if answers.isFirst(slot) {
             memory.give(answers.popWaiting())
@@ -158,7 +158,7 @@ public final class Connection {
     }
 
     /// Closes the connection. The server's `connectionClosed` is called before this returns.
-    public func close(_ reason: CloseReason) {
+    package func close(_ reason: CloseReason) {
         guard isOpen else { return }
         state = .closed  // First, because the output may call back.
         output.close(afterSending: reason.sendsPendingAnswers)
@@ -166,7 +166,7 @@ public final class Connection {
     }
 
     /// Starts no further request, and closes the connection once all that were started are answered.
-    public func finish(_ reason: CloseReason) {
+    package func finish(_ reason: CloseReason) {
         guard acceptsRequests else { return }
         state = .finishing(reason)
         output.setReading(false)
@@ -177,7 +177,7 @@ public final class Connection {
 
     /// Sends the written responses, and turns reading from the socket on or off. The core calls this at the end of a turn, so pausing and
     /// resuming within one turn costs no system call.
-    public func flush() {
+    package func flush() {
         guard isOpen else { return }
         output.flush()
         // A flush may close the connection, or make room.

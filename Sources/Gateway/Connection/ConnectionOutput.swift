@@ -1,9 +1,9 @@
-public import KafkaProtocol
+package import KafkaProtocol
 
 /// The sending side of a connection: a real socket or a simulated one. Confined to the connection's core.
 ///
 /// Events in the other direction are calls on ``Connection``: `received`, `closedByPeer`, `writabilityChanged`.
-public protocol ConnectionOutput: AnyObject {
+package protocol ConnectionOutput: AnyObject {
     /// Appends a piece to the output. It may stay buffered until ``flush()``.
     ///
     /// When more than `ConnectionLimits.answerBytesMax` bytes are unsent, the output calls ``Connection/writabilityChanged(_:)`` with

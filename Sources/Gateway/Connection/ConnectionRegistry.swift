@@ -1,9 +1,9 @@
-public import Environment
+package import Environment
 import Synchronization
 
 /// Enforces a node's connection limits (`ConnectionLimits.connectionsMax`, `connectionsPerAddressMax`). Any thread.
-public final class ConnectionRegistry: Sendable {
-    public enum Admission: Hashable, Sendable, CustomStringConvertible {
+package final class ConnectionRegistry: Sendable {
+    package enum Admission: Hashable, Sendable, CustomStringConvertible {
         case admitted
         /// The node has reached its connection limit.
         case nodeFull(Int)
@@ -12,7 +12,7 @@ public final class ConnectionRegistry: Sendable {
         /// The client's address has reached its connection limit.
         case addressFull(Int)
 
-        public var description: String {
+        package var description: String {
             switch self {
             case .admitted: "admitted"
             case .nodeFull(let limit): "the node has reached its limit of \(limit) connections"
@@ -26,23 +26,25 @@ public final class ConnectionRegistry: Sendable {
     private let counts: Mutex<ConnectionCounts>
     private let lastOverflow = Mutex<(admission: Admission, at: Instant)?>(nil)
 
-    public init(_ limits: ConnectionLimits) { counts = Mutex(ConnectionCounts(limits)) }
+    package init(_ limits: ConnectionLimits) { counts = Mutex(ConnectionCounts(limits)) }
 
     /// Applies new limits. Existing connections stay open.
-    public func adopt(_ limits: ConnectionLimits) { counts.withLock { $0.limits = limits } }
+    package func adopt(_ limits: ConnectionLimits) { counts.withLock { $0.limits = limits } }
 
     /// The number of open connections.
-    public var count: Int { counts.withLock { $0.count } }
+    package var count: Int { counts.withLock { $0.count } }
 
     /// The number of connections rejected so far.
-    public var refusals: Int { counts.withLock { $0.refusals } }
+    package var refusals: Int { counts.withLock { $0.refusals } }
 
     /// Counts a connection from `address`, unless a limit is reached. Release each admitted connection once.
     /// - Parameter filesFull: the process's limit of open files, if none are left for clients; otherwise nil.
-    public func admit(_ address: String, filesFull: Int? = nil) -> Admission { counts.withLock { $0.admit(address, filesFull: filesFull) } }
+    package func admit(_ address: String, filesFull: Int? = nil) -> Admission {
+        counts.withLock { $0.admit(address, filesFull: filesFull) }
+    }
 
     /// Remembers a rejected connection for the health verdict. A limit for one address is the operator's policy, and does not count.
-    public func note(rejected admission: Admission, at now: Instant) {
+    package func note(rejected admission: Admission, at now: Instant) {
         switch admission {
         case .admitted, .addressFull: break
         case .nodeFull, .filesFull: lastOverflow.withLock { $0 = (admission, now) }
@@ -52,5 +54,5 @@ public final class ConnectionRegistry: Sendable {
     /// The last connection that was rejected because the node was full.
     var overflow: (admission: Admission, at: Instant)? { lastOverflow.withLock { $0 } }
 
-    public func release(_ address: String) { counts.withLock { $0.release(address) } }
+    package func release(_ address: String) { counts.withLock { $0.release(address) } }
 }

@@ -1,11 +1,11 @@
 import DequeModule
-public import Environment
-public import KafkaProtocol
+package import Environment
+package import KafkaProtocol
 
 /// The client connections of one core, and their shared state. Confined to that core.
 ///
 /// The core calls ``endTurn(at:)`` after each turn to send responses, resume paused connections and close idle ones.
-public final class CoreConnections {
+package final class CoreConnections {
     /// The queues in which a connection waits for the end of a turn. It can be in several, but only once in each.
     struct Queues: OptionSet {
         let rawValue: UInt8
@@ -16,15 +16,15 @@ public final class CoreConnections {
         static var unauthenticated: Queues { Queues(rawValue: 8) }
     }
 
-    public let core: Int
-    public let limits: ConnectionLimits
-    public let budget: NodeBudget
+    package let core: Int
+    package let limits: ConnectionLimits
+    package let budget: NodeBudget
     /// Must outlive this object.
     unowned let server: any RequestServer
     private let environment: any NodeEnvironment
 
     /// Memory held by unsent responses: those that wait for earlier ones, and large ones that were written to sockets.
-    public var answerBytes = 0
+    package var answerBytes = 0
     private let answerBytesMax: Int
 
     private var byID: [ConnectionID: Connection] = [:]
@@ -48,8 +48,8 @@ public final class CoreConnections {
     /// Shared by this core's handlers, so that they need not allocate a buffer for each response.
     var writer = WireWriter(capacity: 4096)
 
-    public internal(set) var traffic = ClientTraffic()
-    public internal(set) var meter = RequestMeter()
+    package internal(set) var traffic = ClientTraffic()
+    package internal(set) var meter = RequestMeter()
 
     /// The core's position in its turn. Work queued for a step that is still to come needs no extra turn.
     private enum Phase { case idle, beforeResuming, beforeFlushing }
@@ -59,7 +59,7 @@ public final class CoreConnections {
     /// - core: the core's number.
     /// - environment: used to wake the core, and for logging.
     /// - server: serves the requests. It must outlive this object.
-    public init(
+    package init(
         core: Int, environment: any NodeEnvironment, limits: ConnectionLimits, budget: NodeBudget, server: any RequestServer
     ) {
         self.core = core
@@ -79,10 +79,10 @@ public final class CoreConnections {
     /// Whether unsent responses fill their memory, so that further responses must send their records from disk.
     var answersAreFull: Bool { answerBytes > answerBytesMax }
 
-    public var connectionCount: Int { all.count }
+    package var connectionCount: Int { all.count }
 
     /// Registers a connection that was accepted on this core.
-    public func open(
+    package func open(
         remote: String, listener: ListenerName, principal: Principal = .anonymous, output: any ConnectionOutput, at now: Instant
     ) -> Connection {
         let id = ConnectionID(core: core, serial: nextSerial)
@@ -106,20 +106,20 @@ public final class CoreConnections {
     }
 
     /// Nil if the connection has closed.
-    public func connection(_ id: ConnectionID) -> Connection? { byID[id] }
+    package func connection(_ id: ConnectionID) -> Connection? { byID[id] }
 
     /// Responds to the request that the ticket identifies. Does nothing if its connection has closed.
-    public func answer(_ ticket: RequestTicket, _ answer: WireOutput) { byID[ticket.connection]?.answer(ticket.slot, answer) }
+    package func answer(_ ticket: RequestTicket, _ answer: WireOutput) { byID[ticket.connection]?.answer(ticket.slot, answer) }
 
     /// Marks the request that the ticket identifies as having no response.
-    public func noAnswer(_ ticket: RequestTicket) { byID[ticket.connection]?.noAnswer(ticket.slot) }
+    package func noAnswer(_ ticket: RequestTicket) { byID[ticket.connection]?.noAnswer(ticket.slot) }
 
     /// Announces that ``endTurn(at:)`` will follow. Calling it is optional, but avoids turns that have nothing to do.
-    public func beginTurn() { phase = .beforeResuming }
+    package func beginTurn() { phase = .beforeResuming }
 
     /// Resumes paused connections, sends the responses, and closes idle connections.
     /// - Returns: when it must be called again even if nothing happens; nil if there is no such deadline.
-    public func endTurn(at now: Instant) -> Instant? {
+    package func endTurn(at now: Instant) -> Instant? {
         phase = .beforeResuming
         if !awaitingBudget.isEmpty, budget.wakes != budgetWakes { resumeRelieved() }
         serveUnauthenticated(at: now)
@@ -134,13 +134,13 @@ public final class CoreConnections {
     }
 
     /// Stops gracefully: no further requests, and each connection closes once those in flight are answered.
-    public func drain(_ reason: CloseReason) {
+    package func drain(_ reason: CloseReason) {
         drainReason = reason
         for connection in all { connection.finish(reason) }
     }
 
     /// Closes every connection now.
-    public func closeAll(_ reason: CloseReason) {
+    package func closeAll(_ reason: CloseReason) {
         for connection in all { connection.close(reason) }
     }
 }

@@ -48,14 +48,14 @@ struct KnownClientID {
 }
 
 /// The name and version of a client library, from ApiVersions v3 or later (KIP-511).
-public struct ClientSoftware: Hashable, Sendable, CustomStringConvertible {
-    public var name: String
-    public var version: String
+package struct ClientSoftware: Hashable, Sendable, CustomStringConvertible {
+    package var name: String
+    package var version: String
 
-    public init(name: String, version: String) {
+    package init(name: String, version: String) {
         self.name = name
         self.version = version
     }
 
-    public var description: String { "\(name) \(version)" }
+    package var description: String { "\(name) \(version)" }
 }

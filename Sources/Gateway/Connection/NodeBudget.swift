@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 import Synchronization
 
 /// The memory for requests on all connections of a node (`ConnectionLimits.nodeRequestBytesInFlightMax`), and each client's share of it.
@@ -6,13 +6,13 @@ import Synchronization
 ///
 /// At the limit the node starts only small requests of clients that hold little memory. The other connections resume at half of the limit.
 /// Incomplete requests never stop complete ones from using that half: ``PartialFrames`` limits them.
-public final class NodeBudget: Sendable {
+package final class NodeBudget: Sendable {
     private struct Shares {
         var byKey: [ClientKey: (share: ClientShare, users: Int)] = [:]
         var created = 0
     }
 
-    public let bytesMax: Int
+    package let bytesMax: Int
     let offenders = OffenderLog()
     /// Bytes of complete requests.
     private let used = Atomic<Int>(0)
@@ -28,14 +28,14 @@ public final class NodeBudget: Sendable {
 
     ///
     /// - Parameter cores: woken when waiting connections may resume.
-    public init(bytesMax: Int, cores: any CoreHost) {
+    package init(bytesMax: Int, cores: any CoreHost) {
         self.bytesMax = max(1, bytesMax)
         self.cores = cores
         partialFrames = Mutex(PartialFrames(bytesMax: bytesMax / 2))
     }
 
     /// Bytes of the requests in flight, and bytes received of incomplete ones.
-    public var bytesUsed: Int { used.load(ordering: .relaxed) + partial.load(ordering: .relaxed) }
+    package var bytesUsed: Int { used.load(ordering: .relaxed) + partial.load(ordering: .relaxed) }
     /// Whether any client may start another request.
     var hasRoom: Bool { bytesUsed < bytesMax || isRelieved }
     /// Whether the connections that paused for memory may resume.

@@ -1,11 +1,11 @@
 package import KafkaProtocol
 
 /// The identity of a client, as ACLs name it (`User:alice`). Every request has one.
-public struct Principal: Hashable, Sendable, CustomStringConvertible {
-    public var type: String
-    public var name: String
+package struct Principal: Hashable, Sendable, CustomStringConvertible {
+    package var type: String
+    package var name: String
 
-    public init(type: String = "User", name: String) {
+    package init(type: String = "User", name: String) {
         self.type = type
         self.name = name
     }
@@ -19,12 +19,12 @@ public struct Principal: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Compares bytes, because canonically equivalent Unicode names are different users.
-    public static func == (one: Principal, other: Principal) -> Bool {
+    package static func == (one: Principal, other: Principal) -> Bool {
         one.name.hasSameBytes(as: other.name) && one.type.hasSameBytes(as: other.type)
     }
 
     /// An unauthenticated client.
-    public static let anonymous = Principal(name: "ANONYMOUS")
+    package static let anonymous = Principal(name: "ANONYMOUS")
 
-    public var description: String { "\(type):\(name)" }
+    package var description: String { "\(type):\(name)" }
 }

@@ -3,10 +3,10 @@
 /// Rules are separated by commas. The first rule whose pattern matches the entire name applies. `DEFAULT` keeps the name unchanged.
 /// `RULE:PATTERN/REPLACEMENT/` builds it from the pattern's groups (`$1`, `${name}`). A trailing `L` or `U` converts it to lower or upper
 /// case. Patterns and replacements are Java's. A rule that cannot be evaluated exactly as Java does is rejected.
-public struct PrincipalRules: Sendable {
-    public struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
+package struct PrincipalRules: Sendable {
+    package struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
         /// What was expected, and what was given.
-        public var description: String
+        package var description: String
     }
 
     private enum Rule {
@@ -22,9 +22,9 @@ public struct PrincipalRules: Sendable {
     private var rules: [Rule] = []
 
     /// Keeps every name unchanged.
-    public init() { rules = [.unchanged] }
+    package init() { rules = [.unchanged] }
 
-    public init(_ text: String) throws(Problem) {
+    package init(_ text: String) throws(Problem) {
         var rest = text[...].unicodeScalars
         while true {
             rest = rest.drop { $0 == "," || $0.properties.isWhitespace }
@@ -47,7 +47,7 @@ public struct PrincipalRules: Sendable {
     }
 
     /// Returns the principal name, or nil if no rule matches.
-    public func apply(to name: String) -> String? {
+    package func apply(to name: String) -> String? {
         do throws(JavaPattern.TooExpensive) {
             return try firstResult(for: name)
         } catch {

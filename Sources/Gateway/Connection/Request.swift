@@ -1,35 +1,35 @@
-public import Environment
-public import KafkaProtocol
-public import NIOCore
+package import Environment
+package import KafkaProtocol
+package import NIOCore
 
 /// A request whose header is decoded and whose body is not.
 ///
 /// Its handler must call ``Connection/answer(_:_:)`` or ``Connection/noAnswer(_:)`` exactly once for its slot, in this turn or a later one,
 /// unless the connection closes first.
-public struct Request {
+package struct Request {
     /// Use it only on the core that serves this request. Other threads use ``ticket``.
-    public let connection: Connection
-    public let slot: AnswerSlot
-    public let apiKey: ApiKey
+    package let connection: Connection
+    package let slot: AnswerSlot
+    package let apiKey: ApiKey
     /// Within `server.versions(of: apiKey)`.
-    public let version: Int16
-    public let correlationID: Int32
-    public let clientID: String?
+    package let version: Int16
+    package let correlationID: Int32
+    package let clientID: String?
     /// The bytes after the header. They share storage with a socket read of up to 256 KiB, so copy small values that are kept for long.
-    public let body: ByteBuffer
-    public let receivedAt: Instant
+    package let body: ByteBuffer
+    package let receivedAt: Instant
     /// The client's identity and the request's budgets.
-    public let context: RequestContext
+    package let context: RequestContext
 
     /// Identifies the request to other cores.
-    public var ticket: RequestTicket { RequestTicket(connection: connection.id, slot: slot) }
+    package var ticket: RequestTicket { RequestTicket(connection: connection.id, slot: slot) }
 }
 
 extension Request {
     /// Encodes a response in the request's version. It is sent after all earlier responses.
     ///
     /// A message that cannot be encoded closes the connection. Strings above Kafka's limit are shortened.
-    public func respond(_ message: some ResponseMessage) {
+    package func respond(_ message: some ResponseMessage) {
         let message = context.additions.isEmpty ? message : context.additions.reduce(message) { $1.completed($0) }
         guard context.throttle > .zero, var throttled = message as? any ThrottledResponse else {
             return send(message)
@@ -55,21 +55,21 @@ extension Request {
     }
 
     /// Responds with an encoded frame, length prefix and header included.
-    public func respond(frame: WireOutput) { connection.answer(slot, frame) }
+    package func respond(frame: WireOutput) { connection.answer(slot, frame) }
 
     /// Ends the request without a response (Produce with acks=0).
-    public func respondNothing() {
+    package func respondNothing() {
         connection.coreConnections.meter.answered(apiKey, receivedAt: receivedAt)
         connection.noAnswer(slot)
     }
 }
 
 /// Identifies a pending request across cores. To respond, pass it to ``CoreConnections/answer(_:_:)`` on ``ConnectionID/core``.
-public struct RequestTicket: Hashable, Sendable {
-    public let connection: ConnectionID
-    public let slot: AnswerSlot
+package struct RequestTicket: Hashable, Sendable {
+    package let connection: ConnectionID
+    package let slot: AnswerSlot
 
-    public init(connection: ConnectionID, slot: AnswerSlot) {
+    package init(connection: ConnectionID, slot: AnswerSlot) {
         self.connection = connection
         self.slot = slot
     }

@@ -2,9 +2,9 @@ import Environment
 
 /// The principal, the listener and the budgets of one request. They are fixed when the request is read, so re-authentication does not
 /// affect earlier requests. Confined to the connection's core.
-public final class RequestContext {
-    public let principal: Principal
-    public let listener: ListenerName
+package final class RequestContext {
+    package let principal: Principal
+    package let listener: ListenerName
     /// Add the authorization errors of a partly denied request to its response.
     var additions: [any AnswerAddition] = []
     /// Nil if no quota applies to the client.
@@ -60,10 +60,10 @@ public final class RequestContext {
 }
 
 /// The name of a listener in the node's configuration, as Kafka's `listeners` and `advertised.listeners` pair them.
-public struct ListenerName: Hashable, Sendable, CustomStringConvertible {
-    public var rawValue: String
+package struct ListenerName: Hashable, Sendable, CustomStringConvertible {
+    package var rawValue: String
 
-    public init(_ rawValue: String) { self.rawValue = rawValue }
+    package init(_ rawValue: String) { self.rawValue = rawValue }
 
-    public var description: String { rawValue }
+    package var description: String { rawValue }
 }

@@ -1,12 +1,12 @@
-public import Environment
-public import KafkaProtocol
+package import Environment
+package import KafkaProtocol
 
 /// The request counters and latencies of one core. Confined to that core; metrics are computed from a copy.
-public struct RequestMeter: Sendable {
+package struct RequestMeter: Sendable {
     /// An API, and the first error in one of its responses.
-    public struct Failure: Hashable, Sendable {
-        public var apiKey: ApiKey
-        public var error: ErrorCode
+    package struct Failure: Hashable, Sendable {
+        package var apiKey: ApiKey
+        package var error: ErrorCode
     }
 
     /// Requests of one API that arrived in the same read and were answered in the current turn.
@@ -18,11 +18,11 @@ public struct RequestMeter: Sendable {
 
     /// The time from reading a request to the end of the turn that answered it. Indexed by API key.
     private var durations = Array(repeating: DurationHistogram(), count: Int(ApiKey.allCases.map(\.rawValue).max() ?? 0) + 1)
-    public private(set) var failures: [Failure: UInt64] = [:]
+    package private(set) var failures: [Failure: UInt64] = [:]
     private var answered: [Answered] = []
 
     /// The APIs that have served a request, in order of key.
-    public var byAPI: [(apiKey: ApiKey, durations: DurationHistogram)] {
+    package var byAPI: [(apiKey: ApiKey, durations: DurationHistogram)] {
         durations.enumerated().compactMap { number, durations in
             guard durations.count > 0, let apiKey = ApiKey(rawValue: Int16(number)) else { return nil }
             return (apiKey, durations)

@@ -1,8 +1,8 @@
-public import KafkaProtocol
-public import NIOCore
+package import KafkaProtocol
+package import NIOCore
 
 /// Serves the requests of one core's connections. Confined to that core.
-public protocol RequestServer: AnyObject {
+package protocol RequestServer: AnyObject {
     /// Starts a request. Called on the connection's core, in arrival order. It must not block, and it may respond before it returns. Work
     /// on another core refers to the request by ``Request/ticket``.
     func serve(_ request: Request)

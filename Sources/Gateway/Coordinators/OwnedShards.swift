@@ -1,12 +1,12 @@
 public import Coordination
 public import Environment
-public import GroupCoordinator
-public import TransactionCoordinator
+package import GroupCoordinator
+package import TransactionCoordinator
 
 /// A coordinator shard of consumer groups.
-public typealias GroupShard = CoordinatorShard<ConsumerGroups>
+package typealias GroupShard = CoordinatorShard<ConsumerGroups>
 /// A coordinator shard of transactions.
-public typealias TransactionShard = CoordinatorShard<Transactions>
+package typealias TransactionShard = CoordinatorShard<Transactions>
 
 /// The shards of one kind of coordinator that a core owns. Confined to the core.
 public final class OwnedShards<Logic: CoordinatorLogic> {
@@ -19,7 +19,6 @@ public final class OwnedShards<Logic: CoordinatorLogic> {
     @usableFromInline let first: RaftGroupID
     @usableFromInline let deadlines = DeadlineChanges()
 
-    ///
     /// - Parameter first: the lowest Raft group id of this kind of shard.
     public init(first: RaftGroupID = RaftGroupID(1)) { self.first = first }
 

@@ -1,17 +1,17 @@
 package import KafkaMessages
-public import Storage
+package import Storage
 import Synchronization
 
 /// The archiving progress of the partitions that this node leads, for `martlet archive status`, `cluster status` and `doctor`. Any thread.
-public final class ArchiveStanding: Sendable {
-    public typealias Reports = [(topic: String, report: ArchiveReport)]
+package final class ArchiveStanding: Sendable {
+    package typealias Reports = [(topic: String, report: ArchiveReport)]
 
     private let cores = Mutex<[Int: Reports]>([:])
 
     init() {}
 
     /// Replaces the core's previous report, which drops the partitions whose leadership has moved.
-    public func note(_ partitions: Reports, ofCore core: Int) { cores.withLock { $0[core] = partitions } }
+    package func note(_ partitions: Reports, ofCore core: Int) { cores.withLock { $0[core] = partitions } }
 
     /// Sorted by name.
     package var topics: [DescribeClusterResponse.TopicArchive] {

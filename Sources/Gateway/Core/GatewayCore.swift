@@ -1,22 +1,22 @@
-public import ClusterMetadata
-public import Environment
-public import GroupCoordinator
-public import KafkaProtocol
-public import NIOCore
+package import ClusterMetadata
+package import Environment
+package import GroupCoordinator
+package import KafkaProtocol
+package import NIOCore
 package import Storage
-public import TransactionCoordinator
+package import TransactionCoordinator
 
 /// The gateway on one core: creates and connects its parts, and calls them in order for each turn and request. Confined to its core.
 ///
 /// A request goes from its `Connection` to ``serve(_:)``, and from there to the handler that the ``Router`` has for its API. A handler
 /// holds only the parts that it uses.
-public final class GatewayCore {
-    public let shared: GatewayShared
-    public private(set) var connections: CoreConnections!
+package final class GatewayCore {
+    package let shared: GatewayShared
+    package private(set) var connections: CoreConnections!
     /// The shards of the group coordinator that this core owns.
-    public let coordinators = OwnedShards<ConsumerGroups>()
+    package let coordinators = OwnedShards<ConsumerGroups>()
     /// The shards of the transaction coordinator that this core owns.
-    public let transactions = OwnedShards<Transactions>(first: .firstOfTransactions)
+    package let transactions = OwnedShards<Transactions>(first: .firstOfTransactions)
 
     package let runtime: CoreRuntime
     package let cluster: ClusterState
@@ -82,10 +82,10 @@ public final class GatewayCore {
     }
 
     /// The newest published metadata.
-    public var metadata: MetadataImage { cluster.metadata }
+    package var metadata: MetadataImage { cluster.metadata }
 
     /// The metadata group's machine, on the core that owns it.
-    public var controller: MetadataMachine? {
+    package var controller: MetadataMachine? {
         get { controllerClient.machine }
         set { controllerClient.machine = newValue }
     }
@@ -93,7 +93,7 @@ public final class GatewayCore {
     // MARK: - The turn
 
     /// Runs what other cores have sent, and the timers that are due. Call it before replication's part of the turn.
-    public func beginTurn(at now: Instant) {
+    package func beginTurn(at now: Instant) {
         runtime.beginTurn()
         connections.beginTurn()
         allowances.beginTurn()
@@ -103,13 +103,13 @@ public final class GatewayCore {
 
     /// Sends the responses. Call it after replication's part of the turn.
     /// - Returns: when the next turn is due at the latest.
-    public func endTurn(at now: Instant) -> Instant? {
+    package func endTurn(at now: Instant) -> Instant? {
         leaderWaits.checkLeaders()
         return runtime.endTurn(nextBy: connections.endTurn(at: now))
     }
 
     /// Begins to stop: reads no further requests, responds to long polls, and closes each connection after its last response.
-    public func drain() {
+    package func drain() {
         connections.drain(.shutdown)
         for shard in coordinators.all { shard.stop() }
         for shard in transactions.all { shard.stop() }
@@ -118,7 +118,7 @@ public final class GatewayCore {
 }
 
 extension GatewayCore: RequestServer, RequestStarter {
-    public func serve(_ request: Request) {
+    package func serve(_ request: Request) {
         if let shortfall = securityGate.shortfall(on: shared) {
             return request.connection.close(.server("this node serves no client: \(shortfall.text)"))
         }
@@ -150,18 +150,18 @@ extension GatewayCore: RequestServer, RequestStarter {
         }
     }
 
-    public func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
+    package func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
         authenticator.serveBareToken(token, slot, of: connection)
     }
 
-    public func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { router.versions(of: apiKey) }
+    package func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { router.versions(of: apiKey) }
 
-    public func connectionOpened(_ connection: Connection) {
+    package func connectionOpened(_ connection: Connection) {
         authenticator.connectionOpened(connection)
         if !quotas.admit(connection) { connection.close(.server("the client's address exceeded its connection rate quota")) }
     }
 
-    public func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
+    package func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
         fetchWaits.abandonFetches(of: connection)
         disconnects.connectionClosed(connection, reason)
     }

@@ -1,49 +1,49 @@
 package import Authorization
-public import ClusterMetadata
-public import Environment
+package import ClusterMetadata
+package import Environment
 package import PeerCalls
-public import Quotas
-public import Replication
+package import Quotas
+package import Replication
 import Synchronization
 
 /// The state that all cores of a node's gateway share. Each property is immutable or synchronizes itself.
-public final class GatewayShared: Sendable {
-    public let node: NodeID
-    public let environment: any NodeEnvironment
-    public let limits: Limits
-    public let metadata: MetadataCell
-    public let recovery = RecoveryGate()
-    public let leaders: LeaderTable
-    public let sync: SyncTable
+package final class GatewayShared: Sendable {
+    package let node: NodeID
+    package let environment: any NodeEnvironment
+    package let limits: Limits
+    package let metadata: MetadataCell
+    package let recovery = RecoveryGate()
+    package let leaders: LeaderTable
+    package let sync: SyncTable
     /// The liveness of the other nodes, as seen from this one.
     package let nodes: PeerTable
     package let peerClient: any PeerClient
     /// The node's static settings (Kafka's names), as given at start.
-    public let staticConfigs: [String: String]
-    public let certificates = NodeCertificates()
-    public let compaction = CompactionTroubles()
-    public let archive = ArchiveStanding()
-    public let health: NodeHealth
-    public let memory: RecordMemory
-    public let inboxes: [Inbox<GatewayCore>]
+    package let staticConfigs: [String: String]
+    package let certificates = NodeCertificates()
+    package let compaction = CompactionTroubles()
+    package let archive = ArchiveStanding()
+    package let health: NodeHealth
+    package let memory: RecordMemory
+    package let inboxes: [Inbox<GatewayCore>]
     /// Enforces the connection limits.
-    public let connections: ConnectionRegistry
+    package let connections: ConnectionRegistry
     /// The SASL settings of the listeners that use SASL.
     let logins: [ListenerName: LoginRules]
     let failedLogins = FailedLogins()
     /// The authorizer's settings, such as the super users; nil if the node has no authorizer.
     let authorization: Authorizer.Settings?
     /// The node's listeners and security settings; nil if it registers none.
-    public let security: NodeSecurity?
+    package let security: NodeSecurity?
     package let refusals: Refusals
     /// Nil if delegation tokens are disabled.
     package let tokens: TokenRules?
-    public let quotas: QuotaMeter
+    package let quotas: QuotaMeter
     private let metadataHeard = Mutex<Instant?>(nil)
     let fetchSessions: FetchSessions
     let validationWorkers: FairWorkers
     let largeBatchWorker: FairWorkers
-    public let limitRejections = LimitRejections()
+    package let limitRejections = LimitRejections()
     let autoCreationLog = LogLimiter()
     let mutant: Mutant?
 
@@ -89,10 +89,10 @@ public final class GatewayShared: Sendable {
     func settings(in image: MetadataImage) -> BrokerSettings { BrokerSettings(of: node, in: image, staticConfigs: staticConfigs) }
 
     /// Records that the metadata group has a leader, and that this node reaches a majority of its voters.
-    public func noteMetadata(heardAt now: Instant) { metadataHeard.withLock { $0 = now } }
+    package func noteMetadata(heardAt now: Instant) { metadataHeard.withLock { $0 = now } }
 
     /// How stale this node's ACLs, quotas and settings may be: the time since the last ``noteMetadata(heardAt:)``.
-    public var metadataAge: Duration {
+    package var metadataAge: Duration {
         // A node that has never called it, such as a single node, counts as current.
         metadataHeard.withLock(\.self).map { environment.clock.now - $0 } ?? .zero
     }
@@ -103,7 +103,7 @@ public final class GatewayShared: Sendable {
     }
 
     /// The core that drives a Raft group. Groups are numbered in order of creation, so the partitions of a topic spread evenly.
-    public func owner(of group: RaftGroupID) -> Int { Self.owner(of: group, cores: inboxes.count) }
+    package func owner(of group: RaftGroupID) -> Int { Self.owner(of: group, cores: inboxes.count) }
 
-    public static func owner(of group: RaftGroupID, cores: Int) -> Int { Int(group.rawValue % UInt64(cores)) }
+    package static func owner(of group: RaftGroupID, cores: Int) -> Int { Int(group.rawValue % UInt64(cores)) }
 }

@@ -1,8 +1,8 @@
-public import Environment
+package import Environment
 import Synchronization
 
 /// Reports rejections by a limit in the log and in the health verdict, for requests whose responses have only an error code. Any thread.
-public final class LimitRejections: Sendable {
+package final class LimitRejections: Sendable {
     /// How long a rejection stays in the health verdict.
     private static let reported: Duration = .seconds(60)
 
@@ -13,7 +13,7 @@ public final class LimitRejections: Sendable {
     /// - Parameters:
     ///   - subject: what the request was for, such as "a consumer group".
     ///   - reason: may contain names that clients choose, so it goes only to the log.
-    public func note(_ subject: String, of user: String, limit: String, reason: String, in environment: any NodeEnvironment) {
+    package func note(_ subject: String, of user: String, limit: String, reason: String, in environment: any NodeEnvironment) {
         latest.withLock { $0 = (subject, environment.clock.now) }
         let key = [user.prefix(bytesMax: 256), limit]
         guard logged.withLock({ $0.allows(key, at: environment.clock.now) }) else { return }

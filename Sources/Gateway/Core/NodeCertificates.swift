@@ -1,16 +1,16 @@
-public import Environment
+package import Environment
 import Synchronization
 
 /// The expiry dates of the node's TLS certificates. The TLS layer registers a callback for them. Without TLS the result is empty.
-public final class NodeCertificates: Sendable {
+package final class NodeCertificates: Sendable {
     private let source = Mutex<@Sendable () -> [String: WallTime]>({ [:] })
 
     init() {}
 
     ///
     /// - Parameter ends: returns the expiry date for each file. Called on every query.
-    public func areTold(by ends: @escaping @Sendable () -> [String: WallTime]) { source.withLock { $0 = ends } }
+    package func areTold(by ends: @escaping @Sendable () -> [String: WallTime]) { source.withLock { $0 = ends } }
 
     /// The expiry dates of the certificates in use, by file.
-    public var ends: [String: WallTime] { source.withLock { $0 }() }
+    package var ends: [String: WallTime] { source.withLock { $0 }() }
 }

@@ -2,9 +2,9 @@ import Environment
 import Synchronization
 
 /// A node's memory use for records, as its cores reported it in the last few seconds. For monitoring. Any thread.
-public final class RecordMemory: Sendable {
+package final class RecordMemory: Sendable {
     /// The shares of `MemoryLimits`.
-    public enum Kind: String, CaseIterable, Sendable {
+    package enum Kind: String, CaseIterable, Sendable {
         case requests
         case entries
         case answers
@@ -12,10 +12,10 @@ public final class RecordMemory: Sendable {
         case tails
     }
 
-    public struct Share: Equatable, Sendable {
-        public var kind: Kind
-        public var bytes: Int
-        public var bytesMax: Int
+    package struct Share: Equatable, Sendable {
+        package var kind: Kind
+        package var bytes: Int
+        package var bytesMax: Int
     }
 
     private let limits: Limits
@@ -25,11 +25,11 @@ public final class RecordMemory: Sendable {
 
     ///
     /// - Parameter bytes: the core's use of each kind. A kind that belongs to the whole node is reported by only one core.
-    public func note(_ bytes: [Kind: Int], ofCore core: Int) { told.withLock { $0[core] = bytes } }
+    package func note(_ bytes: [Kind: Int], ofCore core: Int) { told.withLock { $0[core] = bytes } }
 
-    public var bytesMax: Int { limits.memory.bytesMax }
+    package var bytesMax: Int { limits.memory.bytesMax }
 
-    public var shares: [Share] {
+    package var shares: [Share] {
         let told = told.withLock { $0 }
         return Kind.allCases.map { kind in
             Share(kind: kind, bytes: told.values.reduce(0) { $0 + ($1[kind] ?? 0) }, bytesMax: bytesMax(of: kind))

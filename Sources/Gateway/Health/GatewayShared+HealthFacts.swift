@@ -1,4 +1,4 @@
-public import ClusterHealth
+package import ClusterHealth
 package import ClusterMetadata
 import Environment
 package import KafkaMessages
@@ -11,7 +11,7 @@ extension GatewayShared {
     private static let compactionFailuresMax = 100
 
     /// The cluster as this node sees it, with its own report. Other nodes' reports are missing.
-    public var healthFacts: HealthFacts {
+    package var healthFacts: HealthFacts {
         let image = metadata.current
         let presence = nodes.presence(seenBy: node)
         var facts = HealthFacts(now: environment.clock.wallTime)

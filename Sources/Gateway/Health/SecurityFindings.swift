@@ -1,20 +1,20 @@
-public import ClusterHealth
-public import ClusterMetadata
-public import Environment
+package import ClusterHealth
+package import ClusterMetadata
+package import Environment
 import KafkaProtocol
 
 /// Compares the security settings that the nodes have registered. Every node has them all, so it can report a node that serves no client.
-public struct SecurityFindings {
+package struct SecurityFindings {
     private let image: MetadataImage
     private let nodes: [(id: NodeID, settings: NodeSecurity)]
 
-    public init(_ image: MetadataImage) {
+    package init(_ image: MetadataImage) {
         self.image = image
         nodes = image.security.nodes.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
     /// The problems of one node. Their texts do not name the node.
-    public func problems(of node: NodeID) -> [NodeReport.Problem] {
+    package func problems(of node: NodeID) -> [NodeReport.Problem] {
         guard let settings = image.security.nodes[node] else { return [] }
         if let shortfall = image.shortfall(of: settings) {
             return [.init(.servesNoClient, "it serves no client: \(shortfall.text)", remedy: shortfall.remedy)]
@@ -46,7 +46,7 @@ public struct SecurityFindings {
 
     /// The warning for `super.users=User:ANONYMOUS` together with a listener that admits everybody; nil if the node has no such listener.
     /// - Parameter image: decides whether the setting takes effect; nil before the node has the metadata.
-    public static func anonymousSuperUser(_ settings: NodeSecurity, in image: MetadataImage?) -> NodeReport.Problem? {
+    package static func anonymousSuperUser(_ settings: NodeSecurity, in image: MetadataImage?) -> NodeReport.Problem? {
         let open = settings.openListeners.map(\.name).joined(separator: ", ")
         guard !open.isEmpty, settings.exemptions?.superUsers.contains(NodeSecurity.anonymous) == true else { return nil }
         let danger = "anybody who can connect to listener \(open) may do everything without authentication"

@@ -1,25 +1,25 @@
-public import ClusterMetadata
-public import Environment
+package import ClusterMetadata
+package import Environment
 package import KafkaMessages
 import KafkaProtocol
 import Raft
-public import Replication
+package import Replication
 
 /// Proof that a Raft group cannot elect a leader without `martlet cluster recover`: the nodes of too many voters run with new data
 /// directories. A node that is merely down proves nothing, because it may return with its data.
-public struct LostMajority: Equatable, Sendable {
+package struct LostMajority: Equatable, Sendable {
     /// The voters according to the most complete remaining replica.
-    public var voters: [VoterID]
+    package var voters: [VoterID]
     /// The new identities of the voters' nodes that have lost their data.
-    public var emptied: [VoterID]
+    package var emptied: [VoterID]
     /// The node with the most complete remaining replica; nil if no node that responded has any entries.
-    public var survivor: NodeID?
+    package var survivor: NodeID?
     /// The survivor's advertised addresses, if they are known.
-    public var survivorEndpoints: [Endpoint] = []
+    package var survivorEndpoints: [Endpoint] = []
 
     /// - Parameter reports: of one Raft group, from the nodes that responded.
     /// - Returns: nil if the group has a leader, or may still elect one.
-    public init?(_ reports: [MemberReport]) {
+    package init?(_ reports: [MemberReport]) {
         let reports = reports.sorted { $0.member < $1.member }
         guard !reports.contains(where: \.isLed), let best = reports.mostComplete else { return nil }
         voters = best.voters
@@ -31,16 +31,16 @@ public struct LostMajority: Equatable, Sendable {
     }
 
     /// What has happened to the metadata, and what to do.
-    public var text: String {
+    package var text: String {
         "the cluster has lost the majority of its metadata, because \(Self.describe(emptied: emptied.map(\.node))). "
             + (survivor.map { "Node \($0) has the most complete copy. " } ?? "") + Self.advice
     }
 
-    public static let advice =
+    package static let advice =
         "If a disk is only not mounted, restart that node with it. If the data is lost, or this is a restore from a backup, "
         + "run `martlet cluster recover --execute`"
 
-    public static func describe(emptied nodes: [NodeID]) -> String {
+    package static func describe(emptied nodes: [NodeID]) -> String {
         let names = nodes.map { "\($0)" }.joined(separator: ", ")
         return nodes.count == 1 ? "node \(names) runs with a new data directory" : "nodes \(names) run with new data directories"
     }

@@ -5,18 +5,18 @@ import Synchronization
 /// Lets an operator reach a node that is not ready for clients, while the cluster waits for `martlet cluster recover`. Any thread.
 ///
 /// Such a node has no metadata, or has metadata that no majority can confirm. It therefore serves no records, offsets or settings.
-public final class RecoveryGate: Sendable {
+package final class RecoveryGate: Sendable {
     private let isRestricted = Atomic<Bool>(false)
     private let lost = Mutex<LostMajority?>(nil)
 
     /// Set while the metadata is known to have lost its majority.
-    public var lostMajority: LostMajority? {
+    package var lostMajority: LostMajority? {
         get { lost.withLock { $0 } }
         set { lost.withLock { $0 = newValue } }
     }
 
     /// Call with `true` before the listeners open early, and with `false` when the node is ready.
-    public func restrict(_ isRestricted: Bool) { self.isRestricted.store(isRestricted, ordering: .releasing) }
+    package func restrict(_ isRestricted: Bool) { self.isRestricted.store(isRestricted, ordering: .releasing) }
 
     /// Serves or rejects a request to a restricted node.
     /// - Returns: false if the request's own handler is to serve it.

@@ -1,26 +1,26 @@
 import Coordination
-public import Environment
-public import KafkaProtocol
+package import Environment
+package import KafkaProtocol
 import PeerCalls
-public import TransactionCoordinator
+package import TransactionCoordinator
 
 /// Adds partitions or group coordinators to a producer's transaction, or verifies that they were added. A participant that the transaction
 /// coordinator does not know would never get a marker.
-public struct TransactionJoin: Sendable {
+package struct TransactionJoin: Sendable {
     /// The transactional id.
-    public var name: String
-    public var producer: ProducerIdentity
-    public var participants: [RaftGroupID]
+    package var name: String
+    package var producer: ProducerIdentity
+    package var participants: [RaftGroupID]
     /// True to add the participants (KIP-890). False to verify that the client has added them.
-    public var adds: Bool
+    package var adds: Bool
 
-    public init(_ name: String, _ producer: ProducerIdentity, _ participants: [RaftGroupID], adds: Bool) {
+    package init(_ name: String, _ producer: ProducerIdentity, _ participants: [RaftGroupID], adds: Bool) {
         (self.name, self.producer, self.participants, self.adds) = (name, producer, participants, adds)
     }
 }
 
 /// The transaction's number within its transactional id (see `OpenTransaction`), or the reason why the join failed.
-public typealias TransactionNumber = Result<UInt64, ErrorCode>
+package typealias TransactionNumber = Result<UInt64, ErrorCode>
 
 /// Adds participants to a transaction, or verifies that they were added, at its coordinator on any node. Confined to its core.
 package final class TransactionJoiner {

@@ -1,30 +1,30 @@
-public import Environment
+package import Environment
 import KafkaProtocol
 
 /// The replicated membership of a classic group: its last complete generation, and why it rebalanced.
-public struct ClassicMembership: Equatable, Sendable {
+package struct ClassicMembership: Equatable, Sendable {
     /// 0 until the first generation. It keeps counting when the group becomes empty, and restarts only after the group is deleted.
-    public internal(set) var generation: Int32 = 0
-    public internal(set) var phase = GroupPhase.empty
+    package internal(set) var generation: Int32 = 0
+    package internal(set) var phase = GroupPhase.empty
     /// `consumer`, `connect`, ...; nil if the group never had members and only stores offsets.
-    public internal(set) var protocolType: String?
+    package internal(set) var protocolType: String?
     /// The protocol that the generation selected; nil if the group has no members.
-    public internal(set) var protocolName: String?
+    package internal(set) var protocolName: String?
     /// The id of the group leader, which computes the assignment; nil if there is none.
-    public internal(set) var leader: String?
+    package internal(set) var leader: String?
     /// The members of the logged generation, by member id. Members that joined since then are only in ``LiveGroup``.
-    public internal(set) var members: [String: MemberImage] = [:]
+    package internal(set) var members: [String: MemberImage] = [:]
     /// When the last member left, or a commit created the group; nil while it has members. Offset expiry counts from here (KIP-211).
-    public internal(set) var emptySince: WallTime?
+    package internal(set) var emptySince: WallTime?
     /// The last ``historyMax`` rebalances, oldest first.
-    public internal(set) var history: [RebalanceFact] = []
+    package internal(set) var history: [RebalanceFact] = []
 
     /// Not a setting, because replay depends on it. 16 rebalances are enough for diagnosis and cost about 2 KB per group.
     static let historyMax = 16
 }
 
 /// The state of a group's last logged generation.
-public enum GroupPhase: UInt8, Sendable {
+package enum GroupPhase: UInt8, Sendable {
     /// No members.
     case empty = 0
     /// Members were removed, and the others must rejoin.
@@ -35,21 +35,21 @@ public enum GroupPhase: UInt8, Sendable {
 }
 
 /// A member of a logged generation.
-public struct MemberImage: Equatable, Sendable {
-    public var id: String
+package struct MemberImage: Equatable, Sendable {
+    package var id: String
     /// Static membership (KIP-345).
-    public var instanceID: String?
-    public var clientID: String
+    package var instanceID: String?
+    package var clientID: String
     /// As DescribeGroups reports it: `/` followed by the address.
-    public var clientHost: String
-    public var sessionTimeoutMilliseconds: Int32
-    public var rebalanceTimeoutMilliseconds: Int32
+    package var clientHost: String
+    package var sessionTimeoutMilliseconds: Int32
+    package var rebalanceTimeoutMilliseconds: Int32
     /// In the member's order of preference.
-    public var protocols: [MemberProtocol]
+    package var protocols: [MemberProtocol]
     /// Empty until assigned.
-    public var assignment: Bytes
+    package var assignment: Bytes
 
-    public init(
+    package init(
         id: String, instanceID: String?, clientID: String, clientHost: String, sessionTimeoutMilliseconds: Int32,
         rebalanceTimeoutMilliseconds: Int32, protocols: [MemberProtocol], assignment: Bytes = []
     ) {
@@ -65,19 +65,19 @@ public struct MemberImage: Equatable, Sendable {
 }
 
 /// Opaque bytes that live as long as the group. They are a copy, so they do not retain a network buffer.
-public typealias Bytes = [UInt8]
+package typealias Bytes = [UInt8]
 
-public struct MemberProtocol: Equatable, Sendable {
-    public var name: String
+package struct MemberProtocol: Equatable, Sendable {
+    package var name: String
     /// Opaque to the coordinator, except that a consumer's subscription is parsed for OffsetDelete and offset expiry.
-    public var metadata: Bytes
+    package var metadata: Bytes
 
-    public init(name: String, metadata: Bytes) {
+    package init(name: String, metadata: Bytes) {
         self.name = name
         self.metadata = metadata
     }
 
-    public static func == (one: MemberProtocol, other: MemberProtocol) -> Bool {
+    package static func == (one: MemberProtocol, other: MemberProtocol) -> Bool {
         one.name.hasSameBytes(as: other.name) && one.metadata == other.metadata
     }
 }

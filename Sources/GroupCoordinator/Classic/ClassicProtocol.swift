@@ -1,8 +1,8 @@
 /// Serves the classic group protocol for one shard: JoinGroup, SyncGroup, Heartbeat and LeaveGroup, with one file for each in `Requests/`.
 ///
 /// A request that has to wait is parked on its member, and a later decision responds to it.
-public final class ClassicProtocol {
-    public let liveness: MemberLiveness
+package final class ClassicProtocol {
+    package let liveness: MemberLiveness
     let state: GroupShardState
     let table: ClassicGroupTable
     let rebalancer: Rebalancer

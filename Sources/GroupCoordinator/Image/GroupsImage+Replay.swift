@@ -4,7 +4,7 @@ import Replication
 // Replay never fails, because a follower cannot reject a committed record. A change to a group, member or offset that does not exist is
 // ignored, unless the record creates it.
 extension GroupsImage {
-    public mutating func replay(_ record: GroupRecord) {
+    package mutating func replay(_ record: GroupRecord) {
         switch record.change {
         case .generation(let generation): groups[record.group, default: GroupImage()].membership.updateClassic { $0.begin(generation) }
         case .assignment(let generation, let byMember, let syncMilliseconds):

@@ -1,14 +1,14 @@
-public import Coordination
-public import KafkaProtocol
+package import Coordination
+package import KafkaProtocol
 import Replication
 
 /// The replicated state of all consumer groups of one coordinator shard.
-public struct GroupsImage: CoordinatorImage, Equatable {
-    public internal(set) var groups = NameTable<GroupImage>()
-    public internal(set) var transactional = TransactionalOffsets()
-    public var featureLevel = FeatureLevel.first
+package struct GroupsImage: CoordinatorImage, Equatable {
+    package internal(set) var groups = NameTable<GroupImage>()
+    package internal(set) var transactional = TransactionalOffsets()
+    package var featureLevel = FeatureLevel.first
 
-    public init() {}
+    package init() {}
 
     /// Only for the mutant `offsetsNotRebuilt`.
     mutating func forgetOffsets() {
@@ -17,7 +17,7 @@ public struct GroupsImage: CoordinatorImage, Equatable {
 }
 
 /// The replicated state of one group.
-public struct GroupImage: Equatable, Sendable {
-    public internal(set) var membership = GroupMembership.classic(ClassicMembership())
-    public internal(set) var offsets = OffsetTable()
+package struct GroupImage: Equatable, Sendable {
+    package internal(set) var membership = GroupMembership.classic(ClassicMembership())
+    package internal(set) var offsets = OffsetTable()
 }

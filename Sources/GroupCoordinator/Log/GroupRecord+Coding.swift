@@ -1,4 +1,4 @@
-public import Coordination
+package import Coordination
 import Environment
 import Replication
 
@@ -21,7 +21,7 @@ extension GroupRecord {
     /// Version 3 added their write order.
     static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder)
 
-    public func encode(into writer: inout EntryWriter) {
+    package func encode(into writer: inout EntryWriter) {
         var packed = PackedWriter(Self.versions.written(at: writer.featureLevel))
         switch change {
         case .generation(let generation):
@@ -69,7 +69,7 @@ extension GroupRecord {
         packed.finish(into: &writer)
     }
 
-    public init(from reader: inout EntryReader) throws(EntryCodingError) {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
         self = try PackedReader.read(from: &reader) { packed throws(EntryCodingError) in try GroupRecord(packed: &packed) }
     }
 

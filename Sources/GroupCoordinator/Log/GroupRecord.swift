@@ -1,17 +1,17 @@
-public import Coordination
-public import Environment
+package import Coordination
+package import Environment
 
 /// A replicated change to one group.
-public struct GroupRecord: CoordinatorRecord, Equatable {
-    public var group: String
-    public var change: Change
+package struct GroupRecord: CoordinatorRecord, Equatable {
+    package var group: String
+    package var change: Change
 
-    public init(group: String, _ change: Change) {
+    package init(group: String, _ change: Change) {
         self.group = group
         self.change = change
     }
 
-    public enum Change: Equatable, Sendable {
+    package enum Change: Equatable, Sendable {
         /// The join phase is over, and these members form the new generation (phase `completing`). Assignments are cleared.
         /// A generation without members means that the last member has left (phase `empty`, with `emptySince` set).
         case generation(Generation)
@@ -35,22 +35,22 @@ public struct GroupRecord: CoordinatorRecord, Equatable {
         case latestPendingOffsets([GroupPartition], producerID: Int64)
     }
 
-    public struct OffsetChange: Equatable, Sendable {
-        public var partition: GroupPartition
-        public var offset: CommittedOffset
+    package struct OffsetChange: Equatable, Sendable {
+        package var partition: GroupPartition
+        package var offset: CommittedOffset
 
-        public init(_ partition: GroupPartition, _ offset: CommittedOffset) {
+        package init(_ partition: GroupPartition, _ offset: CommittedOffset) {
             self.partition = partition
             self.offset = offset
         }
     }
 
-    public struct Generation: Equatable, Sendable {
-        public var number: Int32
-        public var protocolType: String
-        public var protocolName: String
-        public var leader: String
-        public var members: [MemberImage]
-        public var fact: RebalanceFact
+    package struct Generation: Equatable, Sendable {
+        package var number: Int32
+        package var protocolType: String
+        package var protocolName: String
+        package var leader: String
+        package var members: [MemberImage]
+        package var fact: RebalanceFact
     }
 }

@@ -1,10 +1,10 @@
-public import Coordination
+package import Coordination
 import Environment
 import KafkaProtocol
 
 extension GroupsImage {
     /// Everything in order of name, so that equal images give equal bytes.
-    public func encode(into writer: inout EntryWriter) {
+    package func encode(into writer: inout EntryWriter) {
         let version = GroupRecord.versions.written(at: max(writer.featureLevel, featureLevel))
         var packed = PackedWriter(version, capacity: 1024 + 256 * groups.count)
         packed.byte(UInt8(version))
@@ -18,7 +18,7 @@ extension GroupsImage {
         packed.finish(into: &writer)
     }
 
-    public init(from reader: inout EntryReader) throws(EntryCodingError) {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
         (groups, transactional) = try PackedReader.read(from: &reader) { packed throws(EntryCodingError) in
             try packed.begin(GroupRecord.versions, "a snapshot of consumer groups")
             let count = try packed.count(elementBytes: 8)

@@ -1,15 +1,15 @@
-public import Environment
+package import Environment
 
 /// The replicated membership of a group, with one case for each group protocol.
 ///
 /// Code that is not specific to one protocol switches over it without a `default`. A new case, such as KIP-848's consumer groups, then
 /// fails to compile at every place that has to handle it.
-public enum GroupMembership: Equatable, Sendable {
+package enum GroupMembership: Equatable, Sendable {
     /// JoinGroup, SyncGroup and Heartbeat. Also a group that has only ever had offsets.
     case classic(ClassicMembership)
 
     /// The number of the last generation; 0 before the first.
-    public var generation: Int32 {
+    package var generation: Int32 {
         switch self {
         case .classic(let classic): classic.generation
         }
@@ -22,7 +22,7 @@ public enum GroupMembership: Equatable, Sendable {
     }
 
     /// When the last member left, or when a commit created the group; nil while it has members.
-    public var emptySince: WallTime? {
+    package var emptySince: WallTime? {
         switch self {
         case .classic(let classic): classic.emptySince
         }

@@ -1,7 +1,7 @@
-public import Coordination
+package import Coordination
 
 /// The estimated memory of one consumer group on its coordinator, in parts that change separately.
-public struct GroupFootprint: Footprint, Equatable {
+package struct GroupFootprint: Footprint, Equatable {
     /// The tables that every group has, its name in them, and a full rebalance history without details.
     static func baseBytes(of name: String) -> Int { 1536 + ClassicMembership.historyMax * 96 + name.utf8.count }
 
@@ -22,9 +22,9 @@ public struct GroupFootprint: Footprint, Equatable {
     /// Offsets in open transactions.
     var pendingOffsets = 0
 
-    public init() {}
+    package init() {}
 
-    public var bytes: Int {
+    package var bytes: Int {
         let parts = history + max(loggedMembers, liveMembers) + assignments + offsets + pendingOffsets
         return parts == 0 ? 0 : base + parts
     }

@@ -1,12 +1,12 @@
-public import Coordination
-public import Environment
+package import Coordination
+package import Environment
 import KafkaProtocol
 
 extension OffsetCleaner {
     /// Removes the committed offsets of deleted topics. More than ``GroupLimits/offsetsRemovedMax`` offsets take several turns.
     ///
     /// - Parameter topics: maps each topic to a cutoff time. Offsets committed after it belong to a new topic of the same name.
-    public func topicsDeleted(_ topics: [String: WallTime], _ decision: inout GroupDecision) {
+    package func topicsDeleted(_ topics: [String: WallTime], _ decision: inout GroupDecision) {
         guard !topics.isEmpty else { return }
         var groups: [String] = []
         for (name, group) in state.image.groups where group.offsets.topics.contains(where: { topics[$0.name] != nil }) {
@@ -20,7 +20,7 @@ extension OffsetCleaner {
     }
 
     /// Whether any group of this shard has committed offsets for one of the topics.
-    public func hasOffsets(ofAny topics: Set<String>) -> Bool {
+    package func hasOffsets(ofAny topics: Set<String>) -> Bool {
         !topics.isEmpty && state.image.groups.contains { $0.1.offsets.topics.contains { topics.contains($0.name) } }
     }
 

@@ -5,7 +5,7 @@ import KafkaProtocol
 /// Removes the committed offsets that have expired or whose topic was deleted, a limited number in each turn.
 ///
 /// Only the leader knows what is left to do. The log has just the removals.
-public final class OffsetCleaner {
+package final class OffsetCleaner {
     enum Expiry {
         /// Waits for the next scan of all groups.
         case waiting(until: Instant)

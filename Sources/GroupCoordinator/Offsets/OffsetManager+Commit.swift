@@ -1,6 +1,6 @@
-public import Coordination
+package import Coordination
 import Environment
-public import KafkaMessages
+package import KafkaMessages
 import KafkaProtocol
 
 extension OffsetManager {
@@ -10,7 +10,7 @@ extension OffsetManager {
     /// - v6: leader epochs (KIP-320). v7: static members (KIP-345).
     /// - v9: an unknown group is GROUP_ID_NOT_FOUND instead of ILLEGAL_GENERATION.
     /// - A standalone consumer or an admin sends a negative generation. Such a commit creates the group, and is rejected if it has members.
-    public func commit(
+    package func commit(
         _ request: OffsetCommitRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<OffsetCommitResponse>,
         _ decision: inout GroupDecision
     ) {

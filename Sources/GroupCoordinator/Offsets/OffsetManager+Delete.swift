@@ -1,5 +1,5 @@
-public import Coordination
-public import KafkaMessages
+package import Coordination
+package import KafkaMessages
 import KafkaProtocol
 
 extension OffsetManager {
@@ -7,7 +7,7 @@ extension OffsetManager {
     ///
     /// A consumer group keeps the offsets of topics that it subscribes to. A group of another protocol type must have no members, since its
     /// subscription is unknown. Deleting the last offset does not delete the group: the next expiry scan does.
-    public func deleteOffsets(
+    package func deleteOffsets(
         _ request: OffsetDeleteRequest, reply: @escaping Reply<OffsetDeleteResponse>, _ decision: inout GroupDecision
     ) {
         var response = OffsetDeleteResponse()

@@ -1,5 +1,5 @@
-public import Coordination
-public import KafkaMessages
+package import Coordination
+package import KafkaMessages
 import KafkaProtocol
 
 extension OffsetManager {
@@ -9,7 +9,7 @@ extension OffsetManager {
     /// response waits until leadership is confirmed: a -1 from a deposed coordinator would make the consumer apply `auto.offset.reset`.
     ///
     /// - Parameter requireStable: a partition with a pending offset gets UNSTABLE_OFFSET_COMMIT, and the client retries (v7, KIP-447).
-    public func fetch(
+    package func fetch(
         _ request: OffsetFetchRequest.OffsetFetchRequestGroup, version: Int16, requireStable: Bool,
         reply: @escaping Reply<OffsetFetchResponse.OffsetFetchResponseGroup>, _ decision: inout GroupDecision
     ) {

@@ -1,6 +1,6 @@
-public import Coordination
+package import Coordination
 import Environment
-public import KafkaMessages
+package import KafkaMessages
 import KafkaProtocol
 import Replication
 
@@ -19,7 +19,7 @@ extension OffsetManager {
     ///
     /// As in Kafka, a request with neither a member id nor a generation is not fenced. These fields were added in v3 (KIP-447).
     /// - Parameter transaction: the transaction as the transaction coordinator reported it.
-    public func commit(
+    package func commit(
         _ request: TxnOffsetCommitRequest, in transaction: GroupTransaction, from client: GroupClient,
         reply: @escaping Reply<TxnOffsetCommitResponse>, _ decision: inout GroupDecision
     ) {
@@ -103,7 +103,7 @@ extension OffsetManager {
     }
 
     /// Applies a transaction marker to all groups of the shard at once. A repeated marker changes nothing.
-    public func endTransaction(
+    package func endTransaction(
         _ transaction: GroupTransaction, commits: Bool, reply: @escaping Reply<Void>, _ decision: inout GroupDecision
     ) {
         if !state.image.transactional.hasEnded(transaction) {
@@ -122,7 +122,7 @@ extension OffsetManager {
     }
 
     /// Whether the producer has pending offsets in this shard.
-    public func hasOpenTransaction(of producer: Int64, reply: @escaping Reply<Bool>, _ decision: inout GroupDecision) {
+    package func hasOpenTransaction(of producer: Int64, reply: @escaping Reply<Bool>, _ decision: inout GroupDecision) {
         decision.answer(reply, state.image.transactional.open(of: producer) != nil)
     }
 

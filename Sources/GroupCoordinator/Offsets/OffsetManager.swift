@@ -5,9 +5,9 @@ import KafkaProtocol
 /// Serves the requests about the committed offsets of one shard's groups, with one file for each request.
 ///
 /// It does not know which protocol a group uses. It learns about members only from ``Memberships`` and ``GroupMembership``.
-public final class OffsetManager {
+package final class OffsetManager {
     /// Removes the offsets that have expired or whose topic was deleted.
-    public let cleaner: OffsetCleaner
+    package let cleaner: OffsetCleaner
     let state: GroupShardState
     let memberships: Memberships
     /// By producer id.
@@ -48,7 +48,7 @@ public final class OffsetManager {
 
     /// Takes the next groups whose offsets have to be copied.
     /// - Parameter committed: the shard's committed image. A group with uncommitted changes stays listed, to be copied again.
-    public func takeUncopied(atMost count: Int, _ committed: GroupsImage) -> [OffsetFile] {
+    package func takeUncopied(atMost count: Int, _ committed: GroupsImage) -> [OffsetFile] {
         let groups = state.uncopied?.take(atMost: count) ?? []
         return groups.map { group in
             let offsets = committed.groups[group]?.offsets ?? OffsetTable()
@@ -58,5 +58,5 @@ public final class OffsetManager {
     }
 
     /// Lists a group again after its copy has failed.
-    public func copyAgain(_ group: String) { state.uncopied?.note(group) }
+    package func copyAgain(_ group: String) { state.uncopied?.note(group) }
 }

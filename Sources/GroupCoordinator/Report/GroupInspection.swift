@@ -1,42 +1,42 @@
 /// A point-in-time view of a group for debugging, including the state that is only in the coordinator's memory.
-public struct GroupInspection: Sendable, Encodable {
-    public struct Member: Sendable, Encodable {
-        public var id: String
-        public var instance: String?
-        public var client: String
-        public var host: String
+package struct GroupInspection: Sendable, Encodable {
+    package struct Member: Sendable, Encodable {
+        package var id: String
+        package var instance: String?
+        package var client: String
+        package var host: String
         /// The member's parked request: `join` until the generation is formed, `sync` until the assignment arrives, or a held `heartbeat`.
-        public var parked: String?
-        public var lastSeenMs: Int64
+        package var parked: String?
+        package var lastSeenMs: Int64
         /// The time until the session expires. It may be negative while a parked request keeps the member alive.
-        public var sessionLeftMs: Int64
-        public var sessionTimeoutMs: Int32
-        public var rebalanceTimeoutMs: Int32
+        package var sessionLeftMs: Int64
+        package var sessionTimeoutMs: Int32
+        package var rebalanceTimeoutMs: Int32
         /// The time between the member's last two heartbeats.
-        public var heartbeatMs: Int64?
+        package var heartbeatMs: Int64?
         /// The time since the client closed the connection without a LeaveGroup.
-        public var disconnectedMs: Int64?
+        package var disconnectedMs: Int64?
         /// Topics and partitions; nil if the assignment is not of the consumer protocol.
-        public var assignment: [String: [Int32]]?
+        package var assignment: [String: [Int32]]?
     }
 
     /// A member id that was given out and has not been used yet.
-    public struct Pending: Sendable, Encodable {
-        public var id: String
-        public var client: String
-        public var leftMs: Int64
+    package struct Pending: Sendable, Encodable {
+        package var id: String
+        package var client: String
+        package var leftMs: Int64
     }
 
-    public var group: String
-    public var state: String
-    public var generation: Int32
-    public var protocolType: String?
-    public var protocolName: String?
-    public var leader: String?
+    package var group: String
+    package var state: String
+    package var generation: Int32
+    package var protocolType: String?
+    package var protocolName: String?
+    package var leader: String?
     /// The time until the current phase times out, and the coordinator stops waiting for missing members.
-    public var phaseLeftMs: Int64?
-    public var members: [Member] = []
-    public var pending: [Pending] = []
+    package var phaseLeftMs: Int64?
+    package var members: [Member] = []
+    package var pending: [Pending] = []
     /// The number of partitions with a committed offset.
-    public var offsets: Int
+    package var offsets: Int
 }

@@ -1,11 +1,11 @@
 import Environment
 
 /// A group's counters for metrics, since this node became its coordinator.
-public struct GroupTally: Sendable {
+package struct GroupTally: Sendable {
     /// The number of committed offsets. A commit counts once for each partition.
-    public var offsetsCommitted: UInt64 = 0
+    package var offsetsCommitted: UInt64 = 0
     /// The number of generations formed, by the cause that triggered the rebalance.
-    public var rebalances: [RebalanceCause.Kind: UInt64] = [:]
+    package var rebalances: [RebalanceCause.Kind: UInt64] = [:]
 
     mutating func note(_ change: GroupRecord.Change) {
         switch change {

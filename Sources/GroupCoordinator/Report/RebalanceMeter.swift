@@ -1,19 +1,19 @@
-public import Environment
+package import Environment
 
 /// The rebalance durations of all groups that a core has coordinated since it started. Confined to the core. It outlives the core's shards,
 /// so that the totals never decrease.
-public final class RebalanceMeter {
+package final class RebalanceMeter {
     /// From the beginning of a rebalance to its generation.
-    public private(set) var joins = DurationHistogram()
+    package private(set) var joins = DurationHistogram()
     /// From the generation to its assignment.
-    public private(set) var syncs = DurationHistogram()
+    package private(set) var syncs = DurationHistogram()
 
     private var rebalanceLog = RebalanceLog()
     private var restless = RestlessGroups()
     private let log: (String) -> Void
 
     /// - Parameter log: receives the log lines about rebalances.
-    public init(log: @escaping (String) -> Void = { _ in }) { self.log = log }
+    package init(log: @escaping (String) -> Void = { _ in }) { self.log = log }
 
     func note(_ change: GroupRecord.Change, of group: String) {
         switch change {

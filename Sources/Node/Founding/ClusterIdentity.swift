@@ -1,15 +1,15 @@
-public import Environment
+package import Environment
 
 /// The cluster that a data directory belongs to. It is written once, before the node joins any Raft group.
 ///
 /// It includes the initial voters of the metadata group, because every member must start from the same configuration.
-public struct ClusterIdentity: Hashable, Sendable {
+package struct ClusterIdentity: Hashable, Sendable {
     /// Chosen at random when the cluster is bootstrapped; never 0.
-    public var number: UInt64
+    package var number: UInt64
     /// The initial voters, sorted.
-    public var founders: [VoterID]
+    package var founders: [VoterID]
 
-    public init(number: UInt64, founders: [VoterID]) {
+    package init(number: UInt64, founders: [VoterID]) {
         self.number = number
         self.founders = founders.sorted()
     }
@@ -18,7 +18,7 @@ public struct ClusterIdentity: Hashable, Sendable {
     private static let formatVersion = "martlet-cluster 1"
 
     /// - Returns: nil if the directory does not belong to a cluster yet.
-    public static func read(_ disk: any Disk) throws(StartError) -> ClusterIdentity? {
+    package static func read(_ disk: any Disk) throws(StartError) -> ClusterIdentity? {
         let bytes: [UInt8]?
         do throws(DiskError) {
             guard try disk.exists(path) else { return nil }
@@ -33,7 +33,7 @@ public struct ClusterIdentity: Hashable, Sendable {
     }
 
     /// Durable when it returns.
-    public func write(to disk: any Disk) throws(StartError) {
+    package func write(to disk: any Disk) throws(StartError) {
         do throws(DiskError) { try disk.replace(Self.path, with: Array(text.utf8)) } catch { throw .disk(error) }
     }
 

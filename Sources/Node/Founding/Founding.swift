@@ -1,5 +1,5 @@
-public import Environment
-public import PeerProtocol
+package import Environment
+package import PeerProtocol
 
 /// Decides whether a new node bootstraps a cluster or joins an existing one.
 ///
@@ -7,30 +7,30 @@ public import PeerProtocol
 /// from all of them, and none belongs to a cluster, it bootstraps one with them as the voters. The others adopt that cluster. A node that
 /// hears of an existing cluster joins it instead. A node that lost its disk therefore cannot bootstrap a second cluster, and cannot vote
 /// under its former identity.
-public struct Founding: Sendable {
+package struct Founding: Sendable {
     private let own: VoterID
     /// All nodes that are to bootstrap the cluster, including this one.
     private let expected: Set<NodeID>
     private var introduced: [NodeID: PeerIntroduction] = [:]
 
     /// - Parameter peers: the other nodes, as the configuration names them.
-    public init(own: VoterID, peers: [NodeID]) {
+    package init(own: VoterID, peers: [NodeID]) {
         self.own = own
         expected = Set(peers).union([own.node])
     }
 
     /// Records a peer's introduction, which replaces any earlier one.
-    public mutating func heard(_ peer: PeerIntroduction) { introduced[peer.voter.node] = peer }
+    package mutating func heard(_ peer: PeerIntroduction) { introduced[peer.voter.node] = peer }
 
     /// Forgets a disconnected peer's introduction: the peer may come back with another identity.
-    public mutating func lost(_ node: NodeID) { introduced[node] = nil }
+    package mutating func lost(_ node: NodeID) { introduced[node] = nil }
 
     /// The expected peers that have not introduced themselves yet, sorted.
-    public var missing: [NodeID] { expected.filter { $0 != own.node && introduced[$0] == nil }.sorted() }
+    package var missing: [NodeID] { expected.filter { $0 != own.node && introduced[$0] == nil }.sorted() }
 
     /// The cluster that this node belongs to; nil if that is not known yet.
     /// - Parameter number: a random number, which identifies the cluster if this node bootstraps it.
-    public func outcome(number: UInt64) -> ClusterIdentity? {
+    package func outcome(number: UInt64) -> ClusterIdentity? {
         for peer in introduced.values.sorted(by: { $0.voter < $1.voter }) where peer.cluster != 0 {
             return ClusterIdentity(number: peer.cluster, founders: peer.founders)
         }

@@ -1,11 +1,11 @@
-public import Environment
-public import PeerCalls
+package import Environment
+package import PeerCalls
 import Synchronization
 
 /// Has other nodes probe the addresses that this node advertises, and probes theirs in return. Any thread.
-public final class AddressProbes: Sendable {
+package final class AddressProbes: Sendable {
     /// Connects to a node's addresses as a client would. `done` gets a problem for each address, or "" if the address works.
-    public typealias Prober =
+    package typealias Prober =
         @Sendable (
             _ addresses: [ClientAddress], _ node: NodeID, _ done: @escaping @Sendable ([String]) -> Void
         ) -> Void
@@ -25,13 +25,13 @@ public final class AddressProbes: Sendable {
     init(_ client: any PeerClient) { self.client = client }
 
     /// Other nodes get no response until there is a prober.
-    public func setProber(_ prober: @escaping Prober) { state.withLock { $0.prober = prober } }
+    package func setProber(_ prober: @escaping Prober) { state.withLock { $0.prober = prober } }
 
     /// Has another node probe addresses of this node.
     ///
     /// - Parameter done: see ``Prober``. It is never called if the node does not respond, or does not know the call.
     /// - Returns: cancels the call.
-    public func ask(
+    package func ask(
         _ peer: NodeID, toTry addresses: [ClientAddress], _ done: @escaping @Sendable ([String]) -> Void
     ) -> @Sendable () -> Void {
         client.send(ProbeAddressesCall(addresses: Array(addresses.prefix(Self.addressesMax))), to: peer) { problems in

@@ -1,16 +1,16 @@
 import ClusterMetadata
 import Coordination
-public import Environment
+package import Environment
 import Gateway
 import NIOCore
 import PeerCalls
-public import Replication
+package import Replication
 
 // Handles frames and connection events from other nodes. Thread-safe.
 
 extension Node {
     /// Passes each message of a peer's frame, in order, to the core that owns its Raft group.
-    public func receive(_ frame: PeerFrame, from peer: NodeID) {
+    package func receive(_ frame: PeerFrame, from peer: NodeID) {
         if nodes.heard(peer, at: environment.clock.now) { came(peer) }
         if !frame.messages.isEmpty || !frame.snapshots.isEmpty { spread(frame, from: peer) }
         for note in frame.notes { take(note, from: peer) }
@@ -57,13 +57,13 @@ extension Node {
     }
 
     /// The connection to a peer has ended.
-    public func disconnected(from peer: NodeID) {
+    package func disconnected(from peer: NodeID) {
         if nodes.lose(peer) { lost(peer) }
     }
 
     /// An attempt to connect to a node has failed.
     /// - Parameter isRefused: the connection was refused, so the peer's process is not running.
-    public func unreachable(_ peer: NodeID, isRefused: Bool) {
+    package func unreachable(_ peer: NodeID, isRefused: Bool) {
         guard nodes.note(peer, isRefused: isRefused) else { return }
         for inbox in replicationInboxes { inbox.post { $0.presenceChanged() } }
     }

@@ -8,7 +8,7 @@ import Synchronization
 /// Finds the leaderless Raft groups that only `martlet cluster recover` can bring back, and names that command in the log.
 ///
 /// Each ``step()`` evaluates the responses to the previous step's requests and sends new ones. Nothing is sent while every group has a leader.
-public struct RecoverySurvey: Sendable {
+package struct RecoverySurvey: Sendable {
     private let node: Node
     private var round: MemberPoll?
     private var cancelEndpointsCall: (@Sendable () -> Void)?
@@ -19,10 +19,10 @@ public struct RecoverySurvey: Sendable {
     private static let groupsMax = 1000
     private static let namedMax = 5
 
-    public init(_ node: Node) { self.node = node }
+    package init(_ node: Node) { self.node = node }
 
     /// Call about once a second, from any thread.
-    public mutating func step() {
+    package mutating func step() {
         let image = node.gateway.metadata.current
         let reports = round?.finish() ?? [:]
         let leaderless = leaderlessGroups(image)

@@ -1,22 +1,22 @@
-public import Environment
-public import Gateway
-public import GroupCoordinator
-public import Replication
-public import TransactionCoordinator
+package import Environment
+package import Gateway
+package import GroupCoordinator
+package import Replication
+package import TransactionCoordinator
 
 /// The metrics of one core.
-public struct CoreReport: Sendable {
-    public var connections: Int
-    public var traffic: ClientTraffic
-    public var requests: RequestMeter
-    public var replication: ReplicationReport
+package struct CoreReport: Sendable {
+    package var connections: Int
+    package var traffic: ClientTraffic
+    package var requests: RequestMeter
+    package var replication: ReplicationReport
     /// One report for each group coordinator shard that this core leads.
-    public var groups: [GroupsReport]
+    package var groups: [GroupsReport]
     /// One entry for each transaction coordinator shard that this core leads.
-    public var transactions: [(image: TransactionsImage, tally: TransactionTally)]
-    public var selfRepair: SelfRepairCounts
-    public var rebalanceJoins: DurationHistogram
-    public var rebalanceSyncs: DurationHistogram
+    package var transactions: [(image: TransactionsImage, tally: TransactionTally)]
+    package var selfRepair: SelfRepairCounts
+    package var rebalanceJoins: DurationHistogram
+    package var rebalanceSyncs: DurationHistogram
 }
 
 extension NodeCore {

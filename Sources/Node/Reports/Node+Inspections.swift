@@ -1,13 +1,13 @@
-public import Environment
-public import Gateway
-public import GroupCoordinator
-public import Replication
+package import Environment
+package import Gateway
+package import GroupCoordinator
+package import Replication
 
 // Diagnostic queries for operators. Thread-safe.
 
 extension Node {
     /// The result of looking up a consumer group.
-    public enum GroupFound: Sendable {
+    package enum GroupFound: Sendable {
         case here(GroupInspection)
         /// Another node is the group's coordinator; nil if the coordinator is unknown.
         case elsewhere(NodeID?)
@@ -16,7 +16,7 @@ extension Node {
     }
 
     /// Looks for a consumer group. `done` is called on a core, or at once.
-    public func inspect(group: String, _ done: @escaping @Sendable (GroupFound) -> Void) {
+    package func inspect(group: String, _ done: @escaping @Sendable (GroupFound) -> Void) {
         guard let shard = gateway.metadata.current.shards?.group(for: group) else { return done(.elsewhere(nil)) }
         let leader = gateway.leaders.leader(of: shard)?.node
         inboxes[gateway.owner(of: shard)].post { core in
@@ -29,14 +29,14 @@ extension Node {
 
     /// Lists up to `count` Raft groups with a replica here, sorted by id. `done` also gets their total number.
     /// - Parameter all: whether to include healthy groups.
-    public func raftGroups(all: Bool, atMost count: Int, _ done: @escaping @Sendable ([RaftInspection], _ all: Int) -> Void) {
+    package func raftGroups(all: Bool, atMost count: Int, _ done: @escaping @Sendable ([RaftInspection], _ all: Int) -> Void) {
         ask({ ($0.replication.inspect(all: all, atMost: count), $0.replication.groups.count) }) { (answers: [([RaftInspection], Int)]) in
             done(Array(answers.flatMap(\.0).sorted { $0.group < $1.group }.prefix(count)), answers.reduce(0) { $0 + $1.1 })
         }
     }
 
     /// Lists up to `count` client connections. `done` also gets their total number.
-    public func connections(atMost count: Int, _ done: @escaping @Sendable ([ConnectionReport], _ all: Int) -> Void) {
+    package func connections(atMost count: Int, _ done: @escaping @Sendable ([ConnectionReport], _ all: Int) -> Void) {
         let share = (count + inboxes.count - 1) / inboxes.count
         ask({ core in
             let connections = core.gateway.connections

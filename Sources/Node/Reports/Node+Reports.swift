@@ -1,23 +1,23 @@
 import Environment
-public import Journal
-public import Storage
+package import Journal
+package import Storage
 import Synchronization
 
 // The node's metrics. Any thread may request them, and each core responds in its next turn.
 
 extension Node {
     /// Collects the cores' reports, in core order. `done` is called on the core that responds last.
-    public func report(_ done: @escaping @Sendable ([CoreReport]) -> Void) { ask({ $0.report() }, done) }
+    package func report(_ done: @escaping @Sendable ([CoreReport]) -> Void) { ask({ $0.report() }, done) }
 
     /// Every partition that has a replica here, in no order.
-    public func partitions(_ done: @escaping @Sendable ([PartitionReport]) -> Void) {
+    package func partitions(_ done: @escaping @Sendable ([PartitionReport]) -> Void) {
         ask({ $0.engine.report }) { done($0.flatMap { $0 }) }
     }
 
-    public var journalStatistics: JournalStatistics { journal.statistics }
+    package var journalStatistics: JournalStatistics { journal.statistics }
 
     /// Bytes that the journal has accepted and not yet synced.
-    public var journalWaitingBytes: Int { journal.waitingBytes }
+    package var journalWaitingBytes: Int { journal.waitingBytes }
 
     /// Runs a closure on every core, and passes the results to `done` when all have arrived.
     func ask<Answer: Sendable>(_ question: @escaping @Sendable (NodeCore) -> Answer, _ done: @escaping @Sendable ([Answer]) -> Void) {

@@ -42,9 +42,9 @@ final class SelfRepair: CoreService {
 }
 
 /// What one core has verified and repaired since the node started, for metrics.
-public struct SelfRepairCounts: Sendable {
-    public var scrubbedBytes: UInt64
-    public var scrubPasses: UInt64
-    public var damageFound: UInt64
-    public var repairedSegments: UInt64
+package struct SelfRepairCounts: Sendable {
+    package var scrubbedBytes: UInt64
+    package var scrubPasses: UInt64
+    package var damageFound: UInt64
+    package var repairedSegments: UInt64
 }

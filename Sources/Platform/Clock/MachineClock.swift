@@ -1,13 +1,13 @@
-public import Environment
+package import Environment
 import Glibc
 
 /// The machine's clocks. ``now`` counts from the same origin as NIO's deadlines.
-public struct MachineClock: Environment.Clock {
-    public init() {}
+package struct MachineClock: Environment.Clock {
+    package init() {}
 
-    public var now: Instant { Instant(nanoseconds: Self.read(CLOCK_MONOTONIC)) }
+    package var now: Instant { Instant(nanoseconds: Self.read(CLOCK_MONOTONIC)) }
 
-    public var wallTime: WallTime { WallTime(milliseconds: Self.read(CLOCK_REALTIME) / 1_000_000) }
+    package var wallTime: WallTime { WallTime(milliseconds: Self.read(CLOCK_REALTIME) / 1_000_000) }
 
     private static func read(_ clock: clockid_t) -> Int64 {
         var time = timespec()

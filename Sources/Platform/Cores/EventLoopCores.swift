@@ -1,5 +1,5 @@
-public import Environment
-public import NIOCore
+package import Environment
+package import NIOCore
 import NIOPosix
 import Synchronization
 
@@ -7,46 +7,46 @@ import Synchronization
 ///
 /// A turn runs on the core's loop after the currently readable sockets have been read, so one turn serves all of them, up to 32. All
 /// wake-ups before a turn, from any thread, are coalesced into one task on the loop.
-public final class EventLoopCores: CoreHost {
+package final class EventLoopCores: CoreHost {
     private let group: MultiThreadedEventLoopGroup
     private let cores: [Core]
 
     /// Starts the threads. ``start(_:)`` creates the bodies.
     /// - Parameter count: at least 1.
-    public init(count: Int, clock: any Environment.Clock = MachineClock()) {
+    package init(count: Int, clock: any Environment.Clock = MachineClock()) {
         invariant(count > 0, "a node must have at least one core")
         group = MultiThreadedEventLoopGroup(numberOfThreads: count)
         cores = group.makeIterator().enumerated().map { Core(index: $0, loop: $1, clock: clock) }
     }
 
-    public var coreCount: Int { cores.count }
+    package var coreCount: Int { cores.count }
 
     /// Creates each core's body on its loop, and schedules its first turn. Returns when all exist. Call it once, and not from a loop.
-    public func start(_ makeBody: @escaping @Sendable (_ core: Int) throws -> any CoreBody) async throws {
+    package func start(_ makeBody: @escaping @Sendable (_ core: Int) throws -> any CoreBody) async throws {
         for core in cores {
             try await core.loop.submit { core.bind(try makeBody(core.index)) }.get()
         }
     }
 
-    public func wake(core: Int) { cores[core].wake() }
+    package func wake(core: Int) { cores[core].wake() }
 
     /// Reports that a socket of the core has been read. Call it only on that core's loop.
-    public func hasRead(core: Int) { cores[core].hasRead() }
+    package func hasRead(core: Int) { cores[core].hasRead() }
 
     /// The body of a core; nil before ``start(_:)``. Only on that core's loop.
-    public func body(of core: Int) -> (any CoreBody)? { cores[core].body }
+    package func body(of core: Int) -> (any CoreBody)? { cores[core].body }
 
     /// The loop of a core.
-    public func loop(of core: Int) -> any EventLoop { cores[core].loop }
+    package func loop(of core: Int) -> any EventLoop { cores[core].loop }
 
     /// The core that runs on `loop`; nil if there is none.
-    public func core(of loop: any EventLoop) -> Int? { cores.firstIndex { $0.loop === loop } }
+    package func core(of loop: any EventLoop) -> Int? { cores.firstIndex { $0.loop === loop } }
 
     /// All loops.
-    public var loops: any EventLoopGroup { group }
+    package var loops: any EventLoopGroup { group }
 
     /// Stops the turns, then the threads. Sockets on the loops are closed.
-    public func shutdown() async throws {
+    package func shutdown() async throws {
         for core in cores { try await core.loop.submit { core.stop() }.get() }
         try await group.shutdownGracefully()
     }

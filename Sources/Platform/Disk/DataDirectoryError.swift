@@ -1,14 +1,14 @@
-public import Environment
+package import Environment
 import Glibc
 
 /// Why a data directory cannot be used.
-public enum DataDirectoryError: Error, Sendable, CustomStringConvertible {
+package enum DataDirectoryError: Error, Sendable, CustomStringConvertible {
     /// Another process has it open.
     case locked(directory: String)
     /// It cannot be created, opened or locked.
     case unusable(directory: String, DiskError)
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .locked(let directory):
             "the data directory \(directory) is in use by another process: give this node a directory of its own, or stop that process"

@@ -1,10 +1,10 @@
-public import Environment
+package import Environment
 import Glibc
 
 // Detects copy-on-write file systems, where overwriting a file needs new space.
 
 extension PosixDisk {
-    public func keepsSpace(ofFilesIn path: String) throws(DiskError) -> Bool {
+    package func keepsSpace(ofFilesIn path: String) throws(DiskError) -> Bool {
         let directory = try PosixDescriptor.open(path, below: root.number, O_RDONLY | O_DIRECTORY)
         switch try Self.fileSystem(of: directory) ?? "" {
         case "btrfs": return Self.writesInPlace(directory)

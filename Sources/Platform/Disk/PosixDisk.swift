@@ -1,13 +1,13 @@
-public import Environment
+package import Environment
 import Glibc
 
 /// An ``Environment/Disk`` backed by a local data directory.
 ///
 /// Paths are relative to that directory, and the empty path is the directory itself. The directory stays locked (`flock` on its `lock`
 /// file) until this object and all its files are released, because two processes writing to it would corrupt it.
-public final class PosixDisk: Disk {
+package final class PosixDisk: Disk {
     /// The data directory as it was given.
-    public let directory: String
+    package let directory: String
     let root: PosixDescriptor
     private let lock: PosixDescriptor
     /// Whether the file system's free space reflects a write only after write-back, as in btrfs.
@@ -15,12 +15,12 @@ public final class PosixDisk: Disk {
     private let reclaimer = SpaceReclaimer()
 
     /// The name of the lock file in the data directory.
-    public static let lockName = "lock"
+    package static let lockName = "lock"
 
     /// Opens the data directory and locks it; creates it, with its parents, if it is missing.
     ///
     /// - Throws: ``DataDirectoryError/locked(directory:)`` if another process has it open.
-    public init(directory: String) throws(DataDirectoryError) {
+    package init(directory: String) throws(DataDirectoryError) {
         self.directory = directory
         do {
             try Self.createDirectory(directory, below: AT_FDCWD)
@@ -37,17 +37,17 @@ public final class PosixDisk: Disk {
         }
     }
 
-    public func createDirectory(_ path: String) throws(DiskError) { try Self.createDirectory(path, below: root.number) }
+    package func createDirectory(_ path: String) throws(DiskError) { try Self.createDirectory(path, below: root.number) }
 
-    public func list(_ directory: String) throws(DiskError) -> [String] { try PosixDirectory.names(in: directory, below: root.number) }
+    package func list(_ directory: String) throws(DiskError) -> [String] { try PosixDirectory.names(in: directory, below: root.number) }
 
-    public func exists(_ path: String) throws(DiskError) -> Bool {
+    package func exists(_ path: String) throws(DiskError) -> Bool {
         if path.isEmpty || faccessat(root.number, path, F_OK, 0) == 0 { return true }
         if errno == ENOENT { return false }
         throw .last("look up", path)
     }
 
-    public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+    package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         let flags =
             switch mode {
             case .read: O_RDONLY
@@ -57,7 +57,7 @@ public final class PosixDisk: Disk {
         return PosixFile(try PosixDescriptor.open(path, below: root.number, flags), path: path, lock: lock)
     }
 
-    public func remove(_ path: String) throws(DiskError) {
+    package func remove(_ path: String) throws(DiskError) {
         // Open a large file before unlinking it, so that its space can be freed gradually.
         let large = SpaceReclaimer.largeFile(path, below: root.number)
         if unlinkat(root.number, path, 0) == 0 {
@@ -68,11 +68,11 @@ public final class PosixDisk: Disk {
         throw .last("remove", path)
     }
 
-    public func rename(_ from: String, to: String) throws(DiskError) {
+    package func rename(_ from: String, to: String) throws(DiskError) {
         if renameat(root.number, from, root.number, to) != 0 { throw .last("rename", from) }
     }
 
-    public func syncDirectory(_ path: String) throws(DiskError) {
+    package func syncDirectory(_ path: String) throws(DiskError) {
         let directory = try PosixDescriptor.open(path, below: root.number, O_RDONLY | O_DIRECTORY)
         while fsync(directory.number) != 0 {
             if errno != EINTR { throw DiskError(.syncFailed, operation: "sync directory", path: path) }
@@ -80,7 +80,7 @@ public final class PosixDisk: Disk {
     }
 
     /// The space available to an unprivileged process. It excludes the blocks reserved for root.
-    public func freeBytes() throws(DiskError) -> Int64 {
+    package func freeBytes() throws(DiskError) -> Int64 {
         let free = try bytes(\.f_bavail)
         // Dirty pages cannot exceed the machine's memory, so they cannot fill a disk with more free space than that.
         guard countsLate, free < Self.memoryBytes else { return free }
@@ -96,7 +96,7 @@ public final class PosixDisk: Disk {
     /// Above this much free space, the lower bound is accurate enough.
     private static let plenty: Int64 = 256 << 20
 
-    public func totalBytes() throws(DiskError) -> Int64 { try bytes(\.f_blocks) }
+    package func totalBytes() throws(DiskError) -> Int64 { try bytes(\.f_blocks) }
 
     private static let memoryBytes = Int64(sysconf(Int32(_SC_PHYS_PAGES))) * Int64(sysconf(Int32(_SC_PAGESIZE)))
 

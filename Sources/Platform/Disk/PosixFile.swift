@@ -1,10 +1,10 @@
 import CLinuxFiles
-public import Environment
+package import Environment
 import Glibc
 
 /// An open file of a ``PosixDisk``. Positions are given with each call, so threads may share it.
-public final class PosixFile: DiskFile {
-    public let path: String
+package final class PosixFile: DiskFile {
+    package let path: String
     private let file: PosixDescriptor
     /// Keeps the data directory locked while this file can still be written.
     private let lock: PosixDescriptor
@@ -18,15 +18,15 @@ public final class PosixFile: DiskFile {
         self.lock = lock
     }
 
-    public var descriptor: Int32? { file.number }
+    package var descriptor: Int32? { file.number }
 
-    public func size() throws(DiskError) -> Int64 {
+    package func size() throws(DiskError) -> Int64 {
         var figures = stat()
         if fstat(file.number, &figures) != 0 { throw .last("measure", path) }
         return Int64(figures.st_size)
     }
 
-    public func read(at offset: Int64, into: UnsafeMutableRawBufferPointer) throws(DiskError) -> Int {
+    package func read(at offset: Int64, into: UnsafeMutableRawBufferPointer) throws(DiskError) -> Int {
         var done = 0
         while done < into.count {
             let count = pread(file.number, into.baseAddress.map { $0 + done }, into.count - done, off_t(offset) + off_t(done))
@@ -41,25 +41,25 @@ public final class PosixFile: DiskFile {
         return done
     }
 
-    public func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
+    package func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
         let failure = pieces.count == 1 ? writeOne(at: offset, pieces[0]) : writeGathered(at: offset, pieces)
         if failure != 0 { throw DiskError(errno: failure, operation: "write", path: path) }
     }
 
-    public func truncate(to size: Int64) throws(DiskError) {
+    package func truncate(to size: Int64) throws(DiskError) {
         while ftruncate(file.number, off_t(size)) != 0 {
             if errno != EINTR { throw .last("truncate", path) }
         }
     }
 
-    public func sync() throws(DiskError) {
+    package func sync() throws(DiskError) {
         while fdatasync(file.number) != 0 {
             // An interrupted call has lost nothing; any other failure may have dropped the dirty pages.
             if errno != EINTR { throw DiskError(.syncFailed, operation: "sync", path: path) }
         }
     }
 
-    public func writeOut(from offset: Int64, count: Int) throws(DiskError) {
+    package func writeOut(from offset: Int64, count: Int) throws(DiskError) {
         while sync_file_range(file.number, offset, Int64(count), martlet_write_and_wait) != 0 {
             switch errno {
             case EINTR: continue
@@ -71,7 +71,7 @@ public final class PosixFile: DiskFile {
         }
     }
 
-    public func isInMemory(from offset: Int64, count: Int) -> Bool {
+    package func isInMemory(from offset: Int64, count: Int) -> Bool {
         guard count > 0 else { return true }
         let page = sysconf(Int32(_SC_PAGESIZE))
         let start = Int(offset) / page * page
@@ -85,7 +85,7 @@ public final class PosixFile: DiskFile {
         }
     }
 
-    public func dropFromMemory(from offset: Int64, count: Int) {
+    package func dropFromMemory(from offset: Int64, count: Int) {
         // A length of 0 would mean the rest of the file. This is only advice, so a failure does not matter.
         if count > 0 { _ = posix_fadvise(file.number, off_t(offset), off_t(count), POSIX_FADV_DONTNEED) }
     }

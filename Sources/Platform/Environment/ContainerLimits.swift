@@ -2,14 +2,14 @@ import CChecksums
 import Glibc
 
 /// The processors and memory that this process may use, given its cgroup limits (v1 and v2) and its CPU affinity.
-public struct ContainerLimits: Hashable, Sendable {
+package struct ContainerLimits: Hashable, Sendable {
     /// At least 1; a quota of one and a half counts as two.
-    public var processors: Int
+    package var processors: Int
     /// Never more than the machine has.
-    public var memoryBytes: Int
+    package var memoryBytes: Int
 
     /// Reads the current limits, which can change while a container runs.
-    public static func current() -> ContainerLimits {
+    package static func current() -> ContainerLimits {
         let machine = ContainerLimits(
             processors: Int(martlet_usable_processors()),
             memoryBytes: Int(sysconf(Int32(_SC_PHYS_PAGES))) * Int(sysconf(Int32(_SC_PAGESIZE))))

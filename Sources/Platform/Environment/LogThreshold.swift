@@ -1,20 +1,20 @@
-public import Environment
+package import Environment
 import Synchronization
 
 /// The least serious level that is logged. Can be changed while the process runs. Any thread.
-public final class LogThreshold: Sendable {
+package final class LogThreshold: Sendable {
     private let value: Atomic<Int>
 
-    public init(_ level: LogLevel) { value = Atomic(level.rawValue) }
+    package init(_ level: LogLevel) { value = Atomic(level.rawValue) }
 
-    public var level: LogLevel {
+    package var level: LogLevel {
         get { LogLevel(rawValue: value.load(ordering: .relaxed)) ?? .info }
         set { value.store(newValue.rawValue, ordering: .relaxed) }
     }
 }
 
 extension LogLevel {
-    public init?(name: String) {
+    package init?(name: String) {
         switch name.lowercased() {
         case "debug": self = .debug
         case "info": self = .info
@@ -24,7 +24,7 @@ extension LogLevel {
         }
     }
 
-    public var name: String {
+    package var name: String {
         switch self {
         case .debug: "debug"
         case .info: "info"

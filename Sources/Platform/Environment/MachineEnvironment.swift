@@ -1,23 +1,23 @@
-public import Environment
+package import Environment
 import Glibc
-public import Logging
+package import Logging
 import Synchronization
 
 /// The production `NodeEnvironment`: the machine's clocks and disk, event loops as cores, and worker threads as lanes.
-public final class MachineEnvironment: NodeEnvironment {
-    public let clock: any Environment.Clock
-    public let disk: any Disk
-    public let cores: any CoreHost
-    public let journalLane: any Lane
-    public let backgroundLane: any Lane
-    public let cleaningLane: any Lane
-    public let readLane: any Lane
-    public let loginLane: any Lane
-    public let validationLanes: [any Lane]
-    public let largeBatchLane: any Lane
-    public let archive: (any ObjectStore)?
-    public let archivingLane: any Lane
-    public let retrievalLane: any Lane
+package final class MachineEnvironment: NodeEnvironment {
+    package let clock: any Environment.Clock
+    package let disk: any Disk
+    package let cores: any CoreHost
+    package let journalLane: any Lane
+    package let backgroundLane: any Lane
+    package let cleaningLane: any Lane
+    package let readLane: any Lane
+    package let loginLane: any Lane
+    package let validationLanes: [any Lane]
+    package let largeBatchLane: any Lane
+    package let archive: (any ObjectStore)?
+    package let archivingLane: any Lane
+    package let retrievalLane: any Lane
     private let logger: Logger
     private let seed: UInt64?
     private let generators = Atomic<UInt64>(0)
@@ -26,7 +26,7 @@ public final class MachineEnvironment: NodeEnvironment {
     /// - Parameters:
     ///   - seed: the seed of all random choices; nil to use the system's randomness.
     ///   - stop: ends the process after a crash was logged. A test can replace it.
-    public init(
+    package init(
         disk: any Disk, cores: any CoreHost, logger: Logger, clock: any Environment.Clock = MachineClock(),
         archive: (any ObjectStore)? = nil, seed: UInt64? = nil,
         stop: @escaping @Sendable (String) -> Void = MachineEnvironment.exit
@@ -50,7 +50,7 @@ public final class MachineEnvironment: NodeEnvironment {
         retrievalLane = archive == nil ? readLane : ParallelLane(name: "retrieve", threads: 4)
     }
 
-    public func random(for part: String) -> SeededRandom {
+    package func random(for part: String) -> SeededRandom {
         // One output of a generator reveals its state. With a shared seed, the cluster id would reveal all other generators' numbers.
         guard let seed else { return SeededRandom(seed: UInt64.random(in: .min ... .max)) }
         let call = generators.wrappingAdd(1, ordering: .relaxed).newValue
@@ -60,17 +60,17 @@ public final class MachineEnvironment: NodeEnvironment {
         return mixer.fork()
     }
 
-    public func crash(_ reason: String) {
+    package func crash(_ reason: String) {
         logger.critical("the node is stopping: \(reason)")
         stop(reason)
     }
 
-    public func log(_ level: LogLevel, _ message: @autoclosure () -> String) {
+    package func log(_ level: LogLevel, _ message: @autoclosure () -> String) {
         logger.log(level: Logger.Level(level), "\(message())")
     }
 
     /// Exits immediately with status 70 (`EX_SOFTWARE`) and no cleanup: the state in memory may be wrong, and must not reach the disk.
-    public static let exit: @Sendable (String) -> Void = { reason in
+    package static let exit: @Sendable (String) -> Void = { reason in
         let line = Array("martlet: \(reason)\n".utf8)
         _ = write(STDERR_FILENO, line, line.count)
         _exit(70)
@@ -90,13 +90,13 @@ extension Logger.Level {
 }
 
 /// A pool of worker threads that assigns jobs round-robin. Disks and object stores can serve several requests concurrently.
-public final class ParallelLane: Lane {
+package final class ParallelLane: Lane {
     private let lanes: [ThreadLane]
     private let next = Atomic<Int>(0)
 
-    public init(name: String, threads: Int) { lanes = (0..<threads).map { ThreadLane(name: "\(name)-\($0)") } }
+    package init(name: String, threads: Int) { lanes = (0..<threads).map { ThreadLane(name: "\(name)-\($0)") } }
 
-    public func run(_ job: @escaping @Sendable () -> Void) {
+    package func run(_ job: @escaping @Sendable () -> Void) {
         lanes[(next.wrappingAdd(1, ordering: .relaxed).oldValue & .max) % lanes.count].run(job)
     }
 }

@@ -1,15 +1,15 @@
 import CChecksums
 
 /// Tunes the C library's allocator.
-public enum MemoryTuning {
+package enum MemoryTuning {
     /// Call once, at the start of the process. The allocator then reuses network buffers of 64 KiB and more instead of returning them to
     /// the kernel each time, which cuts the cost of large frames to a third.
-    public static func apply() {
+    package static func apply() {
         // Blocks of 4 MiB and more are rare, so they are mapped and unmapped individually. The C library ignores settings that it does not
         // support, and correctness does not depend on them.
         _ = martlet_tune_malloc(32 << 20, 64 << 20, 4 << 20)
     }
 
     /// Returns free memory to the kernel, for example after startup, which reads the whole journal and keeps little. Takes milliseconds.
-    public static func giveBack() { martlet_trim_malloc() }
+    package static func giveBack() { martlet_trim_malloc() }
 }

@@ -1,13 +1,13 @@
 import Environment
 import Glibc
-public import NIOCore
+package import NIOCore
 import NIOPosix
 
 /// The process's limit on open files and sockets. A node that runs out of descriptors cannot write committed data, and stops.
-public enum OpenFiles {
+package enum OpenFiles {
     /// Raises the soft limit to the hard limit. Shells and service managers default to 1024, for compatibility with old programs.
     /// - Returns: the limit now in effect.
-    public static func raiseLimit() -> Int {
+    package static func raiseLimit() -> Int {
         var limit = limit()
         let now = limit.rlim_cur
         limit.rlim_cur = limit.rlim_max
@@ -20,7 +20,7 @@ public enum OpenFiles {
 
     /// Checks whether a client connection has taken a reserved descriptor.
     /// - Returns: the limit on open files if it has; nil otherwise.
-    public static func shortage(for connection: any Channel) throws -> Int? {
+    package static func shortage(for connection: any Channel) throws -> Int? {
         let limit = UInt(limit().rlim_cur)
         // The kernel assigns the lowest free descriptor, so its number shows how many are in use.
         let number = try connection.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { $0 } ?? 0

@@ -1,13 +1,13 @@
-public import Environment
+package import Environment
 import Glibc
 
 /// A single worker thread. It runs jobs one at a time, in submission order.
-public final class ThreadLane: Lane {
+package final class ThreadLane: Lane {
     private let queue = JobQueue()
 
     /// Starts the thread.
     /// - Parameter name: seen in `top -H` and in stack traces; the system keeps 15 bytes of it.
-    public init(name: String) {
+    package init(name: String) {
         let work = Unmanaged.passRetained(Work(queue: queue, name: name))
         var thread = pthread_t()
         let status = pthread_create(
@@ -24,7 +24,7 @@ public final class ThreadLane: Lane {
     /// The thread exits after it has run the queued jobs.
     deinit { queue.close() }
 
-    public func run(_ job: @escaping @Sendable () -> Void) { queue.add(job) }
+    package func run(_ job: @escaping @Sendable () -> Void) { queue.add(job) }
 
     private final class Work: Sendable {
         private let queue: JobQueue

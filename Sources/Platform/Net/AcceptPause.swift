@@ -1,12 +1,12 @@
-public import NIOCore
+package import NIOCore
 import NetworkErrors
 
 /// Pauses a listener briefly when `accept` fails for lack of descriptors or memory, and optionally after each successful accept.
 ///
 /// After such a failure the socket stays readable, so the event loop would spin on it and starve its other work. NIO's
 /// `AcceptBackoffHandler` does not help: it delays the next read, but the failed read is still pending (NIO 2.101).
-public final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler {
-    public typealias InboundIn = any Channel
+package final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler {
+    package typealias InboundIn = any Channel
 
     private static let rest: TimeAmount = .milliseconds(200)
     private static let silence: TimeAmount = .minutes(1)
@@ -19,14 +19,14 @@ public final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler {
     /// - Parameters:
     ///   - between: the pause after each round of accepted connections; nil for none.
     ///   - tell: receives a log line about a failure, at most once a minute.
-    public init(between: TimeAmount? = nil, _ tell: @escaping (String) -> Void) { (self.between, self.tell) = (between, tell) }
+    package init(between: TimeAmount? = nil, _ tell: @escaping (String) -> Void) { (self.between, self.tell) = (between, tell) }
 
-    public func channelReadComplete(context: ChannelHandlerContext) {
+    package func channelReadComplete(context: ChannelHandlerContext) {
         if let between, !isResting { rest(for: between, context) }
         context.fireChannelReadComplete()
     }
 
-    public func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    package func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard error is IOError else { return context.fireErrorCaught(error) }
         guard !isResting else { return }
         if told.map({ $0 + Self.silence < .now() }) ?? true {

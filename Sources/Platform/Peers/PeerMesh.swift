@@ -1,8 +1,8 @@
-public import Environment
-public import NIOCore
+package import Environment
+package import NIOCore
 import NIOPosix
-public import PeerProtocol
-public import Replication
+package import PeerProtocol
+package import Replication
 import Synchronization
 
 /// The connections between this node and its peers: a control and a bulk connection per peer, all on one dedicated thread.
@@ -10,32 +10,32 @@ import Synchronization
 /// Create it first, pass it to the node as its ``PeerLinks``, then call ``start(as:events:)``. It dials every peer whose address it knows,
 /// and retries while the peer is down. It also accepts connections from nodes whose address it does not know. Frames sent to a disconnected
 /// peer are dropped.
-public final class PeerMesh: PeerLinks {
+package final class PeerMesh: PeerLinks {
     /// Adds handlers such as TLS to the front of a new connection's pipeline. `peer` is the dialled node, or nil for an incoming
     /// connection.
-    public typealias Secure = @Sendable (_ channel: any Channel, _ isServer: Bool, _ peer: NodeID?) throws -> Void
+    package typealias Secure = @Sendable (_ channel: any Channel, _ isServer: Bool, _ peer: NodeID?) throws -> Void
 
-    public struct Configuration: Sendable {
+    package struct Configuration: Sendable {
         /// The host name or address to listen on; `0.0.0.0` or `::` for all interfaces.
-        public var host: String
+        package var host: String
         /// 0 lets the system choose; see ``PeerMesh/port``.
-        public var port: Int
+        package var port: Int
         /// The command-line option that sets this address, for error messages.
-        public var option = "--peer-listen"
+        package var option = "--peer-listen"
         /// The initial peers. An entry for this node is ignored.
-        public var peers: [PeerAddress]
-        public var limits = PeerLimits()
-        public var secure: Secure?
+        package var peers: [PeerAddress]
+        package var limits = PeerLimits()
+        package var secure: Secure?
         /// Checks that the other end of a channel is the node that it claims to be. Returns the reason to reject it, or nil to accept it.
-        public var objection: (@Sendable (_ node: NodeID, _ channel: any Channel) -> String?)?
+        package var objection: (@Sendable (_ node: NodeID, _ channel: any Channel) -> String?)?
         /// Called with the mesh's event loop once it is listening.
-        public var started: (@Sendable (any EventLoop) -> Void)?
+        package var started: (@Sendable (any EventLoop) -> Void)?
         /// The feature levels that this node supports.
-        public var features = PeerFeatures()
+        package var features = PeerFeatures()
         /// The supported versions of the peer protocol. Only tests change them.
         var versions = PeerMessage.versions
 
-        public init(host: String, port: Int, peers: [PeerAddress] = []) {
+        package init(host: String, port: Int, peers: [PeerAddress] = []) {
             self.host = host
             self.port = port
             self.peers = peers
@@ -53,7 +53,7 @@ public final class PeerMesh: PeerLinks {
     private let isStopped = Mutex(false)
     private let listener = Mutex<(any Channel)?>(nil)
 
-    public init(_ configuration: Configuration, log: @escaping @Sendable (LogLevel, String) -> Void) {
+    package init(_ configuration: Configuration, log: @escaping @Sendable (LogLevel, String) -> Void) {
         self.configuration = configuration
         self.log = log
         outbox = PeerOutbox(configuration.limits)
@@ -62,12 +62,12 @@ public final class PeerMesh: PeerLinks {
     }
 
     /// The port in use; 0 before the start.
-    public var port: Int { listener.withLock { $0?.localAddress?.port } ?? 0 }
+    package var port: Int { listener.withLock { $0?.localAddress?.port } ?? 0 }
 
     /// Starts listening and dialling. Call it once.
     ///
     /// - Throws: ``ListenError``. After that, only ``stop()`` may be called.
-    public func start(as own: PeerIntroduction, events: any PeerEvents) async throws {
+    package func start(as own: PeerIntroduction, events: any PeerEvents) async throws {
         let (configuration, outbox, hub, loop, log) = (configuration, outbox, hub, loop, log)
         try await loop.submit {
             hub.value = PeerHub(
@@ -98,19 +98,19 @@ public final class PeerMesh: PeerLinks {
     }
 
     /// Updates this node's introduction, and sends it to all current and future peers.
-    public func introduce(_ own: PeerIntroduction) { post { $0.introduce(own) } }
+    package func introduce(_ own: PeerIntroduction) { post { $0.introduce(own) } }
 
-    public func agreed(featureLevel: Int16) { post { $0.features.level = featureLevel } }
+    package func agreed(featureLevel: Int16) { post { $0.features.level = featureLevel } }
 
     /// Adds a peer or updates its address, and keeps a connection to it.
-    public func connect(to peer: PeerAddress) { post { $0.connect(to: peer) } }
+    package func connect(to peer: PeerAddress) { post { $0.connect(to: peer) } }
 
-    public func learn(_ node: NodeID, host: String, port: Int) { connect(to: PeerAddress(node: node, host: host, port: port)) }
+    package func learn(_ node: NodeID, host: String, port: Int) { connect(to: PeerAddress(node: node, host: host, port: port)) }
 
     /// Closes the connections to a node, and stops dialling it. The node can still connect to this one.
-    public func forget(_ node: NodeID) { post { $0.forget(node) } }
+    package func forget(_ node: NodeID) { post { $0.forget(node) } }
 
-    public func send(_ frame: PeerFrame, to node: NodeID) {
+    package func send(_ frame: PeerFrame, to node: NodeID) {
         switch outbox.add(frame, to: node) {
         case .queued(let wake): if wake { post { $0.sendQueued() } }
         case .full(let before):
@@ -122,10 +122,10 @@ public final class PeerMesh: PeerLinks {
         }
     }
 
-    public var bytesQueued: Int { outbox.bytesQueued }
+    package var bytesQueued: Int { outbox.bytesQueued }
 
     /// Closes all connections, which the peers notice immediately. No event is delivered afterwards, and later frames are dropped.
-    public func stop() async throws {
+    package func stop() async throws {
         isStopped.withLock { $0 = true }
         try await loop.submit { [hub] in
             hub.value?.end()

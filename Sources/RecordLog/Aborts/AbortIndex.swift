@@ -1,12 +1,12 @@
 /// The offsets of one aborted transaction.
-public struct AbortedSpan: Hashable, Sendable {
-    public var producerID: Int64
+package struct AbortedSpan: Hashable, Sendable {
+    package var producerID: Int64
     /// The offset of its first record, or of its first record in the segment where the span was found.
-    public var firstOffset: Int64
+    package var firstOffset: Int64
     /// The offset of its abort marker.
-    public var markerOffset: Int64
+    package var markerOffset: Int64
 
-    public init(producerID: Int64, firstOffset: Int64, markerOffset: Int64) {
+    package init(producerID: Int64, firstOffset: Int64, markerOffset: Int64) {
         (self.producerID, self.firstOffset, self.markerOffset) = (producerID, firstOffset, markerOffset)
     }
 }
@@ -17,20 +17,20 @@ public struct AbortedSpan: Hashable, Sendable {
 ///
 ///     magic "MTXN" 4 | version 2 | the file's path: count 2, bytes | baseOffset 8 | endOffset 8 | completeBelow 8
 ///     count 4, each producerID 8, firstOffset 8, markerOffset 8 | CRC-32C of all preceding bytes 4
-public struct AbortIndex: Hashable, Sendable {
+package struct AbortIndex: Hashable, Sendable {
     /// The segment's offsets when the index was built. The active segment may have grown since.
     let offsets: Range<Int64>
     /// Transactions whose markers are at or after this offset may be missing, because they were still open. `Int64.max` if none was.
     let completeBelow: Int64
     /// In the order of their markers.
-    public let spans: [AbortedSpan]
+    package let spans: [AbortedSpan]
 
     private static let magic: UInt32 = 0x4D54_584E
     private static let version: UInt16 = 1
     private static let spanBytes = 24
     static let fileBytesMax = 1 << 30
 
-    public init(offsets: Range<Int64>, completeBelow: Int64, spans: [AbortedSpan]) {
+    package init(offsets: Range<Int64>, completeBelow: Int64, spans: [AbortedSpan]) {
         (self.offsets, self.completeBelow, self.spans) = (offsets, completeBelow, spans)
     }
 

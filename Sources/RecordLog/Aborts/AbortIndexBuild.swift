@@ -5,7 +5,7 @@ import KafkaRecords
 /// transaction in the segment.
 ///
 /// Created on the log's core. It runs in steps on a worker thread, so that it does not hold up other reads.
-public struct AbortIndexBuild: Sendable {
+package struct AbortIndexBuild: Sendable {
     private let offsets: Range<Int64>
     /// Markers from this offset on are not needed.
     private let limit: Int64
@@ -17,7 +17,7 @@ public struct AbortIndexBuild: Sendable {
     private static let stepBytes = 8 << 20
 
     /// Nil if the segment is no longer part of the log.
-    public init?(_ file: AbortIndexFile, of log: PartitionLog, markersBelow limit: Int64) {
+    package init?(_ file: AbortIndexFile, of log: PartitionLog, markersBelow limit: Int64) {
         guard let segment = log.segment(file.segment) else { return nil }
         (offsets, self.limit) = (segment.baseOffset..<segment.endOffset, limit)
         let later = log.segments.filter { $0.baseOffset > segment.baseOffset && $0.baseOffset < limit }
@@ -26,7 +26,7 @@ public struct AbortIndexBuild: Sendable {
 
     /// Blocks.
     /// - Returns: nil if more steps are needed.
-    public mutating func step() throws(RecordLogError) -> AbortIndex? {
+    package mutating func step() throws(RecordLogError) -> AbortIndex? {
         var bytes = 0
         while bytes < Self.stepBytes {
             guard var segment = segments.first, segment.baseOffset < offsets.upperBound || scanner.hasOpenTransactions else {

@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 import KafkaRecords
 import NIOCore
 import Synchronization
@@ -7,9 +7,9 @@ import Synchronization
 /// the old ones, and merges small objects.
 ///
 /// Each step makes at most one request to the store. New records can be uploaded between steps, and a failed step can be retried.
-public final class ArchiveCleaning: Sendable {
+package final class ArchiveCleaning: Sendable {
     /// The result of a step.
-    public enum Step: Equatable, Sendable {
+    package enum Step: Equatable, Sendable {
         case goesOn
         /// This object has been uploaded. It replaces the objects that cover the same offsets.
         case replaces(ArchivedSegment)
@@ -45,7 +45,7 @@ public final class ArchiveCleaning: Sendable {
     ///   - segments: begin at the archive's start. Every transaction in them must have its marker in the archive.
     ///   - rules: `segmentBytes` is the maximum size of an object.
     ///   - epoch: the epoch of the leader that compacts.
-    public init(
+    package init(
         _ segments: ArraySlice<ArchivedSegment>, of place: ArchivePlace, cleanedUpTo: Int64, _ rules: CleaningRules, epoch: Int32,
         mutant: Mutant? = nil
     ) {
@@ -62,7 +62,7 @@ public final class ArchiveCleaning: Sendable {
     ///   - logStart: objects below this offset may have been deleted, and are skipped.
     ///   - generation: must be different in each call.
     /// - Throws: ``ObjectStoreError``, after which the step can be retried. Any other error ends the compaction.
-    public func step(in store: any ObjectStore, _ topic: ArchivedTopic, logStart: Int64, generation: UInt32) throws -> Step {
+    package func step(in store: any ObjectStore, _ topic: ArchivedTopic, logStart: Int64, generation: UInt32) throws -> Step {
         try state.withLock { state in
             state.toLearn = state.toLearn.drop { $0.endOffset <= logStart }
             state.toClean = state.toClean.drop { $0.endOffset <= logStart }

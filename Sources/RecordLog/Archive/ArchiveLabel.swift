@@ -1,5 +1,5 @@
-public import Environment
-public import NIOCore
+package import Environment
+package import NIOCore
 
 /// The footer of an archived object, which follows its batches. It has the metadata needed to restore a topic from the archive alone.
 ///
@@ -9,16 +9,16 @@ public import NIOCore
 ///     CRC-32C of the preceding footer bytes 4 | size of the footer, including this field 4
 ///
 /// Numbers are big-endian. A string is preceded by its length in 4 bytes.
-public struct ArchiveLabel: Hashable, Sendable {
-    public var place: ArchivePlace
-    public var segment: ArchivedSegment
+package struct ArchiveLabel: Hashable, Sendable {
+    package var place: ArchivePlace
+    package var segment: ArchivedSegment
     /// The leader epochs of the first and the last batch.
-    public var firstEpoch: Int32
-    public var lastEpoch: Int32
+    package var firstEpoch: Int32
+    package var lastEpoch: Int32
     /// Whether any batch is transactional, including transaction markers.
-    public var hasTransactions: Bool
+    package var hasTransactions: Bool
     /// The topic's metadata when the object was created.
-    public var topic: ArchivedTopic
+    package var topic: ArchivedTopic
 
     private static let magic: UInt32 = 0x4D41_5243
     private static let versions: ClosedRange<UInt16> = 1...2
@@ -62,7 +62,7 @@ public struct ArchiveLabel: Hashable, Sendable {
 
     /// Reads the footer of an object from the store. Blocks.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
-    public static func read(_ name: String, in store: any ObjectStore) throws -> ArchiveLabel {
+    package static func read(_ name: String, in store: any ObjectStore) throws -> ArchiveLabel {
         var end = try store.readEnd(name, bytes: bytesUsual)
         if let count = byteCount(endOf: end), count > end.readableBytes { end = try store.readEnd(name, bytes: count) }
         return try ArchiveLabel(endOf: end)
@@ -75,7 +75,7 @@ public struct ArchiveLabel: Hashable, Sendable {
 
     /// Decodes the footer of an object.
     /// - Parameter object: the whole object, or a suffix that contains the footer.
-    public init(endOf object: ByteBuffer) throws(ArchiveObjectError) {
+    package init(endOf object: ByteBuffer) throws(ArchiveObjectError) {
         guard let length = Self.byteCount(endOf: object), length <= object.readableBytes,
             let bytes = object.getBytes(at: object.writerIndex - length, length: length - 4), var reader = ByteReader(checksummed: bytes),
             reader.read(UInt32.self) == Self.magic, let version = reader.read(UInt16.self)
@@ -116,10 +116,10 @@ public struct ArchiveLabel: Hashable, Sendable {
 }
 
 /// The metadata needed to recreate a topic.
-public struct ArchivedTopic: Hashable, Sendable {
-    public var partitions: Int32
+package struct ArchivedTopic: Hashable, Sendable {
+    package var partitions: Int32
     /// The settings that were set explicitly on the topic.
-    public var configs: [String: String]
+    package var configs: [String: String]
 
-    public init(partitions: Int32 = 1, configs: [String: String] = [:]) { (self.partitions, self.configs) = (partitions, configs) }
+    package init(partitions: Int32 = 1, configs: [String: String] = [:]) { (self.partitions, self.configs) = (partitions, configs) }
 }

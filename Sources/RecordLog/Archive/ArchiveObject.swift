@@ -1,21 +1,21 @@
-public import Environment
+package import Environment
 import KafkaRecords
-public import NIOCore
+package import NIOCore
 
 /// An object in tiered storage: record batches in the format of a segment file, followed by a footer (``ArchiveLabel``).
-public struct ArchiveObject: Sendable {
-    public let label: ArchiveLabel
+package struct ArchiveObject: Sendable {
+    package let label: ArchiveLabel
     /// The object's bytes, including the footer.
-    public let content: ByteBuffer
+    package let content: ByteBuffer
     /// The positions of the batches.
     let index: SegmentIndex
 
     private static let indexInterval = 4096
 
-    public var segment: ArchivedSegment { label.segment }
+    package var segment: ArchivedSegment { label.segment }
 
     /// The batches without the footer.
-    public var batches: ByteBuffer { content.getSlice(at: content.readerIndex, length: Int(segment.size)) ?? ByteBuffer() }
+    package var batches: ByteBuffer { content.getSlice(at: content.readerIndex, length: Int(segment.size)) ?? ByteBuffer() }
 
     /// Builds an object from batches.
     /// - Parameters:
@@ -23,7 +23,7 @@ public struct ArchiveObject: Sendable {
     ///   - compacted: the object's base offset, which may precede its first batch, and its ``ArchivedSegment/generation``. Nil if the
     ///     log is not compacted.
     /// - Throws: if there is no batch or a batch is corrupt, so that corrupt data never reaches the archive.
-    public init(
+    package init(
         _ batches: consuming ByteBuffer, of place: ArchivePlace, _ topic: ArchivedTopic, epoch: Int32,
         compacted: (from: Int64, generation: UInt32)? = nil
     ) throws(ArchiveObjectError) {
@@ -39,7 +39,7 @@ public struct ArchiveObject: Sendable {
     }
 
     /// Decodes a downloaded object, and verifies the checksum of each batch.
-    public init(_ content: ByteBuffer) throws(ArchiveObjectError) {
+    package init(_ content: ByteBuffer) throws(ArchiveObjectError) {
         label = try ArchiveLabel(endOf: content)
         guard label.segment.size > 0, let batches = content.getSlice(at: content.readerIndex, length: Int(clamping: label.segment.size))
         else {
@@ -56,7 +56,7 @@ public struct ArchiveObject: Sendable {
 
     /// Downloads an object. Blocks.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
-    public init(_ segment: ArchivedSegment, of place: ArchivePlace, in store: any ObjectStore) throws {
+    package init(_ segment: ArchivedSegment, of place: ArchivePlace, in store: any ObjectStore) throws {
         let name = place.name(of: segment)
         let content = try store.read(name)
         do throws(ArchiveObjectError) { self = try ArchiveObject(content) } catch { throw ArchiveObjectError("\(name): \(error)") }
@@ -121,8 +121,8 @@ public struct ArchiveObject: Sendable {
 }
 
 /// An archived object is malformed or corrupt.
-public struct ArchiveObjectError: Error, Hashable, Sendable, CustomStringConvertible {
-    public let description: String
+package struct ArchiveObjectError: Error, Hashable, Sendable, CustomStringConvertible {
+    package let description: String
 
     init(_ description: String) { self.description = description }
 }

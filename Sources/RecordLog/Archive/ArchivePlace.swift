@@ -1,31 +1,31 @@
 /// The location of a partition's objects in the archive.
-public struct ArchivePlace: Hashable, Sendable {
-    public var topic: String
+package struct ArchivePlace: Hashable, Sendable {
+    package var topic: String
     /// The topic id in Kafka's text form. A topic that is deleted and recreated gets a new id.
-    public var topicID: String
-    public var partition: Int32
+    package var topicID: String
+    package var partition: Int32
 
-    public init(topic: String, topicID: String, partition: Int32) {
+    package init(topic: String, topicID: String, partition: Int32) {
         (self.topic, self.topicID, self.partition) = (topic, topicID, partition)
     }
 
     /// The common prefix of the partition's object names.
-    public var prefix: String { "topics/\(topic)/\(topicID)/\(partition)/" }
+    package var prefix: String { "topics/\(topic)/\(topicID)/\(partition)/" }
 
     /// For example `topics/orders/p1qBoWVMTOCM44HjcSaqsg/0/00000000000000000042-00000000000000000099-0000000003.log`.
     ///
     /// The numbers are the base offset, the end offset, the uploading leader's epoch and, unless it is 0, the generation. Objects with the
     /// same name therefore have the same records, even in a store that allows overwrites.
-    public func name(of segment: ArchivedSegment) -> String { name(of: segment.name) }
+    package func name(of segment: ArchivedSegment) -> String { name(of: segment.name) }
 
-    public func name(of segment: ArchivedName) -> String {
+    package func name(of segment: ArchivedName) -> String {
         let offsets = "\(Self.digits(segment.baseOffset, 20))-\(Self.digits(segment.endOffset, 20))"
         let generation = segment.generation > 0 ? "-\(Self.digits(Int64(segment.generation), 10))" : ""
         return "\(prefix)\(offsets)-\(Self.digits(Int64(segment.epoch), 10))\(generation).log"
     }
 
     /// Parses an object name. Nil if it does not name a segment of this partition.
-    public func parts(of name: String) -> ArchivedName? {
+    package func parts(of name: String) -> ArchivedName? {
         guard name.hasPrefix(prefix), name.hasSuffix(".log") else { return nil }
         let parts = name.dropFirst(prefix.count).dropLast(4).split(separator: "-", omittingEmptySubsequences: false)
         guard (3...4).contains(parts.count), let base = Int64(parts[0]), let end = Int64(parts[1]), let epoch = Int32(parts[2]), base >= 0,
@@ -42,15 +42,15 @@ public struct ArchivePlace: Hashable, Sendable {
 }
 
 /// The fields of an archived segment's name.
-public struct ArchivedName: Hashable, Sendable {
-    public var baseOffset: Int64
-    public var endOffset: Int64
-    public var epoch: Int32
-    public var generation: UInt32
+package struct ArchivedName: Hashable, Sendable {
+    package var baseOffset: Int64
+    package var endOffset: Int64
+    package var epoch: Int32
+    package var generation: UInt32
 
     /// Selects the objects that form the partition's log, in offset order. The store may also hold objects that a deposed leader uploaded
     /// but never logged, objects of deleted records, and objects that compaction has replaced.
-    public static func history(_ names: [ArchivedName]) -> [ArchivedName] {
+    package static func history(_ names: [ArchivedName]) -> [ArchivedName] {
         // Even an object that was never logged holds committed records, and its leader knew every object logged before it. So the later of
         // two overlapping objects wins. Each run of overlapping objects is resolved separately, because most objects overlap no other.
         var history: [ArchivedName] = []
@@ -90,22 +90,22 @@ public struct ArchivedName: Hashable, Sendable {
 }
 
 /// Describes one archived object, which holds consecutive batches of a partition.
-public struct ArchivedSegment: Hashable, Sendable {
+package struct ArchivedSegment: Hashable, Sendable {
     /// The base offset of the first batch, or lower if compaction has removed batches before it.
-    public var baseOffset: Int64
+    package var baseOffset: Int64
     /// The offset after the last batch.
-    public var endOffset: Int64
+    package var endOffset: Int64
     /// The size of the batches in bytes, without the footer.
-    public var size: Int64
+    package var size: Int64
     /// In milliseconds since the epoch; -1 for none.
-    public var maxTimestamp: Int64
+    package var maxTimestamp: Int64
     /// The epoch of the leader that uploaded the object.
-    public var epoch: Int32
+    package var epoch: Int32
     /// Distinguishes objects of a compacted log, where the same offset range can hold different records over time. The leader increments it
     /// for each object that it creates. 0 if the log is not compacted.
-    public var generation: UInt32
+    package var generation: UInt32
 
-    public init(baseOffset: Int64, endOffset: Int64, size: Int64, maxTimestamp: Int64, epoch: Int32, generation: UInt32 = 0) {
+    package init(baseOffset: Int64, endOffset: Int64, size: Int64, maxTimestamp: Int64, epoch: Int32, generation: UInt32 = 0) {
         self.baseOffset = baseOffset
         self.endOffset = endOffset
         self.size = size
@@ -114,5 +114,5 @@ public struct ArchivedSegment: Hashable, Sendable {
         self.generation = generation
     }
 
-    public var name: ArchivedName { ArchivedName(baseOffset: baseOffset, endOffset: endOffset, epoch: epoch, generation: generation) }
+    package var name: ArchivedName { ArchivedName(baseOffset: baseOffset, endOffset: endOffset, epoch: epoch, generation: generation) }
 }

@@ -1,19 +1,19 @@
-public import Environment
+package import Environment
 import KafkaRecords
 import NIOCore
 
 /// A local copy of an archived segment, which serves fetches. Any thread may search it.
 ///
 /// Its file is unlinked: the space is freed when the last reference is released, and a crash leaves nothing behind.
-public struct ColdSegment: Sendable {
-    public let segment: ArchivedSegment
+package struct ColdSegment: Sendable {
+    package let segment: ArchivedSegment
     private let reader: SegmentReader
     /// The object's ``AbortIndex``, which follows the batches in the file. Nil if the object has no aborted transactions.
     private let abortIndexRegion: SegmentRegion?
 
     /// Writes a downloaded object to the disk. Blocks.
     /// - Parameter freeBytesMin: bytes that must stay free, so that cached copies do not take the space that new records need.
-    public init(_ object: ArchiveObject, on disk: any Disk, as path: String, freeBytesMin: Int64) throws(RecordLogError) {
+    package init(_ object: ArchiveObject, on disk: any Disk, as path: String, freeBytesMin: Int64) throws(RecordLogError) {
         segment = object.segment
         let abortIndex = try Self.encodedAbortIndex(of: object, for: path)
         let file = try onDisk { () throws(DiskError) in
@@ -49,7 +49,7 @@ public struct ColdSegment: Sendable {
     }
 
     /// The aborted transactions whose markers are in this object. Blocks.
-    public func abortIndex() throws(RecordLogError) -> AbortIndex {
+    package func abortIndex() throws(RecordLogError) -> AbortIndex {
         guard let region = abortIndexRegion else { return Self.abortIndex(of: segment, []) }
         guard let index = AbortIndex(decoding: Array(try region.readBytes().readableBytesView), for: "") else {
             throw .corrupt(
@@ -61,7 +61,7 @@ public struct ColdSegment: Sendable {
 
     /// Creates a search by offset or by timestamp.
     /// - Parameter startOffset: the first offset that can be read.
-    public func search(startOffset: Int64, batchBytesMax: Int) -> LogSearch {
+    package func search(startOffset: Int64, batchBytesMax: Int) -> LogSearch {
         LogSearch(reader, startOffset: startOffset, batchBytesMax: batchBytesMax)
     }
 }

@@ -1,11 +1,11 @@
 import Environment
-public import NIOCore
+package import NIOCore
 
 extension PartitionLog {
     /// Prepares a copy of the batches from `offset` on: as many whole batches as fit in `bytesMax`, and at least one.
     ///
     /// The log holds only committed records, so a segment need not be sealed before it is copied.
-    public func copy(from offset: Int64, bytesMax: Int) -> LogCopy {
+    package func copy(from offset: Int64, bytesMax: Int) -> LogCopy {
         var searches: [LogSearch] = []
         var bytes: Int64 = 0
         for segment in segments[(segmentNumber(for: offset) ?? 0)...] where segment.endOffset > offset {
@@ -18,17 +18,17 @@ extension PartitionLog {
     }
 
     /// Keeps the open files and indexes that the copy has loaded, and records any damage that it found.
-    public func adopt(_ copy: LogCopy) {
+    package func adopt(_ copy: LogCopy) {
         for search in copy.searches { adopt(search) }
     }
 
     /// Whether a segment of the copy has been replaced by its next generation since.
-    public func hasRewritten(_ copy: LogCopy) -> Bool {
+    package func hasRewritten(_ copy: LogCopy) -> Bool {
         copy.searches.lazy.flatMap(\.segments).contains { $0.endOffset > startOffset && segment($0.id) == nil }
     }
 
     /// An estimate of the bytes from `offset` to the end of the log.
-    public func byteCount(from offset: Int64) -> Int64 {
+    package func byteCount(from offset: Int64) -> Int64 {
         var sum: Int64 = 0
         for segment in segments.reversed() {
             guard segment.endOffset > offset else { break }
@@ -39,14 +39,14 @@ extension PartitionLog {
     }
 
     /// Forgets the epochs that ended before `offset`. The offset may be below ``startOffset``, because older records can be in the archive.
-    public func forgetEpochs(below offset: Int64) { epochs.removeBelow(offset) }
+    package func forgetEpochs(below offset: Int64) { epochs.removeBelow(offset) }
 }
 
 /// Consecutive batches of a log that are to be archived. Created on the log's core, and read on a worker thread.
-public struct LogCopy: Sendable {
+package struct LogCopy: Sendable {
     fileprivate var searches: [LogSearch]
     /// The first offset to copy.
-    public let offset: Int64
+    package let offset: Int64
     private let endOffset: Int64
     private let bytesMax: Int
 
@@ -59,7 +59,7 @@ public struct LogCopy: Sendable {
 
     /// Reads the batches. Blocks.
     /// - Returns: an empty buffer if there are none.
-    public mutating func read() throws(RecordLogError) -> ByteBuffer {
+    package mutating func read() throws(RecordLogError) -> ByteBuffer {
         var bytes = ByteBuffer()
         var next = offset
         for number in searches.indices {

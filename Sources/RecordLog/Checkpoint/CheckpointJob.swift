@@ -5,7 +5,7 @@ import Environment
 ///
 /// The job syncs the segments, writes the manifest under a temporary name, renames it, and then removes the obsolete files. A crash at any
 /// point leaves either the old or the new manifest, with all the files that it lists.
-public struct CheckpointJob: Sendable {
+package struct CheckpointJob: Sendable {
     let disk: any Disk
     let directory: String
     /// Dirty segment files.
@@ -24,7 +24,7 @@ public struct CheckpointJob: Sendable {
     var mutant: Mutant?
 
     /// Blocks.
-    public func run() -> CheckpointResult {
+    package func run() -> CheckpointResult {
         var result = CheckpointResult(applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes)
         do throws(DiskError) {
             if mutant != .segmentNotSynced {

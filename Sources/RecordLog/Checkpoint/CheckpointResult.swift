@@ -1,9 +1,9 @@
-public import Environment
+package import Environment
 
 /// The result of a ``CheckpointJob``.
-public struct CheckpointResult: Sendable {
+package struct CheckpointResult: Sendable {
     /// The last Raft entry that the checkpoint covers.
-    public let applied: AppliedPosition
+    package let applied: AppliedPosition
     let cleanedUpTo: Int64
     let sizes: [(segment: SegmentID, size: Int64)]
     /// Segments whose indexes were written.
@@ -11,9 +11,9 @@ public struct CheckpointResult: Sendable {
     var removed: [SegmentID] = []
 
     /// The manifest is in place: the journal may forget the entries up to ``applied``.
-    public internal(set) var isDurable = false
+    package internal(set) var isDurable = false
 
     /// The error, if any. After ``DiskError/Kind/syncFailed`` the node must stop. After any other error, the next checkpoint retries the
     /// remaining work. If ``isDurable`` is true, only the removal of obsolete files failed.
-    public internal(set) var failure: DiskError?
+    package internal(set) var failure: DiskError?
 }

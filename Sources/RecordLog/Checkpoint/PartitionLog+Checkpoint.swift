@@ -1,5 +1,5 @@
 import Environment
-public import NIOCore
+package import NIOCore
 
 extension PartitionLog {
     /// Captures the files that a checkpoint must sync, and the new manifest. Appends may continue while the job runs.
@@ -9,7 +9,7 @@ extension PartitionLog {
     ///   - ownerState: returned by ``open(_:directory:configuration:replayableFrom:)``; at most 2 GiB, and preferably a few kB.
     /// - Precondition: no other checkpoint of this log is in progress.
     /// - Throws: only if the directory of an empty partition cannot be created, or a segment file cannot be opened.
-    public func beginCheckpoint(applied: AppliedPosition, ownerState: ByteBuffer) throws(RecordLogError) -> CheckpointJob {
+    package func beginCheckpoint(applied: AppliedPosition, ownerState: ByteBuffer) throws(RecordLogError) -> CheckpointJob {
         invariant(!checkpointInFlight, "only one checkpoint of a log may run at a time")
         if !hasDirectory {
             try onDisk { () throws(DiskError) in try disk.createDirectory(directory) }
@@ -31,7 +31,7 @@ extension PartitionLog {
     }
 
     /// Records the result of a checkpoint.
-    public func finishCheckpoint(_ result: CheckpointResult) {
+    package func finishCheckpoint(_ result: CheckpointResult) {
         invariant(checkpointInFlight, "a checkpoint must begin before it finishes")
         checkpointInFlight = false
         for reader in result.indexed {

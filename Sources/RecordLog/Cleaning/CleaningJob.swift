@@ -7,7 +7,7 @@ import NIOCore
 ///
 /// The job first finds the newest offset of each key in the dirty part of the log. It then rewrites the segments without the superseded
 /// records, oldest first, and merges small segments. The old files are not modified, so they remain valid for readers and after a crash.
-public struct CleaningJob: Sendable {
+package struct CleaningJob: Sendable {
     let disk: any Disk
     let directory: String
     /// Sealed segments, from the start of the log.
@@ -18,7 +18,7 @@ public struct CleaningJob: Sendable {
     let mutant: Mutant?
 
     /// Blocks, possibly for a long time.
-    public func run() -> CleaningResult {
+    package func run() -> CleaningResult {
         var result = CleaningResult()
         do throws(RecordLogError) {
             var cleaner = BatchCleaner(rules, cleanedUpTo: cleanedUpTo, mutant: mutant)
@@ -120,7 +120,7 @@ public struct CleaningJob: Sendable {
 }
 
 /// The result of a compaction.
-public struct CleaningResult: Sendable {
+package struct CleaningResult: Sendable {
     /// Consecutive segments, and the segment that replaces them.
     struct Group: Sendable {
         var sources: [SegmentID]
@@ -135,7 +135,7 @@ public struct CleaningResult: Sendable {
     var missingFile: RecordLogError?
     /// Nil if the compaction did not complete.
     var cleanedUpTo: Int64?
-    public internal(set) var bytesRead: Int64 = 0
+    package internal(set) var bytesRead: Int64 = 0
     /// The error that interrupted the compaction. The segments that were compacted before it are still usable.
-    public internal(set) var failure: RecordLogError?
+    package internal(set) var failure: RecordLogError?
 }

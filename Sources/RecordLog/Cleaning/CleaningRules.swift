@@ -1,25 +1,25 @@
 import Synchronization
 
 /// What a compaction may remove, and the resources that it may use.
-public struct CleaningRules: Sendable {
+package struct CleaningRules: Sendable {
     /// Milliseconds since the epoch.
-    public var now: Int64
+    package var now: Int64
     /// How long a tombstone is retained after the first compaction that sees it (Kafka: `delete.retention.ms`).
-    public var tombstoneMilliseconds: Int64
+    package var tombstoneMilliseconds: Int64
     /// Tombstones at or after this offset are retained regardless of age: another replica may still have the records that they delete.
-    public var tombstonesGoBelow: Int64
+    package var tombstonesGoBelow: Int64
     /// The records of these transactions are removed.
-    public var aborted = AbortedRanges()
+    package var aborted = AbortedRanges()
     /// Small segments are merged up to this size (Kafka: `segment.bytes`).
-    public var segmentBytes: Int64
+    package var segmentBytes: Int64
     /// Memory for the key table. If the keys do not fit, only the oldest part of the log is compacted, and the rest in a later run.
-    public var keyBytesMax: Int
+    package var keyBytesMax: Int
     /// The maximum decompressed size of a batch.
-    public var batchBytesMax: Int
+    package var batchBytesMax: Int
     /// Bytes that must stay free on the disk. The compaction stops if a new segment would leave less.
-    public var freeBytesMin: Int64
+    package var freeBytesMin: Int64
 
-    public init(
+    package init(
         now: Int64, tombstoneMilliseconds: Int64, tombstonesGoBelow: Int64, segmentBytes: Int64, keyBytesMax: Int = 128 << 20,
         batchBytesMax: Int = 256 << 20, freeBytesMin: Int64 = 0
     ) {

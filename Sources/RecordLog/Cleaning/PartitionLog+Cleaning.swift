@@ -4,20 +4,20 @@ import Environment
 
 extension PartitionLog {
     /// How much of the log needs compaction.
-    public struct Dirt: Hashable, Sendable {
+    package struct Dirt: Hashable, Sendable {
         /// Bytes that are already compacted.
-        public var cleanBytes: Int64 = 0
+        package var cleanBytes: Int64 = 0
         /// Bytes that are not yet compacted, and are eligible now.
-        public var dirtyBytes: Int64 = 0
+        package var dirtyBytes: Int64 = 0
         /// The first timestamp of the dirty part, in milliseconds since the epoch; -1 for none.
-        public var since: Int64 = -1
+        package var since: Int64 = -1
         /// The end offset of the part that can be compacted now.
-        public var end: Int64 = 0
+        package var end: Int64 = 0
 
-        public init() {}
+        package init() {}
 
         /// The dirty fraction, from 0 to 1.
-        public var ratio: Double { dirtyBytes == 0 ? 0 : Double(dirtyBytes) / Double(cleanBytes + dirtyBytes) }
+        package var ratio: Double { dirtyBytes == 0 ? 0 : Double(dirtyBytes) / Double(cleanBytes + dirtyBytes) }
     }
 
     /// Measures what can be compacted now: whole segments, except the active one.
@@ -26,7 +26,7 @@ extension PartitionLog {
     ///   - youngest: stop at a segment that has this timestamp or a later one, in milliseconds since the epoch.
     ///   - stable: stop at a segment that has a record at or after this offset.
     ///   - arrival: see ``Retention/arrival``.
-    public func dirt(youngest: Int64, stable: Int64 = .max, arrival: (_ endOffset: Int64) -> Int64?) -> Dirt {
+    package func dirt(youngest: Int64, stable: Int64 = .max, arrival: (_ endOffset: Int64) -> Int64?) -> Dirt {
         var dirt = Dirt()
         for segment in segments.dropLast() {
             if segment.endOffset <= cleanedUpTo {
@@ -43,14 +43,14 @@ extension PartitionLog {
     }
 
     /// The size of the segments that have records which were never compacted.
-    public var dirtyByteCount: Int64 { segments.reduce(0) { $0 + ($1.endOffset > cleanedUpTo ? $1.size : 0) } }
+    package var dirtyByteCount: Int64 { segments.reduce(0) { $0 + ($1.endOffset > cleanedUpTo ? $1.size : 0) } }
 
-    public var isCleaning: Bool { cleaning != nil }
+    package var isCleaning: Bool { cleaning != nil }
 
     /// Captures the segments to compact. The log remains usable while the job runs.
     /// - Parameter end: see ``Dirt/end``.
     /// - Returns: nil if there is nothing to compact, or another compaction is in progress.
-    public func beginCleaning(upTo end: Int64, _ rules: CleaningRules) -> CleaningJob? {
+    package func beginCleaning(upTo end: Int64, _ rules: CleaningRules) -> CleaningJob? {
         let sealed = segments.dropLast().prefix { $0.endOffset <= end }
         guard cleaning == nil, !sealed.isEmpty else { return nil }
         let stop = CleaningStop()
@@ -61,12 +61,12 @@ extension PartitionLog {
     }
 
     /// Signals a running compaction to stop.
-    public func stopCleaning() { cleaning?.set() }
+    package func stopCleaning() { cleaning?.set() }
 
     /// Swaps in the compacted segments. The next checkpoint makes the change durable, and removes the old files.
     /// - Returns: the number of bytes by which the log shrank.
     @discardableResult
-    public func finishCleaning(_ result: CleaningResult) -> Int64 {
+    package func finishCleaning(_ result: CleaningResult) -> Int64 {
         invariant(cleaning != nil, "a compaction must begin before it finishes")
         cleaning = nil
         let before = byteCount

@@ -3,15 +3,15 @@ import KafkaRecords
 import NIOCore
 
 /// The part of a log's first segment that lies below the log start offset. Clients cannot read it, but the file still holds it.
-public struct DeletedPrefix: Equatable, Sendable {
+package struct DeletedPrefix: Equatable, Sendable {
     let segment: SegmentID
     let endOffset: Int64
 }
 
 /// Writes the next generation of a segment without the batches of its ``DeletedPrefix``, as compaction would. A batch that reaches past
 /// the prefix stays whole. The result goes to ``PartitionLog/finishErasure(of:_:)``.
-public struct PrefixErasure: Sendable {
-    public let prefix: DeletedPrefix
+package struct PrefixErasure: Sendable {
+    package let prefix: DeletedPrefix
     let disk: any Disk
     let directory: String
     let segment: SegmentReader
@@ -19,7 +19,7 @@ public struct PrefixErasure: Sendable {
     let stop: CleaningStop
 
     /// Blocks, for as long as it takes to copy the segment.
-    public func run() -> CleaningResult {
+    package func run() -> CleaningResult {
         var result = CleaningResult()
         let id = SegmentID(baseOffset: segment.baseOffset, generation: segment.id.generation + 1)
         var next = CleanedSegment(disk, directory: directory, id: id, indexInterval: segment.indexInterval, source: nil)
@@ -60,14 +60,14 @@ public struct PrefixErasure: Sendable {
 extension PartitionLog {
     /// - Parameter offset: the records below it are deleted. At most ``startOffset``.
     /// - Returns: nil if no segment begins below the offset.
-    public func deletedPrefix(below offset: Int64) -> DeletedPrefix? {
+    package func deletedPrefix(below offset: Int64) -> DeletedPrefix? {
         guard let first = segments.first, first.baseOffset < offset else { return nil }
         return DeletedPrefix(segment: first.id, endOffset: offset)
     }
 
     /// Closes the first segment for appends, and captures the job that rewrites it. The job counts as a compaction (``isCleaning``).
     /// - Returns: nil if there is no such prefix, or a compaction is in progress.
-    public func beginErasure(below offset: Int64, freeBytesMin: Int64) -> PrefixErasure? {
+    package func beginErasure(below offset: Int64, freeBytesMin: Int64) -> PrefixErasure? {
         guard cleaning == nil, let prefix = deletedPrefix(below: offset), let first = segments.first else { return nil }
         let stop = CleaningStop()
         cleaning = stop
@@ -79,7 +79,7 @@ extension PartitionLog {
 
     /// Puts the new segment in place. The next checkpoint removes the old file.
     /// - Returns: the prefix that needs no more work; nil if the job was stopped.
-    public func finishErasure(of job: PrefixErasure, _ result: CleaningResult) -> DeletedPrefix? {
+    package func finishErasure(of job: PrefixErasure, _ result: CleaningResult) -> DeletedPrefix? {
         finishCleaning(result)
         if let failure = result.failure { noteDamage(failure) }
         guard let group = result.groups.first else { return job.stop.isSet ? nil : job.prefix }

@@ -1,20 +1,20 @@
-public import Environment
-public import NIOCore
+package import Environment
+package import NIOCore
 
 /// Replaces a lost manifest with that of another replica. The log then opens with some or all segments missing, and a repair fetches them.
-public struct ManifestCopy: Sendable {
+package struct ManifestCopy: Sendable {
     private let manifest: Manifest
 
     /// - Throws: if the bytes are not a manifest that this version can read.
-    public init(_ bytes: ByteBuffer) throws(RecordLogError) {
+    package init(_ bytes: ByteBuffer) throws(RecordLogError) {
         manifest = try Manifest(decoding: Array(bytes.readableBytesView), file: "the manifest of another replica")
     }
 
     /// The last Raft entry whose effect is in it.
-    public var applied: AppliedPosition { manifest.applied }
+    package var applied: AppliedPosition { manifest.applied }
 
     /// Blocks. After a crash in the middle, the old manifest is still there, and the copy starts again.
-    public func install(on disk: any Disk, directory: String) throws(DiskError) {
+    package func install(on disk: any Disk, directory: String) throws(DiskError) {
         // Without compaction, a segment file with the same name holds the same batches on every replica.
         let reusable = manifest.segments.filter { $0.id.generation == 0 && !manifest.hasHoles }.map { SegmentFiles.log($0.id) }
         let kept = Set(reusable + [SegmentFiles.manifest])
@@ -36,7 +36,7 @@ public struct ManifestCopy: Sendable {
 
 extension PartitionLog {
     /// The log's manifest as it is now, for a ``ManifestCopy`` on another replica.
-    public func encodedManifest(applied: AppliedPosition, ownerState: ByteBuffer) -> ByteBuffer {
+    package func encodedManifest(applied: AppliedPosition, ownerState: ByteBuffer) -> ByteBuffer {
         ByteBuffer(bytes: manifest(applied: applied, ownerState: ownerState).encoded())
     }
 }

@@ -2,17 +2,17 @@ import Environment
 
 extension PartitionLog {
     /// The known damage, oldest segment first. Within a segment the most recently found comes last.
-    public var damage: [SegmentDamage] { segments.flatMap(\.damage) }
+    package var damage: [SegmentDamage] { segments.flatMap(\.damage) }
 
     /// The most recently found damage of each damaged segment.
-    public var newestDamage: [SegmentDamage] { segments.compactMap(\.damage.last) }
+    package var newestDamage: [SegmentDamage] { segments.compactMap(\.damage.last) }
 
-    public var isDamaged: Bool { segments.contains { !$0.damage.isEmpty } }
+    package var isDamaged: Bool { segments.contains { !$0.damage.isEmpty } }
 
     /// Records the damage that an error reveals.
     /// - Returns: false if the error says nothing about a current segment of this log.
     @discardableResult
-    public func noteDamage(_ error: RecordLogError) -> Bool {
+    package func noteDamage(_ error: RecordLogError) -> Bool {
         guard let file = error.damagedFile, let segment = segments.first(where: { path(SegmentFiles.log($0.id)) == file }) else {
             return false
         }
@@ -21,12 +21,12 @@ extension PartitionLog {
     }
 
     /// The offsets without a healthy copy in the segment that an error names, if any.
-    public func lostRecords(causing error: RecordLogError) -> Range<Int64>? {
+    package func lostRecords(causing error: RecordLogError) -> Range<Int64>? {
         segments.first { path(SegmentFiles.log($0.id)) == error.damagedFile }?.damage.first(where: \.hasNoHealthyCopy)?.offsets
     }
 
     /// Whether an error names a current segment that is known to be damaged.
-    public func isStillDamaged(by error: RecordLogError) -> Bool {
+    package func isStillDamaged(by error: RecordLogError) -> Bool {
         segments.contains { !$0.damage.isEmpty && path(SegmentFiles.log($0.id)) == error.damagedFile }
     }
 
@@ -55,7 +55,7 @@ extension PartitionLog {
     }
 
     /// Records whether the search for another copy of damaged records has finally failed.
-    public func note(_ damage: SegmentDamage, hasNoHealthyCopy: Bool) {
+    package func note(_ damage: SegmentDamage, hasNoHealthyCopy: Bool) {
         guard let segment = segment(damage.segment), let place = segment.damage.firstIndex(where: { $0.offsets == damage.offsets })
         else { return }
         segment.damage[place].hasNoHealthyCopy = hasNoHealthyCopy
@@ -63,13 +63,13 @@ extension PartitionLog {
 
     /// Prepares a second check of known damage: a read error may be transient, and an operator may restore the file.
     /// - Returns: nil if the segment is gone.
-    public func recheck(_ damage: SegmentDamage) -> DamageRecheck? {
+    package func recheck(_ damage: SegmentDamage) -> DamageRecheck? {
         guard let segment = segment(damage.segment) else { return nil }
         return DamageRecheck(reader: SegmentReader(segment, of: self).reopened, offsets: damage.offsets)
     }
 
     /// Forgets damage after a recheck has found the records intact.
-    public func forget(_ damage: SegmentDamage) {
+    package func forget(_ damage: SegmentDamage) {
         guard let segment = segment(damage.segment) else { return }
         segment.damage.removeAll { $0.offsets == damage.offsets }
         // The name may belong to a new file. Unsynced bytes are synced through either descriptor, because the recheck found them there.
@@ -78,13 +78,13 @@ extension PartitionLog {
 }
 
 /// Verifies a range of offsets that was found damaged before. Run on a worker thread.
-public struct DamageRecheck: Sendable {
+package struct DamageRecheck: Sendable {
     let reader: SegmentReader
     let offsets: Range<Int64>
 
     /// Blocks.
     /// - Throws: if the damage is still there.
-    public func run() throws(RecordLogError) {
+    package func run() throws(RecordLogError) {
         var reader = reader
         let file = try reader.openCompleteFile()
         let (segment, offset) = (reader, offsets.lowerBound)

@@ -1,7 +1,7 @@
 import Environment
 
 /// Where the scrubber is in a partition's log.
-public struct ScrubPlace: Sendable {
+package struct ScrubPlace: Sendable {
     /// The log end offset when the pass began. Without this bound, a pass over a busy partition would never finish.
     let end: Int64
     /// Everything below this offset is verified.
@@ -11,19 +11,19 @@ public struct ScrubPlace: Sendable {
 }
 
 /// Verifies a piece of one segment. Created on the core by ``PartitionLog/scrubStep(at:)``, run on the thread that writes checkpoints.
-public struct ScrubStep: Sendable {
+package struct ScrubStep: Sendable {
     var reader: SegmentReader
     var position: Int64
-    public internal(set) var place: ScrubPlace
-    public private(set) var bytesRead: Int64 = 0
+    package internal(set) var place: ScrubPlace
+    package private(set) var bytesRead: Int64 = 0
     /// The index file was damaged, and has been removed. The next read of the segment builds a new one.
-    public private(set) var hasRemovedIndex = false
+    package private(set) var hasRemovedIndex = false
     private(set) var failure: RecordLogError?
 
     init(reader: SegmentReader, position: Int64, place: ScrubPlace) { (self.reader, self.position, self.place) = (reader, position, place) }
 
     /// Blocks.
-    public mutating func run(bytesMax: Int64) {
+    package mutating func run(bytesMax: Int64) {
         do throws(RecordLogError) {
             if position == 0 { try checkIndexFile() }
             let file = try reader.openCompleteFile()
@@ -54,10 +54,10 @@ public struct ScrubStep: Sendable {
 
 extension PartitionLog {
     /// The start of a pass over this log.
-    public var scrubStart: ScrubPlace { ScrubPlace(end: endOffset, offset: startOffset) }
+    package var scrubStart: ScrubPlace { ScrubPlace(end: endOffset, offset: startOffset) }
 
     /// - Returns: nil when the pass over this log is complete.
-    public func scrubStep(at place: ScrubPlace) -> ScrubStep? {
+    package func scrubStep(at place: ScrubPlace) -> ScrubStep? {
         guard place.offset < place.end, let segment = segment(holding: place.offset) else { return nil }
         let position = place.resume.map { $0.segment == segment.id ? $0.position : 0 } ?? 0
         return ScrubStep(reader: SegmentReader(segment, of: self).reopened, position: position, place: place)
@@ -65,7 +65,7 @@ extension PartitionLog {
 
     /// Records what a step found.
     /// - Returns: an error other than damage that kept the step from verifying its segment.
-    public func finishScrubStep(_ step: ScrubStep) -> RecordLogError? {
+    package func finishScrubStep(_ step: ScrubStep) -> RecordLogError? {
         guard let segment = segment(step.reader.id) else { return nil }
         if step.hasRemovedIndex { (segment.indexFileCovers, segment.mayHaveIndexFile) = (0, false) }
         guard let failure = step.failure else { return nil }
@@ -74,11 +74,11 @@ extension PartitionLog {
     }
 
     /// A check of the manifest file, to run on the thread that writes checkpoints; nil if no manifest has been written yet.
-    public var manifestCheck: (@Sendable () throws(RecordLogError) -> Void)? {
+    package var manifestCheck: (@Sendable () throws(RecordLogError) -> Void)? {
         guard hasManifest else { return nil }
         return { [disk, directory] () throws(RecordLogError) in _ = try Manifest(readingFrom: disk, directory: directory) }
     }
 
     /// The manifest is damaged or missing. The next checkpoint writes it again, and creates the directory if that is gone too.
-    public func noteManifestLost() { (hasDirectory, isDirectoryDurable) = (false, false) }
+    package func noteManifestLost() { (hasDirectory, isDirectoryDurable) = (false, false) }
 }

@@ -1,12 +1,12 @@
 /// A part of a segment that cannot be read as it was written.
-public struct SegmentDamage: Hashable, Sendable {
+package struct SegmentDamage: Hashable, Sendable {
     let segment: SegmentID
     /// The offsets that may be affected. The range ends where the segment's index next locates a batch.
-    public let offsets: Range<Int64>
+    package let offsets: Range<Int64>
     /// Names the file and the cause.
-    public let cause: String
+    package let cause: String
     /// Every other copy was tried, and none has these records intact.
-    public internal(set) var hasNoHealthyCopy = false
+    package internal(set) var hasNoHealthyCopy = false
 
     /// Damaged places remembered for one segment. At the limit the oldest is forgotten: a repair verifies the whole segment anyway.
     static let countMax = 16
@@ -24,7 +24,7 @@ extension RecordLogError {
     }
 
     /// The partition's manifest is damaged, missing or too old for the journal. Another replica's manifest can replace it.
-    public var isManifestLoss: Bool {
+    package var isManifestLoss: Bool {
         switch self {
         case .manifestCorrupt, .notReplayable: true
         case .disk(let error): error.isReadFailure

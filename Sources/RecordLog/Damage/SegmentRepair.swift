@@ -1,13 +1,13 @@
 import Environment
 import KafkaRecords
-public import NIOCore
+package import NIOCore
 
 /// Writes the next generation of a damaged segment from its intact local batches, and from another copy for the rest.
 ///
 /// Created on the core by ``PartitionLog/beginRepair(of:)``. Its mutating functions block, and run on the compaction thread. A repair
 /// counts as a compaction, so the two never overlap. A crash leaves either the old or the new generation.
-public struct SegmentRepair: Sendable {
-    public enum Step: Equatable, Sendable {
+package struct SegmentRepair: Sendable {
+    package enum Step: Equatable, Sendable {
         /// Call ``SegmentRepair/copy()``.
         case copy
         /// Fetch these offsets, and call ``SegmentRepair/fill(with:through:)``.
@@ -15,11 +15,11 @@ public struct SegmentRepair: Sendable {
         case done
     }
 
-    public private(set) var step = Step.copy
+    package private(set) var step = Step.copy
     /// The number of offsets that came from another copy.
-    public private(set) var fetchedOffsetCount: Int64 = 0
+    package private(set) var fetchedOffsetCount: Int64 = 0
     /// The last damage that the copy ran into.
-    public private(set) var lastDamage: RecordLogError?
+    package private(set) var lastDamage: RecordLogError?
 
     private var reader: SegmentReader
     private var output: CleanedSegment
@@ -40,14 +40,14 @@ public struct SegmentRepair: Sendable {
     }
 
     /// The damaged file.
-    public var path: String { "\(reader.directory)/\(SegmentFiles.log(reader.id))" }
+    package var path: String { "\(reader.directory)/\(SegmentFiles.log(reader.id))" }
 
     /// The partition was deleted, or a snapshot is about to replace its segments.
-    public var isStopped: Bool { stop.isSet }
+    package var isStopped: Bool { stop.isSet }
 
     /// Checks that the new file fits on the disk.
     /// - Parameter freeBytesMin: bytes that must stay free.
-    public func prepare(freeBytesMin: Int64) throws(RecordLogError) {
+    package func prepare(freeBytesMin: Int64) throws(RecordLogError) {
         try onDisk { () throws(DiskError) in
             guard try reader.disk.freeBytes() - reader.size >= freeBytesMin else {
                 throw DiskError(.noSpace, operation: "rewrite \(reader.size) bytes of", path: reader.directory)
@@ -57,7 +57,7 @@ public struct SegmentRepair: Sendable {
     }
 
     /// Copies the next intact batches.
-    public mutating func copy() throws(RecordLogError) {
+    package mutating func copy() throws(RecordLogError) {
         guard local.position < reader.size else {
             try output.finish()
             step = .done
@@ -78,7 +78,7 @@ public struct SegmentRepair: Sendable {
     /// Appends batches from another copy.
     /// - Parameter end: that copy has no further record below this offset.
     /// - Throws: if they are damaged, or not the ones requested.
-    public mutating func fill(with batches: ByteBuffer, through end: Int64) throws(RecordLogError) {
+    package mutating func fill(with batches: ByteBuffer, through end: Int64) throws(RecordLogError) {
         guard case .fetch(let needed) = step else { violated("a repair must be filled only with what it has requested") }
         guard end > needed.lowerBound, end <= needed.upperBound else { throw rejected("they end at offset \(end)") }
         try append(batches, within: output.entry.endOffset..<end)
@@ -87,7 +87,7 @@ public struct SegmentRepair: Sendable {
     }
 
     /// Removes the unfinished file.
-    public func discard() throws(RecordLogError) { try onDisk { () throws(DiskError) in try output.discard() } }
+    package func discard() throws(RecordLogError) { try onDisk { () throws(DiskError) in try output.discard() } }
 
     private mutating func need(from offset: Int64) {
         let first = max(offset, logStart)
@@ -154,7 +154,7 @@ public struct SegmentRepair: Sendable {
 
 extension PartitionLog {
     /// - Returns: nil if the segment is gone, or a compaction or another repair is running.
-    public func beginRepair(of damage: SegmentDamage) -> SegmentRepair? {
+    package func beginRepair(of damage: SegmentDamage) -> SegmentRepair? {
         guard cleaning == nil, let segment = segment(damage.segment) else { return nil }
         let stop = CleaningStop()
         cleaning = stop
@@ -162,7 +162,7 @@ extension PartitionLog {
     }
 
     /// Puts the new segment in place if the repair is done. It is durable with the next checkpoint, which also removes the damaged file.
-    public func finishRepair(_ repair: SegmentRepair) {
+    package func finishRepair(_ repair: SegmentRepair) {
         finishCleaning(repair.result)
         if repair.step != .done, let damage = repair.lastDamage { noteDamage(damage) }
     }

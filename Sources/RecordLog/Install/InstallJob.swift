@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 
 /// The blocking part of installing a snapshot. ``PartitionLog/beginInstall(_:of:)`` creates it on the core, a worker thread runs it, and
 /// ``PartitionLog/finishInstall(_:_:of:)`` receives the result.
@@ -6,7 +6,7 @@ public import Environment
 /// The job syncs the old and the new segments, and writes the manifest under a temporary name. It then moves the new segments into the
 /// partition's directory, without overwriting an old one, and renames the manifest. A crash at any point leaves either the old or the new
 /// manifest, with all the files that it lists.
-public struct InstallJob: Sendable {
+package struct InstallJob: Sendable {
     let disk: any Disk
     /// The partition's directory.
     let directory: String
@@ -24,7 +24,7 @@ public struct InstallJob: Sendable {
     var mutant: Mutant?
 
     /// Blocks.
-    public func run() -> InstallResult {
+    package func run() -> InstallResult {
         var result = InstallResult(generation: generation)
         do throws(DiskError) {
             if mutant != .installNotSynced {
@@ -73,13 +73,13 @@ public struct InstallJob: Sendable {
 }
 
 /// The result of an ``InstallJob``.
-public struct InstallResult: Sendable {
+package struct InstallResult: Sendable {
     /// The snapshot's manifest has durably replaced the partition's manifest.
-    public internal(set) var isDurable = false
+    package internal(set) var isDurable = false
     /// The job failed midway: the disk may hold either the old or the new state.
-    public internal(set) var isUndecided = false
+    package internal(set) var isUndecided = false
     /// The error, if any. If ``isDurable`` is true, only the removal of obsolete files failed.
-    public internal(set) var failure: DiskError?
+    package internal(set) var failure: DiskError?
     var removed: [SegmentID] = []
     /// See ``InstallJob/generation``.
     let generation: UInt32

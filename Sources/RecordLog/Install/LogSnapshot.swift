@@ -1,20 +1,20 @@
-public import NIOCore
+package import NIOCore
 
 /// The state of a partition's log at one Raft entry, without the records. A lagging replica receives it before the records.
-public struct LogSnapshot: Hashable, Sendable {
+package struct LogSnapshot: Hashable, Sendable {
     /// The last Raft entry that the snapshot includes.
-    public var applied: AppliedPosition
-    public var startOffset: Int64
-    public var endOffset: Int64
-    public var epochs: EpochTable
+    package var applied: AppliedPosition
+    package var startOffset: Int64
+    package var endOffset: Int64
+    package var epochs: EpochTable
     /// The first offset whose leader epoch must be kept. It is below ``startOffset`` if older records are in the archive.
-    public var epochStart: Int64
+    package var epochStart: Int64
     /// See ``PartitionLog/Opened/ownerState``.
-    public var ownerState: ByteBuffer
+    package var ownerState: ByteBuffer
     /// The staged records replace all records of the log. Otherwise they follow them.
-    public var replacesRecords = false
+    package var replacesRecords = false
 
-    public init(
+    package init(
         applied: AppliedPosition, startOffset: Int64, endOffset: Int64, epochs: EpochTable, epochStart: Int64? = nil, ownerState: ByteBuffer
     ) {
         self.applied = applied

@@ -8,7 +8,7 @@ extension PartitionLog {
     ///   snapshot's start, whichever is later, and ends at the snapshot's end. With ``LogSnapshot/replacesRecords``, `stage` begins at the
     ///   snapshot's start, and no compaction is running.
     /// - Throws: only if the directory of an empty partition cannot be created, or a segment cannot be opened.
-    public func beginInstall(_ snapshot: LogSnapshot, of stage: PartitionLog) throws(RecordLogError) -> InstallJob {
+    package func beginInstall(_ snapshot: LogSnapshot, of stage: PartitionLog) throws(RecordLogError) -> InstallJob {
         invariant(!checkpointInFlight && !stage.checkpointInFlight, "a snapshot must not be installed while a checkpoint runs")
         invariant(!snapshot.replacesRecords || !isCleaning, "segments are not replaced while they are compacted")
         let keptEnd = snapshot.replacesRecords ? 0 : endOffset
@@ -44,7 +44,7 @@ extension PartitionLog {
     }
 
     /// Adopts the state of the installed snapshot. `stage` must not be used afterwards.
-    public func finishInstall(_ result: InstallResult, _ snapshot: LogSnapshot, of stage: PartitionLog) {
+    package func finishInstall(_ result: InstallResult, _ snapshot: LogSnapshot, of stage: PartitionLog) {
         invariant(result.isDurable, "an installed snapshot must be durable")
         let gone = segments.filter(snapshot.drops).map(\.id)
         segments.removeAll(where: snapshot.drops)
@@ -73,22 +73,22 @@ extension PartitionLog {
 
     /// Drops the staged segments whose records this log has received since staging began.
     /// - Returns: false if `stage` is unusable, because one of its remaining segments begins before this log's end.
-    public func advanceStage(_ stage: PartitionLog) -> Bool {
+    package func advanceStage(_ stage: PartitionLog) -> Bool {
         stage.advanceLogStart(to: endOffset)
         return stage.segments.first.map { $0.baseOffset >= endOffset } ?? true
     }
 
     /// The offset from which a staged log has every existing record; nil if it is empty.
-    public var coveredFrom: Int64? { segments.first.map { hasHoles ? startOffset : $0.baseOffset } }
+    package var coveredFrom: Int64? { segments.first.map { hasHoles ? startOffset : $0.baseOffset } }
 
     /// Starts a staged log at `offset`. Its first record may come later, because the source log is compacted.
-    public func beginWithHoles(at offset: Int64) {
+    package func beginWithHoles(at offset: Int64) {
         hasHoles = true
         if segments.isEmpty { restart(at: max(offset, endOffset)) }
     }
 
     /// Advances the log end offset over a gap without records.
-    public func noteHole(upTo offset: Int64) {
+    package func noteHole(upTo offset: Int64) {
         hasHoles = true
         endOffset = max(endOffset, offset)
     }

@@ -1,20 +1,20 @@
-public import NIOCore
+package import NIOCore
 
 /// A committed and validated record batch (magic 2) to append to the log. Its base offset and leader epoch are final.
-public struct LogBatch: Sendable {
+package struct LogBatch: Sendable {
     /// The batch, or its first piece.
-    public var bytes: ByteBuffer
+    package var bytes: ByteBuffer
     /// The remaining pieces; usually empty.
-    public var rest: [ByteBuffer] = []
-    public var baseOffset: Int64
-    public var lastOffset: Int64
+    package var rest: [ByteBuffer] = []
+    package var baseOffset: Int64
+    package var lastOffset: Int64
     /// The maximum timestamp from the batch header, in milliseconds; -1 for none.
-    public var maxTimestamp: Int64
-    public var leaderEpoch: Int32
+    package var maxTimestamp: Int64
+    package var leaderEpoch: Int32
     /// The Raft entry that carried the batch.
-    public var applied: AppliedPosition
+    package var applied: AppliedPosition
 
-    public init(
+    package init(
         bytes: ByteBuffer, rest: [ByteBuffer] = [], baseOffset: Int64, lastOffset: Int64, maxTimestamp: Int64, leaderEpoch: Int32,
         applied: AppliedPosition
     ) {
@@ -28,7 +28,7 @@ public struct LogBatch: Sendable {
     }
 
     /// Bytes of the whole batch.
-    public var size: Int {
+    package var size: Int {
         var size = bytes.readableBytes
         for piece in rest { size += piece.readableBytes }
         return size

@@ -1,8 +1,8 @@
-public import NIOCore
+package import NIOCore
 
 /// The result of a read: whole record batches from one segment.
-public struct LogRead: Sendable {
-    public enum Body: Sendable {
+package struct LogRead: Sendable {
+    package enum Body: Sendable {
         /// There are no batches below the limit, or the first batch exceeds the size limit.
         case empty
         /// From the tail cache, in order. Each buffer holds whole batches.
@@ -12,13 +12,13 @@ public struct LogRead: Sendable {
     }
 
     /// The base offset of the first batch. It is above the requested offset only after compaction. An empty read has the requested offset.
-    public var baseOffset: Int64
+    package var baseOffset: Int64
     /// The offset after the last batch, where the next read starts.
-    public var nextOffset: Int64
-    public var byteCount: Int
-    public var body: Body
+    package var nextOffset: Int64
+    package var byteCount: Int
+    package var body: Body
 
-    public init(baseOffset: Int64, nextOffset: Int64, byteCount: Int, body: Body) {
+    package init(baseOffset: Int64, nextOffset: Int64, byteCount: Int, body: Body) {
         self.baseOffset = baseOffset
         self.nextOffset = nextOffset
         self.byteCount = byteCount
@@ -28,7 +28,7 @@ public struct LogRead: Sendable {
     static func empty(at offset: Int64) -> LogRead { LogRead(baseOffset: offset, nextOffset: offset, byteCount: 0, body: .empty) }
 
     /// The batches in one buffer. May block to read them from the disk.
-    public func bytes() throws(RecordLogError) -> ByteBuffer {
+    package func bytes() throws(RecordLogError) -> ByteBuffer {
         switch body {
         case .empty: return ByteBuffer()
         case .memory(let pieces):

@@ -6,7 +6,7 @@ extension LogSearch {
     /// The first record, by offset, whose timestamp is at or after `timestamp` (ListOffsets by time).
     ///
     /// - Returns: nil if there is none. The record may be past the high watermark, which only the caller knows.
-    public mutating func firstRecord(atOrAfter timestamp: Int64) throws(RecordLogError) -> FoundRecord? {
+    package mutating func firstRecord(atOrAfter timestamp: Int64) throws(RecordLogError) -> FoundRecord? {
         for number in segments.indices where segments[number].maxTimestamp >= timestamp {
             let (segment, startOffset) = (segments[number], startOffset)
             let batchBytesMax = batchBytesMax
@@ -29,7 +29,7 @@ extension LogSearch {
     /// record, as in Kafka.
     ///
     /// - Returns: nil if there is no record.
-    public mutating func recordWithMaxTimestamp() throws(RecordLogError) -> FoundRecord? {
+    package mutating func recordWithMaxTimestamp() throws(RecordLogError) -> FoundRecord? {
         var newest: Int64 = -1
         for number in segments.indices {
             let segment = segments[number]
@@ -101,14 +101,14 @@ extension BatchScanner.Frame {
 }
 
 /// A record found by its timestamp.
-public struct FoundRecord: Hashable, Sendable {
-    public var offset: Int64
+package struct FoundRecord: Hashable, Sendable {
+    package var offset: Int64
     /// Milliseconds since the epoch.
-    public var timestamp: Int64
+    package var timestamp: Int64
     /// The epoch of the leader that wrote the record.
-    public var leaderEpoch: Int32
+    package var leaderEpoch: Int32
 
-    public init(offset: Int64, timestamp: Int64, leaderEpoch: Int32) {
+    package init(offset: Int64, timestamp: Int64, leaderEpoch: Int32) {
         self.offset = offset
         self.timestamp = timestamp
         self.leaderEpoch = leaderEpoch

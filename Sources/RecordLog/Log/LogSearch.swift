@@ -7,7 +7,7 @@ import NIOCore
 ///
 /// The search sees the log as of its creation. It may fail on a segment that was deleted since, so after an error the caller must check the
 /// log again.
-public struct LogSearch: Sendable {
+package struct LogSearch: Sendable {
     var segments: [SegmentReader]
     /// The first offset that can be read.
     let startOffset: Int64
@@ -35,7 +35,7 @@ public struct LogSearch: Sendable {
     }
 
     /// See ``PartitionLog/read(from:upTo:maxBytes:minOneBatch:)``.
-    public mutating func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) throws(RecordLogError) -> LogRead {
+    package mutating func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) throws(RecordLogError) -> LogRead {
         guard !segments.isEmpty, offset < limit else { return .empty(at: offset) }
         let maxBytes = max(0, maxBytes)
         let hint = hint
@@ -62,7 +62,7 @@ public struct LogSearch: Sendable {
     }
 
     /// See ``PartitionLog/time(ofRecordAt:readingFiles:)``.
-    public mutating func time(ofRecordAt offset: Int64) throws(RecordLogError) -> RecordTime? {
+    package mutating func time(ofRecordAt offset: Int64) throws(RecordLogError) -> RecordTime? {
         guard !segments.isEmpty else { return nil }
         let segment = segments[0]
         return try segments[0].searching { index, file throws(RecordLogError) in

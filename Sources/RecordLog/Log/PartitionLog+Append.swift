@@ -10,7 +10,7 @@ extension PartitionLog {
     /// - Precondition: the batches' offsets ascend from ``endOffset``; gaps are allowed.
     /// - Throws: ``RecordLogError/disk(_:)``. The log is then unchanged, and the append can be retried. Bytes that were already written lie
     ///   past the log's end, and will be overwritten.
-    public func append(_ batches: [LogBatch]) throws(RecordLogError) {
+    package func append(_ batches: [LogBatch]) throws(RecordLogError) {
         if batches.isEmpty { return }
         try openLastSegment()
         let runs = try runs(of: batches)

@@ -1,15 +1,15 @@
-public import Environment
+package import Environment
 import KafkaRecords
-public import NIOCore
+package import NIOCore
 
 extension PartitionLog {
     /// A log as of its last checkpoint, and the position from which to replay the journal.
-    public struct Opened {
-        public let log: PartitionLog
+    package struct Opened {
+        package let log: PartitionLog
         /// The last Raft entry whose effect is in the log and in ``ownerState``. Later entries must be replayed. The journal must keep them
         /// until another checkpoint has finished (see ``PartitionLog/checkpointed``).
-        public let applied: AppliedPosition
-        public let ownerState: ByteBuffer
+        package let applied: AppliedPosition
+        package let ownerState: ByteBuffer
     }
 
     /// Opens a partition's log, or returns an empty one if its directory does not exist. The first append or checkpoint creates it.
@@ -22,7 +22,7 @@ extension PartitionLog {
     ///   - toleratesDamage: record a missing or short segment file in ``damage`` instead of throwing.
     /// - Throws: if a file is shorter than its checkpointed size, if the manifest is damaged, or if the manifest is older than the
     ///   journal's first entry. Nothing has been truncated or deleted in these cases.
-    public static func open(
+    package static func open(
         _ disk: any Disk, directory: String, configuration: LogConfiguration, replayableFrom: UInt64 = 1, toleratesDamage: Bool = false
     ) throws(RecordLogError) -> Opened {
         let log = PartitionLog(disk, directory: directory, configuration: configuration)
@@ -47,7 +47,7 @@ extension PartitionLog {
     /// Deletes all files of a partition whose Raft group was removed. Blocks, so call it on a worker thread.
     ///
     /// The manifest is removed first, so that a crash cannot leave a log that lacks some files.
-    public static func remove(_ disk: any Disk, directory: String) throws(RecordLogError) {
+    package static func remove(_ disk: any Disk, directory: String) throws(RecordLogError) {
         try onDisk { () throws(DiskError) in try disk.removeAll(of: directory) }
     }
 
@@ -55,7 +55,7 @@ extension PartitionLog {
     ///
     /// - Returns: the number of batches.
     /// - Throws: ``RecordLogError/corrupt(file:position:offset:reason:)`` for the first damaged batch.
-    public func verify() throws(RecordLogError) -> Int {
+    package func verify() throws(RecordLogError) -> Int {
         var count = 0
         for segment in segments {
             let file = try file(of: segment)

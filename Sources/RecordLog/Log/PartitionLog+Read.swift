@@ -13,7 +13,7 @@ extension PartitionLog {
     ///   - minOneBatch: return the first batch even if it exceeds `maxBytes` (KIP-74).
     /// - Returns: an empty read if there is nothing below the limit.
     /// - Throws: ``RecordLogError/offsetOutOfRange(_:start:end:)`` if `offset` is below ``startOffset`` or above ``endOffset``.
-    public func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) throws(RecordLogError) -> LogRead {
+    package func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) throws(RecordLogError) -> LogRead {
         if let read = try readInMemory(from: offset, upTo: limit, maxBytes: maxBytes, minOneBatch: minOneBatch) { return read }
         var search = search(from: offset)
         defer { adopt(search) }
@@ -21,7 +21,7 @@ extension PartitionLog {
     }
 
     /// Like ``read(from:upTo:maxBytes:minOneBatch:)``, but never blocks. Nil if the records are not in the tail cache.
-    public func readInMemory(
+    package func readInMemory(
         from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool
     ) throws(RecordLogError) -> LogRead? {
         guard offset >= startOffset, offset <= endOffset else {
@@ -34,7 +34,7 @@ extension PartitionLog {
 
     /// Creates a search for the batches from `offset`, or for the timestamp of the record there.
     /// - Parameter recentFrom: batches from this offset on were just appended. Those in the last segment are read without verification.
-    public func search(from offset: Int64, recentFrom: Int64 = .max) -> LogSearch {
+    package func search(from offset: Int64, recentFrom: Int64 = .max) -> LogSearch {
         let segment = segment(holding: offset)
         var search = LogSearch(segment.map { [$0] } ?? [], of: self)
         if let segment, segment === segments.last, segment.damage.isEmpty { search.segments[0].trustedFrom = recentFrom }
@@ -43,24 +43,24 @@ extension PartitionLog {
     }
 
     /// Creates a search by timestamp over all segments.
-    public func searchByTime() -> LogSearch { LogSearch(segments, of: self) }
+    package func searchByTime() -> LogSearch { LogSearch(segments, of: self) }
 
     /// Runs ``LogSearch/firstRecord(atOrAfter:)`` on the calling thread. Reads from the disk.
-    public func firstRecord(atOrAfter timestamp: Int64) throws(RecordLogError) -> FoundRecord? {
+    package func firstRecord(atOrAfter timestamp: Int64) throws(RecordLogError) -> FoundRecord? {
         var search = searchByTime()
         defer { adopt(search) }
         return try search.firstRecord(atOrAfter: timestamp)
     }
 
     /// Runs ``LogSearch/recordWithMaxTimestamp()`` on the calling thread. Reads from the disk.
-    public func recordWithMaxTimestamp() throws(RecordLogError) -> FoundRecord? {
+    package func recordWithMaxTimestamp() throws(RecordLogError) -> FoundRecord? {
         var search = searchByTime()
         defer { adopt(search) }
         return try search.recordWithMaxTimestamp()
     }
 
     /// Keeps the open files, indexes and read position of a search, to speed up the next one. Call it on the log's core.
-    public func adopt(_ search: LogSearch) {
+    package func adopt(_ search: LogSearch) {
         guard search.isOfLog else { return }
         for reader in search.segments { adopt(reader) }
         guard let (from, cursor) = search.ended, cursor.offset > startOffset else { return }

@@ -1,13 +1,13 @@
 import KafkaRecords
 
 /// A record's timestamp, or an approximation of it.
-public struct RecordTime: Hashable, Sendable {
+package struct RecordTime: Hashable, Sendable {
     /// Milliseconds since the epoch; -1 if the record has no timestamp.
-    public var milliseconds: Int64
+    package var milliseconds: Int64
     /// False if the timestamp belongs to an earlier record of the same segment.
-    public var isExact: Bool
+    package var isExact: Bool
 
-    public init(milliseconds: Int64, isExact: Bool) {
+    package init(milliseconds: Int64, isExact: Bool) {
         self.milliseconds = milliseconds
         self.isExact = isExact
     }
@@ -20,7 +20,7 @@ extension PartitionLog {
     /// - Parameter readingFiles: whether a few kB may be read from the disk if the batch is not in memory. If false, the segment's index
     ///   supplies the timestamp of an earlier record.
     /// - Returns: nil if there is no such record.
-    public func time(ofRecordAt offset: Int64, readingFiles: Bool) throws(RecordLogError) -> RecordTime? {
+    package func time(ofRecordAt offset: Int64, readingFiles: Bool) throws(RecordLogError) -> RecordTime? {
         let offset = max(offset, startOffset)
         guard offset < endOffset else { return nil }
         if let header = tail.header(ofBatchAt: offset) { return header.time(at: offset) }

@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 
 extension PartitionLog {
     /// Advances the log start offset, after retention or DeleteRecords. The offset is clamped to ``endOffset``, and never moves back.
@@ -6,7 +6,7 @@ extension PartitionLog {
     /// Segments that are entirely below it leave the log at once, including the active one. The next checkpoint removes their files. A
     /// ``SegmentRegion`` of such a segment stays readable.
     /// - Parameter epochStart: the first offset whose leader epoch must be kept, if older records are in the archive.
-    public func advanceLogStart(to offset: Int64, epochStart: Int64? = nil) {
+    package func advanceLogStart(to offset: Int64, epochStart: Int64? = nil) {
         let offset = min(offset, endOffset)
         guard offset > startOffset else { return }
         startOffset = offset
@@ -19,7 +19,7 @@ extension PartitionLog {
     /// Empties the log and restarts it at `offset`. Used before installing a snapshot that starts past this log's end.
     ///
     /// - Precondition: `offset` is not below ``endOffset``.
-    public func restart(at offset: Int64) {
+    package func restart(at offset: Int64) {
         invariant(offset >= endOffset, "committed records must not be truncated")
         drop { _ in true }
         startOffset = offset
@@ -32,25 +32,25 @@ extension PartitionLog {
 
     /// Adopts the leader's epoch table when a snapshot is installed. The snapshot's batches contain no newer epoch.
     /// - Parameter epochStart: see ``advanceLogStart(to:epochStart:)``.
-    public func adoptEpochs(_ table: EpochTable, from epochStart: Int64? = nil) {
+    package func adoptEpochs(_ table: EpochTable, from epochStart: Int64? = nil) {
         epochs = table
         epochs.removeBelow(min(startOffset, epochStart ?? startOffset))
     }
 
     /// The retention limits, and a fallback time for segments without timestamps.
-    public struct Retention {
+    package struct Retention {
         /// nil for no limit.
-        public var time: Duration?
+        package var time: Duration?
         /// nil for no limit.
-        public var bytes: Int64?
+        package var bytes: Int64?
         /// A segment that ends past this offset does not expire by time, regardless of its timestamps.
-        public var oldBelow: Int64
+        package var oldBelow: Int64
         /// A segment that ends past this offset is always retained.
-        public var endMax = Int64.max
+        package var endMax = Int64.max
         /// When the records below an offset had been appended, or nil if unknown. Used for segments without timestamps.
-        public var arrival: (_ endOffset: Int64) -> Int64?
+        package var arrival: (_ endOffset: Int64) -> Int64?
 
-        public init(time: Duration?, bytes: Int64?, oldBelow: Int64 = .max, arrival: @escaping (Int64) -> Int64? = { _ in nil }) {
+        package init(time: Duration?, bytes: Int64?, oldBelow: Int64 = .max, arrival: @escaping (Int64) -> Int64? = { _ in nil }) {
             self.time = time
             self.bytes = bytes
             self.oldBelow = oldBelow
@@ -59,7 +59,7 @@ extension PartitionLog {
 
         /// Whether a segment has exceeded the retention time.
         /// - Parameter newest: its largest timestamp; -1 for none.
-        public func isExpired(newest: Int64, endOffset: Int64, at now: WallTime) -> Bool {
+        package func isExpired(newest: Int64, endOffset: Int64, at now: WallTime) -> Bool {
             guard let time, endOffset <= oldBelow, let newest = newest >= 0 ? newest : arrival(endOffset) else { return false }
             let (age, overflow) = now.milliseconds.subtractingReportingOverflow(newest)
             return !overflow && age > time.milliseconds
@@ -70,7 +70,7 @@ extension PartitionLog {
     /// ``advanceLogStart(to:)``. As in Kafka, whole segments are deleted, oldest first, including the active one.
     ///
     /// - Returns: nil if there is nothing to delete.
-    public func retentionCandidate(at now: WallTime, _ retention: Retention) -> Int64? {
+    package func retentionCandidate(at now: WallTime, _ retention: Retention) -> Int64? {
         var start = startOffset
         var excess = retention.bytes.map { byteCount - max(0, $0) } ?? 0
         for segment in segments {
@@ -85,11 +85,11 @@ extension PartitionLog {
     }
 
     /// The end offset of the last segment without any timestamp; nil if there is no such segment.
-    public var untimedEnd: Int64? { segments.last { $0.maxTimestamp < 0 }?.endOffset }
+    package var untimedEnd: Int64? { segments.last { $0.maxTimestamp < 0 }?.endOffset }
 
     /// Rolls an active segment without timestamps if it is older than `segment.ms`. Other segments roll by their timestamps.
     /// - Parameter arrival: see ``Retention/arrival``.
-    public func closeUntimed(at time: Int64, arrival: (Int64) -> Int64?) {
+    package func closeUntimed(at time: Int64, arrival: (Int64) -> Int64?) {
         guard let last = segments.last, last.maxTimestamp < 0, let first = arrival(last.baseOffset + 1) else { return }
         if time - first > configuration.segmentTime.milliseconds { last.isClosed = true }
     }

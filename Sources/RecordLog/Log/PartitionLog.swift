@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 
 /// The log of one partition: committed record batches in segment files, with an index per segment, and the newest batches in memory.
 ///
@@ -7,29 +7,29 @@ public import Environment
 /// the later entries. The log is confined to its Raft group's core; ``CheckpointJob`` is the part that runs on a worker thread.
 ///
 /// Segments and offset marks are local: replicas hold the same batches, but their segment boundaries may differ.
-public final class PartitionLog {
+package final class PartitionLog {
     /// May be changed at any time.
-    public var configuration: LogConfiguration
+    package var configuration: LogConfiguration
 
     let disk: any Disk
     /// Relative to the data directory.
-    public let directory: String
+    package let directory: String
     /// In offset order. The last one is the active segment. Empty while the log has no records.
     var segments: [Segment] = []
 
     /// The first offset that can be read.
-    public internal(set) var startOffset: Int64 = 0
+    package internal(set) var startOffset: Int64 = 0
     /// The log end offset. The next record has this offset or a higher one.
-    public internal(set) var endOffset: Int64 = 0
+    package internal(set) var endOffset: Int64 = 0
     /// The start offset of each leader epoch.
-    public internal(set) var epochs = EpochTable()
+    package internal(set) var epochs = EpochTable()
     /// Sparse pairs of offset and Raft entry.
-    public internal(set) var marks = AppliedMarks()
+    package internal(set) var marks = AppliedMarks()
     /// The position of the last checkpoint that finished since the log was opened. The journal may discard entries up to here.
     ///
     /// It is `none` right after opening. The previous process may have died before the manifest's rename was durable, so a power failure
     /// could still lose that manifest.
-    public internal(set) var checkpointed = AppliedPosition.none
+    package internal(set) var checkpointed = AppliedPosition.none
 
     var tail = TailCache()
     /// Where recent file reads ended, so that the next reads need no index lookup.
@@ -39,9 +39,9 @@ public final class PartitionLog {
     var checkpointInFlight = false
 
     /// The log is compacted below this offset: each key has at most one record there.
-    public internal(set) var cleanedUpTo: Int64 = 0
+    package internal(set) var cleanedUpTo: Int64 = 0
     /// ``cleanedUpTo`` as of the last checkpoint. A crash cannot bring back the records that were removed below it.
-    public internal(set) var durablyCleanedUpTo: Int64 = 0
+    package internal(set) var durablyCleanedUpTo: Int64 = 0
     /// Offsets may be missing between batches.
     var hasHoles = false
     /// The stop flag of the running compaction, erasure or repair; nil if none is running.
@@ -54,7 +54,7 @@ public final class PartitionLog {
     var hasManifest = false
 
     /// Called when ``damage`` gets a new element.
-    public var damageFound: ((SegmentDamage) -> Void)?
+    package var damageFound: ((SegmentDamage) -> Void)?
 
     init(_ disk: any Disk, directory: String, configuration: LogConfiguration) {
         self.disk = disk
@@ -63,40 +63,40 @@ public final class PartitionLog {
     }
 
     /// The total size of all segments.
-    public var byteCount: Int64 {
+    package var byteCount: Int64 {
         var sum: Int64 = 0
         for segment in segments { sum += segment.size }
         return sum
     }
 
-    public var segmentCount: Int { segments.count }
+    package var segmentCount: Int { segments.count }
 
     /// The active segment; nil if the log has no records.
-    public var lastSegment: (baseOffset: Int64, size: Int64)? { segments.last.map { ($0.baseOffset, $0.size) } }
+    package var lastSegment: (baseOffset: Int64, size: Int64)? { segments.last.map { ($0.baseOffset, $0.size) } }
 
     /// Rolls the active segment at the next append, if it starts below `offset`.
-    public func closeLastSegment(ifStartingBelow offset: Int64) {
+    package func closeLastSegment(ifStartingBelow offset: Int64) {
         if let last = segments.last, last.baseOffset < offset { last.isClosed = true }
     }
 
     /// Bytes appended since the last checkpoint.
-    public var uncheckpointedBytes: Int64 {
+    package var uncheckpointedBytes: Int64 {
         var sum: Int64 = 0
         for segment in segments { sum += segment.size - segment.durableSize }
         return sum
     }
 
     /// Files that the next checkpoint will delete.
-    public var obsoleteFileCount: Int { obsolete.count }
+    package var obsoleteFileCount: Int { obsolete.count }
 
     /// Bytes of the newest batches in memory.
-    public var tailByteCount: Int { tail.byteCount }
+    package var tailByteCount: Int { tail.byteCount }
 
     /// Shrinks the tail cache to at most `bytes`, for example for a partition without consumers. The log keeps the batches.
-    public func trimTail(to bytes: Int) { tail.trim(to: bytes) }
+    package func trimTail(to bytes: Int) { tail.trim(to: bytes) }
 
     /// Closes the files and drops the indexes that no append or checkpoint needs. They are reloaded on demand.
-    public func releaseIdle() {
+    package func releaseIdle() {
         for segment in segments where !segment.isDirty { segment.release() }
         cursors = ReadCursors()
     }
@@ -104,7 +104,7 @@ public final class PartitionLog {
     /// Records that a leader epoch begins at the log end offset, before any of its batches is appended.
     ///
     /// Call it when the first entry of a term is applied, so that every replica has the same table.
-    public func beginEpoch(_ epoch: Int32) { epochs.begin(epoch, at: endOffset) }
+    package func beginEpoch(_ epoch: Int32) { epochs.begin(epoch, at: endOffset) }
 
     func path(_ name: String) -> String { "\(directory)/\(name)" }
 
@@ -132,16 +132,16 @@ public final class PartitionLog {
 }
 
 /// The settings of a partition's log. They may change while the log is open.
-public struct LogConfiguration: Sendable {
+package struct LogConfiguration: Sendable {
     /// The maximum size of a segment (Kafka: `segment.bytes`). A batch that is larger than this gets a segment of its own.
-    public var segmentBytes: Int64 = 1 << 30
+    package var segmentBytes: Int64 = 1 << 30
     /// A batch that is more than this much newer than the segment's first batch starts a new segment (Kafka: `segment.ms`).
-    public var segmentTime: Duration = .seconds(7 * 24 * 3600)
+    package var segmentTime: Duration = .seconds(7 * 24 * 3600)
     /// Bytes between two entries of a segment's offset index (Kafka: `index.interval.bytes`). Existing indexes keep their interval.
-    public var indexIntervalBytes = 4096
-    public var limits = RecordLogLimits()
+    package var indexIntervalBytes = 4096
+    package var limits = RecordLogLimits()
     /// A bug to inject, for tests.
-    public var mutant: Mutant?
+    package var mutant: Mutant?
 
-    public init() {}
+    package init() {}
 }

@@ -1,15 +1,15 @@
-public import Environment
-public import NIOCore
+package import Environment
+package import NIOCore
 
 /// Whole record batches in a segment file. Keeps the file readable, even if its segment is deleted meanwhile. Any thread may read it.
-public struct SegmentRegion: Sendable {
-    public let file: any DiskFile
+package struct SegmentRegion: Sendable {
+    package let file: any DiskFile
     /// Bytes from the beginning of the file.
-    public let position: Int64
+    package let position: Int64
     /// The size in bytes.
-    public let count: Int
+    package let count: Int
 
-    public init(file: any DiskFile, position: Int64, count: Int) {
+    package init(file: any DiskFile, position: Int64, count: Int) {
         self.file = file
         self.position = position
         self.count = count
@@ -18,7 +18,7 @@ public struct SegmentRegion: Sendable {
     /// Reads the region into memory. May block.
     ///
     /// - Throws: ``RecordLogError/corrupt(file:position:offset:reason:)`` if the file has become shorter than it was.
-    public func readBytes(allocator: ByteBufferAllocator = ByteBufferAllocator()) throws(RecordLogError) -> ByteBuffer {
+    package func readBytes(allocator: ByteBufferAllocator = ByteBufferAllocator()) throws(RecordLogError) -> ByteBuffer {
         var buffer = allocator.buffer(capacity: count)
         try append(to: &buffer)
         return buffer
@@ -27,7 +27,7 @@ public struct SegmentRegion: Sendable {
     /// Reads the region and appends it to `buffer`. May block.
     ///
     /// - Throws: as ``readBytes(allocator:)``. The buffer is then unchanged.
-    public func append(to buffer: inout ByteBuffer) throws(RecordLogError) {
+    package func append(to buffer: inout ByteBuffer) throws(RecordLogError) {
         var failure: DiskError?
         var done = 0
         buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: count) { space in

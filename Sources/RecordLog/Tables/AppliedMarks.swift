@@ -1,18 +1,18 @@
 /// A sparse mapping between log end offsets and the Raft entries that produced them, for lookups in either direction.
-public struct AppliedMarks: Hashable, Sendable {
-    public struct Mark: Hashable, Sendable {
+package struct AppliedMarks: Hashable, Sendable {
+    package struct Mark: Hashable, Sendable {
         /// The log end once the entry was applied.
-        public var endOffset: Int64
-        public var applied: AppliedPosition
+        package var endOffset: Int64
+        package var applied: AppliedPosition
 
-        public init(endOffset: Int64, applied: AppliedPosition) {
+        package init(endOffset: Int64, applied: AppliedPosition) {
             self.endOffset = endOffset
             self.applied = applied
         }
     }
 
     /// Ascending in all fields.
-    public private(set) var entries: [Mark] = []
+    package private(set) var entries: [Mark] = []
     /// Bytes of log between two marks; doubles each time there are too many.
     private var interval: Int64 = 1 << 20
     private var bytesSinceLast: Int64 = 0
@@ -20,10 +20,10 @@ public struct AppliedMarks: Hashable, Sendable {
     /// Marks kept. At the limit every second one is dropped.
     static let countMax = 256
 
-    public init() {}
+    package init() {}
 
     /// - Returns: nil if the entries are not ascending or too many.
-    public init?(_ entries: [Mark]) {
+    package init?(_ entries: [Mark]) {
         guard entries.count <= Self.countMax else { return nil }
         for (a, b) in zip(entries, entries.dropFirst())
         where a.endOffset > b.endOffset || a.applied.index >= b.applied.index || a.applied.term > b.applied.term { return nil }
@@ -43,10 +43,10 @@ public struct AppliedMarks: Hashable, Sendable {
     }
 
     /// The newest mark whose end offset is not above `offset`.
-    public func last(notAbove offset: Int64) -> Mark? { entries.last { $0.endOffset <= offset } }
+    package func last(notAbove offset: Int64) -> Mark? { entries.last { $0.endOffset <= offset } }
 
     /// The newest mark whose entry is not above `index`.
-    public func last(notAboveIndex index: UInt64) -> Mark? { entries.last { $0.applied.index <= index } }
+    package func last(notAboveIndex index: UInt64) -> Mark? { entries.last { $0.applied.index <= index } }
 
     /// Drops the marks at or below a new log start offset, except the newest of them.
     mutating func removeBelow(_ offset: Int64) {
@@ -61,15 +61,15 @@ public struct AppliedMarks: Hashable, Sendable {
 }
 
 /// The index and term of the last applied entry of a Raft group.
-public struct AppliedPosition: Hashable, Sendable {
-    public var index: UInt64
-    public var term: UInt64
+package struct AppliedPosition: Hashable, Sendable {
+    package var index: UInt64
+    package var term: UInt64
 
-    public init(index: UInt64, term: UInt64) {
+    package init(index: UInt64, term: UInt64) {
         self.index = index
         self.term = term
     }
 
     /// Nothing has been applied.
-    public static let none = AppliedPosition(index: 0, term: 0)
+    package static let none = AppliedPosition(index: 0, term: 0)
 }

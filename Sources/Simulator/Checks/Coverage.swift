@@ -1,5 +1,5 @@
 /// Events that occurred in a run. A simulation whose clients do nothing proves nothing.
-public enum Coverage: String, CaseIterable, Sendable {
+package enum Coverage: String, CaseIterable, Sendable {
     /// A retried batch of an idempotent producer was acknowledged.
     case retryAcknowledged
     case sequenceOutOfOrder

@@ -1,28 +1,28 @@
-public import Environment
+package import Environment
 
 /// The faults of a ``SimulatedDisk``. They are drawn from a seed, so that a run can be reproduced.
 ///
 /// A crash can always lose or tear unsynced writes. That is normal disk behavior, so it has no setting here.
-public struct DiskFaults: Sendable, Equatable {
+package struct DiskFaults: Sendable, Equatable {
     /// The probability that a surviving piece of an unsynced write has a flipped bit after a crash (0...1, per piece).
-    public var flipChance = 0.0
+    package var flipChance = 0.0
     /// Chance that a `sync()` or `syncDirectory(_:)` fails (0...1, per call). Part of the data persists; the rest never will.
-    public var syncFailureChance = 0.0
+    package var syncFailureChance = 0.0
     /// Chance that a `write` fails half-way with an input/output error (0...1, per call).
-    public var writeFailureChance = 0.0
+    package var writeFailureChance = 0.0
     /// The total size limit of all files, in bytes. At the limit a write stores what fits and fails with `.noSpace`.
-    public var capacity: Int64 = .max
+    package var capacity: Int64 = .max
     /// Whether an overwrite temporarily needs free space of its own size, and so fails on a full disk.
-    public var copiesOnWrite = false
+    package var copiesOnWrite = false
 
-    public init() {}
+    package init() {}
 
     /// No faults, apart from losing unsynced writes in a crash.
-    public static let none = DiskFaults()
+    package static let none = DiskFaults()
 
     /// Draws random faults: about half of the disks flip bits, and a few fail syncs or writes. The capacity stays unlimited, because tests
     /// that need a full disk set it themselves.
-    public static func drawn(using random: inout SeededRandom) -> DiskFaults {
+    package static func drawn(using random: inout SeededRandom) -> DiskFaults {
         var faults = DiskFaults()
         if random.chance(0.5) { faults.flipChance = Double.random(in: 0...0.5, using: &random) }
         if random.chance(0.2) { faults.syncFailureChance = Double.random(in: 0...0.02, using: &random) }

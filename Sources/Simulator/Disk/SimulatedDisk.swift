@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 import Synchronization
 
 /// An in-memory disk that gives exactly the guarantees of ``Environment/Disk`` and no more. A seed decides everything else.
@@ -8,10 +8,10 @@ import Synchronization
 /// and fails the write.
 ///
 /// Thread-safe. The same calls in the same order give the same disk in every process.
-public final class SimulatedDisk: Disk {
+package final class SimulatedDisk: Disk {
     let image: Mutex<DiskImage>
 
-    public convenience init(seed: UInt64, faults: DiskFaults = .none) {
+    package convenience init(seed: UInt64, faults: DiskFaults = .none) {
         self.init(DiskImage(faults: faults, random: SeededRandom(seed: seed)))
     }
 
@@ -19,51 +19,51 @@ public final class SimulatedDisk: Disk {
 
     // MARK: Disk
 
-    public func createDirectory(_ path: String) throws(DiskError) {
+    package func createDirectory(_ path: String) throws(DiskError) {
         try image.withLock { image throws(DiskError) in try image.createDirectory(path) }
     }
 
-    public func list(_ directory: String) throws(DiskError) -> [String] {
+    package func list(_ directory: String) throws(DiskError) -> [String] {
         try image.withLock { image throws(DiskError) in try image.list(directory) }
     }
 
-    public func exists(_ path: String) throws(DiskError) -> Bool {
+    package func exists(_ path: String) throws(DiskError) -> Bool {
         try image.withLock { image throws(DiskError) in try image.exists(path) }
     }
 
-    public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+    package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         let node = try image.withLock { image throws(DiskError) in try image.open(path, mode) }
         let writable = if case .read = mode { false } else { true }
         return SimulatedFile(disk: self, node: node, path: path, writable: writable)
     }
 
-    public func remove(_ path: String) throws(DiskError) {
+    package func remove(_ path: String) throws(DiskError) {
         try image.withLock { image throws(DiskError) in try image.remove(path) }
     }
 
-    public func rename(_ from: String, to: String) throws(DiskError) {
+    package func rename(_ from: String, to: String) throws(DiskError) {
         try image.withLock { image throws(DiskError) in try image.rename(from, to: to) }
     }
 
-    public func syncDirectory(_ path: String) throws(DiskError) {
+    package func syncDirectory(_ path: String) throws(DiskError) {
         try image.withLock { image throws(DiskError) in try image.syncDirectory(path) }
     }
 
-    public func freeBytes() throws(DiskError) -> Int64 {
+    package func freeBytes() throws(DiskError) -> Int64 {
         try image.withLock { image throws(DiskError) in
             try image.requireAlive("statvfs", "")
             return max(0, image.faults.capacity - image.usedBytes)
         }
     }
 
-    public func totalBytes() throws(DiskError) -> Int64 {
+    package func totalBytes() throws(DiskError) -> Int64 {
         try image.withLock { image throws(DiskError) in
             try image.requireAlive("statvfs", "")
             return image.faults.capacity
         }
     }
 
-    public func keepsSpace(ofFilesIn directory: String) throws(DiskError) -> Bool { !faults.copiesOnWrite }
+    package func keepsSpace(ofFilesIn directory: String) throws(DiskError) -> Bool { !faults.copiesOnWrite }
 
     func close(_ node: Int) { image.withLock { $0.close(node) } }
 
@@ -71,34 +71,34 @@ public final class SimulatedDisk: Disk {
 
     /// Simulates a power loss. Every later call on this disk and its files fails.
     /// - Returns: the disk as the node's next incarnation finds it.
-    public func crash() -> SimulatedDisk { SimulatedDisk(image.withLock { $0.afterPowerLoss() }) }
+    package func crash() -> SimulatedDisk { SimulatedDisk(image.withLock { $0.afterPowerLoss() }) }
 
     /// Simulates SIGKILL while the machine stays up. All writes stay visible, but a later power loss can still lose the unsynced ones.
     /// Every later call on this disk and its files fails.
     /// - Returns: the disk as the node's next incarnation finds it.
-    public func kill() -> SimulatedDisk { SimulatedDisk(image.withLock { $0.afterKill() }) }
+    package func kill() -> SimulatedDisk { SimulatedDisk(image.withLock { $0.afterKill() }) }
 
     /// Schedules a power loss in the middle of a change. The next `count` changes (writes, syncs, name changes) succeed, the one after
     /// fails halfway, and then every call fails. Call ``crash()`` to get the surviving disk.
-    public func stop(afterChanges count: Int) { image.withLock { $0.changesLeft = count } }
+    package func stop(afterChanges count: Int) { image.withLock { $0.changesLeft = count } }
 
     /// Lets `count` syncs (of files or directories) succeed and the next one fail.
-    public func failSync(after count: Int) { image.withLock { $0.syncsLeft = count } }
+    package func failSync(after count: Int) { image.withLock { $0.syncsLeft = count } }
 
     /// The faults from now on. Lowering ``DiskFaults/capacity`` fills the disk.
-    public var faults: DiskFaults {
+    package var faults: DiskFaults {
         get { image.withLock { $0.faults } }
         set { image.withLock { $0.faults = newValue } }
     }
 
     /// Simulates another program filling the disk until only `free` bytes are left.
-    public func fill(leaving free: Int64) { image.withLock { $0.faults.capacity = $0.usedBytes + free } }
+    package func fill(leaving free: Int64) { image.withLock { $0.faults.capacity = $0.usedBytes + free } }
 
     /// Whether a write under this top-level directory has failed for lack of space in this incarnation.
-    public func hasRefused(below directory: String) -> Bool { image.withLock { $0.refused.contains(directory) } }
+    package func hasRefused(below directory: String) -> Bool { image.withLock { $0.refused.contains(directory) } }
 
     /// Flips bits of a byte on the medium, synced or not, as a failing disk would. Has no effect past the end of the file.
-    public func damage(_ path: String, at offset: Int64, xor mask: UInt8) {
+    package func damage(_ path: String, at offset: Int64, xor mask: UInt8) {
         image.withLock { image in
             guard let node = image.node(at: path), let position = Int(exactly: offset) else { return }
             image.files[node]?.damage(at: position, xor: mask)
@@ -106,10 +106,10 @@ public final class SimulatedDisk: Disk {
     }
 
     /// Whether the power has failed (see ``stop(afterChanges:)``) or the next incarnation was created.
-    public var isDead: Bool { image.withLock { $0.dead } }
+    package var isDead: Bool { image.withLock { $0.dead } }
 
-    public var statistics: DiskStatistics { image.withLock { $0.statistics } }
+    package var statistics: DiskStatistics { image.withLock { $0.statistics } }
 
     /// The total size of all linked files.
-    public var usedBytes: Int64 { image.withLock { $0.usedBytes } }
+    package var usedBytes: Int64 { image.withLock { $0.usedBytes } }
 }

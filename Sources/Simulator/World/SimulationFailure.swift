@@ -1,6 +1,6 @@
 /// Why a simulated run failed.
-public struct SimulationFailure: Error, Sendable, CustomStringConvertible {
-    public enum Kind: Int32, Sendable {
+package struct SimulationFailure: Error, Sendable, CustomStringConvertible {
+    package enum Kind: Int32, Sendable {
         /// Data was lost, changed or duplicated, or a response was wrong.
         case safety = 1
         /// The cluster did not recover in time after all faults had stopped.
@@ -9,10 +9,10 @@ public struct SimulationFailure: Error, Sendable, CustomStringConvertible {
         case crash = 3
     }
 
-    public var kind: Kind
-    public var description: String
+    package var kind: Kind
+    package var description: String
 
-    public init(_ kind: Kind, _ description: String) {
+    package init(_ kind: Kind, _ description: String) {
         self.kind = kind
         self.description = description
     }

@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 import RecordLog
 import Replication
 
@@ -6,7 +6,7 @@ import Replication
 ///
 /// Every record that a copy has lost has a newer record after it, and tombstones stay until all copies are compacted. A consumer can
 /// therefore begin in one copy and continue in another.
-public final class ArchiveCompactor {
+package final class ArchiveCompactor {
     private let partition: PartitionState
     private var cleaning: ArchiveCleaning?
     private(set) var backoff = StoreBackoff()
@@ -18,10 +18,10 @@ public final class ArchiveCompactor {
 
     init(_ partition: PartitionState) { self.partition = partition }
 
-    public var isRunning: Bool { cleaning != nil }
+    package var isRunning: Bool { cleaning != nil }
 
     /// How urgent it is to compact the archive; nil if that is not due.
-    public func urgency(at now: WallTime) -> Double? {
+    package func urgency(at now: WallTime) -> Double? {
         guard let compaction = partition.settings.compaction, partition.settings.archive != nil, partition.environment.archive != nil,
             partition.isLeading, partition.replica.featureLevel >= FeatureLevel.compactedArchive,
             partition.environment.clock.now >= backoff.pausedUntil
@@ -51,7 +51,7 @@ public final class ArchiveCompactor {
     }
 
     /// Begins a compaction. ``PartitionArchiver`` runs its steps whenever no upload is due.
-    public func begin(at now: WallTime, _ budget: CompactionBudget) {
+    package func begin(at now: WallTime, _ budget: CompactionBudget) {
         guard let compaction = partition.settings.compaction, let epoch = partition.leadership?.epoch else { return }
         var rules = CleaningRules(for: partition, compaction, aborted: partition.image.transactions.aborted, at: now, budget)
         rules.segmentBytes = Int64(partition.limits.archive.objectBytesMax)

@@ -1,10 +1,10 @@
-public import Environment
+package import Environment
 import KafkaProtocol
 import NIOCore
 import RecordLog
 
 /// Downloads archived segments for the readers of one core's partitions, and caches them on the node's disk. Readers share each copy.
-public final class ColdSegments {
+package final class ColdSegments {
     private struct Key: Hashable {
         var group: RaftGroupID
         var segment: ArchivedSegment
@@ -17,7 +17,7 @@ public final class ColdSegments {
     }
 
     /// This core's share of ``ArchiveLimits/copiesBytesMax``. The newest copy is kept even if it exceeds the limit.
-    public var bytesMax: Int64 = 0
+    package var bytesMax: Int64 = 0
     private var copies: [Key: Copy] = [:]
     private(set) var byteCount: Int64 = 0
     private var uses: UInt64 = 0
@@ -30,12 +30,12 @@ public final class ColdSegments {
     private var lastFailureCause: String?
 
     /// Relative to the data directory. A file in it is unlinked right after it is created.
-    public static let directory = "cold"
+    package static let directory = "cold"
 
     init() {}
 
     /// Creates the directory, and removes any files that a crash left in it.
-    public static func prepare(_ disk: any Disk) throws(DiskError) {
+    package static func prepare(_ disk: any Disk) throws(DiskError) {
         try disk.createDirectory(directory)
         for name in try disk.list(directory) { try disk.remove("\(directory)/\(name)") }
     }

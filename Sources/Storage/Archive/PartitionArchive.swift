@@ -2,27 +2,27 @@ import Algorithms
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
-public import RecordLog
+package import RecordLog
 import Replication
 
 /// The list of a partition's segments in tiered storage. It is part of the replicated state, so every replica can find them.
-public struct PartitionArchive: Hashable, Sendable {
+package struct PartitionArchive: Hashable, Sendable {
     /// Sorted by offset, without gaps.
-    public private(set) var segments: [ArchivedSegment] = []
+    package private(set) var segments: [ArchivedSegment] = []
     /// The first offset that can be read. After a deletion of records, it may be in the middle of a segment.
-    public private(set) var startOffset: Int64 = 0
+    package private(set) var startOffset: Int64 = 0
     /// Whether the partition has been restored from an earlier cluster's archive.
     var isRestored = false
     /// No two archived records below this offset have the same key.
     private(set) var cleanedUpTo: Int64 = 0
 
-    public init() {}
+    package init() {}
 
     /// The offset after the last archived record; nil if the archive is empty.
-    public var endOffset: Int64? { segments.last?.endOffset }
+    package var endOffset: Int64? { segments.last?.endOffset }
 
     /// The total size of the archived batches.
-    public var byteCount: Int64 { segments.reduce(0) { $0 + $1.size } }
+    package var byteCount: Int64 { segments.reduce(0) { $0 + $1.size } }
 
     /// Adds an uploaded segment. It is ignored unless it continues the last segment or begins the archive: two leaders may have uploaded
     /// the same records, or the records may have been deleted meanwhile.

@@ -1,24 +1,24 @@
-public import Environment
+package import Environment
 import KafkaRecords
 import NIOCore
 import Raft
-public import RecordLog
+package import RecordLog
 import Replication
 
 /// A topic's tiered storage settings.
-public struct ArchiveSettings: Hashable, Sendable {
+package struct ArchiveSettings: Hashable, Sendable {
     /// Whether new records are uploaded (the inverse of `remote.log.copy.disable`). Archived records are readable either way.
-    public var takesRecords = true
+    package var takesRecords = true
     /// How long records also stay on the nodes' disks (`local.retention.ms`); nil for as long as in the archive.
-    public var localMilliseconds: Int64?
+    package var localMilliseconds: Int64?
     /// How many bytes of records also stay on the nodes' disks (`local.retention.bytes`); nil for no limit.
-    public var localBytes: Int64?
+    package var localBytes: Int64?
     /// Whether the topic begins with the records that an earlier cluster archived (`archive.origin`).
-    public var isRestored = false
+    package var isRestored = false
     /// Stored with the objects, so that a restore can recreate the topic.
-    public var topic: ArchivedTopic
+    package var topic: ArchivedTopic
 
-    public init(
+    package init(
         takesRecords: Bool = true, localMilliseconds: Int64? = nil, localBytes: Int64? = nil, isRestored: Bool = false,
         topic: ArchivedTopic = ArchivedTopic()
     ) {
@@ -28,15 +28,15 @@ public struct ArchiveSettings: Hashable, Sendable {
 }
 
 /// The status of a partition's archive.
-public struct ArchiveReport: Hashable, Sendable {
+package struct ArchiveReport: Hashable, Sendable {
     /// Bytes in the archive.
-    public var bytes: Int64
+    package var bytes: Int64
     /// The number of objects in the archive.
-    public var objects: Int
+    package var objects: Int
     /// The approximate number of bytes that are waiting for upload.
-    public var waitingBytes: Int64
+    package var waitingBytes: Int64
     /// Why the last use of the object store failed; nil if it succeeded.
-    public var trouble: String?
+    package var trouble: String?
 }
 
 /// Exponential backoff for retries after the object store has failed.
@@ -65,10 +65,10 @@ struct StoreBackoff {
 ///
 /// Its state is valid for one leadership. ``Partition`` replaces the archiver when the role changes, so a late callback changes only the
 /// old one.
-public final class PartitionArchiver {
+package final class PartitionArchiver {
     private let partition: PartitionState
     private let aborts: AbortIndexer
-    public let compactor: ArchiveCompactor
+    package let compactor: ArchiveCompactor
     /// A job is running.
     private var isBusy = false
     /// Since when records have been waiting for an upload; nil if none are.
@@ -95,7 +95,7 @@ public final class PartitionArchiver {
     // MARK: - Scheduling
 
     /// How urgent the next job is; nil if none is due.
-    public func urgency(at now: Instant) -> Int64? {
+    package func urgency(at now: Instant) -> Int64? {
         guard let leadership = partition.leadership, !isBusy, now >= backoff.pausedUntil,
             partition.replica.featureLevel >= FeatureLevel.archive
         else { return nil }
@@ -120,7 +120,7 @@ public final class PartitionArchiver {
 
     /// Runs the most urgent job.
     /// - Parameter done: called on this core when the job has succeeded or failed.
-    public func runNextJob(in store: any ObjectStore, done: @escaping () -> Void) {
+    package func runNextJob(in store: any ObjectStore, done: @escaping () -> Void) {
         guard let leadership = partition.leadership else { return done() }
         isBusy = true
         let finish = { [self] in
@@ -290,7 +290,7 @@ public final class PartitionArchiver {
     /// Removes the selected objects of a partition. Unless `toTheEnd` is set, it stops after the first page of the listing that keeps an
     /// object. Blocks.
     /// - Returns: the error that stopped it.
-    public static func removeObjects(
+    package static func removeObjects(
         of place: ArchivePlace, from store: any ObjectStore, toTheEnd: Bool = false, where isVoid: (ArchivedName) -> Bool
     ) -> ObjectStoreError? {
         do throws(ObjectStoreError) {

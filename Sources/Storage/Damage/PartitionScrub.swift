@@ -3,8 +3,8 @@ import RecordLog
 import Replication
 
 /// One pass of the scrubber over a replica's manifest, segments and indexes.
-public final class PartitionScrub {
-    public enum Outcome {
+package final class PartitionScrub {
+    package enum Outcome {
         case read(bytes: Int64)
         /// The manifest is damaged or missing. A checkpoint writes it again.
         case manifestLost
@@ -15,11 +15,11 @@ public final class PartitionScrub {
     /// Nil until the manifest is checked.
     private var place: ScrubPlace?
 
-    public init(_ partition: Partition) { self.partition = partition.state }
+    package init(_ partition: Partition) { self.partition = partition.state }
 
     /// Verifies the next piece. It runs on the thread that writes checkpoints, and so never sees a file half written.
     /// - Parameter done: called on this core, perhaps at once.
-    public func step(bytesMax: Int64, done: @escaping (Outcome) -> Void) {
+    package func step(bytesMax: Int64, done: @escaping (Outcome) -> Void) {
         guard !partition.isRemoved else { return done(.finished) }
         guard let place else { return checkManifest(done) }
         guard let step = partition.log.scrubStep(at: place) else { return done(.finished) }

@@ -1,9 +1,9 @@
-public import Environment
-public import NIOCore
-public import Raft
+package import Environment
+package import NIOCore
+package import Raft
 
 /// What a replica with damaged files requests from another replica of the partition.
-public enum RepairRequest: Equatable, Sendable {
+package enum RepairRequest: Equatable, Sendable {
     /// The first batches in a range of offsets.
     /// - `cleanedUpTo`: the copy must be compacted at least this far. Older values and aborted records would otherwise come back.
     case records(Range<Int64>, cleanedUpTo: Int64, bytesMax: Int)
@@ -11,7 +11,7 @@ public enum RepairRequest: Equatable, Sendable {
     case manifest(including: LogPosition)
 }
 
-public enum RepairResponse: Equatable, Sendable {
+package enum RepairResponse: Equatable, Sendable {
     /// Verified batches. The copy has no other record between the requested offset and `end`.
     case records(ByteBuffer, end: Int64)
     case manifest(ByteBuffer)
@@ -22,7 +22,7 @@ public enum RepairResponse: Equatable, Sendable {
 }
 
 /// How a core reaches the other replicas.
-public protocol RepairPeers: AnyObject {
+package protocol RepairPeers: AnyObject {
     /// - Parameter done: called once, on this core and after this call has returned.
     func send(_ request: RepairRequest, of group: RaftGroupID, to node: NodeID, done: @escaping (RepairResponse) -> Void)
 }

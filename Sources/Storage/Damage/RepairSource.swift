@@ -1,21 +1,21 @@
-public import Environment
+package import Environment
 import NIOCore
 import Raft
 import RecordLog
 import Replication
 
 /// A partition's replica as the source from which another replica repairs its files.
-public struct RepairSource {
+package struct RepairSource {
     private let partition: PartitionState
     private let compactor: PartitionCompactor
 
     /// How long after its last request another replica counts as damaged. It repeats its requests more often than this.
     private static let damagedFor: Duration = .seconds(12)
 
-    public init(_ partition: Partition) { (self.partition, compactor) = (partition.state, partition.compactor) }
+    package init(_ partition: Partition) { (self.partition, compactor) = (partition.state, partition.compactor) }
 
     /// - Parameter done: called on this core.
-    public func respond(to request: RepairRequest, of node: NodeID, done: @escaping (RepairResponse) -> Void) {
+    package func respond(to request: RepairRequest, of node: NodeID, done: @escaping (RepairResponse) -> Void) {
         guard !partition.isRemoved else { return done(.unavailable) }
         let finish = { [partition] (response: RepairResponse) in
             // If this replica is damaged too, there is no reason to keep the leadership from the requester.

@@ -1,8 +1,8 @@
-public import Environment
+package import Environment
 import RecordLog
 
 /// Schedules the repairs of all damaged replicas on one core, and describes the damage.
-public final class SegmentRepairs {
+package final class SegmentRepairs {
     private let environment: any NodeEnvironment
     private let core: Int
     private let peers: any RepairPeers
@@ -11,23 +11,23 @@ public final class SegmentRepairs {
     private var next: Instant?
 
     /// The number of damaged ranges found since the node started.
-    public private(set) var foundCount: UInt64 = 0
+    package private(set) var foundCount: UInt64 = 0
     /// Segments rewritten since the node started.
-    public private(set) var repairedCount: UInt64 = 0
+    package private(set) var repairedCount: UInt64 = 0
     /// What is damaged now; nil if nothing is.
-    public private(set) var problem: NodeProblem?
+    package private(set) var problem: NodeProblem?
     /// Called after a repair, which is durable only with the partition's next checkpoint.
-    public var repaired: (RaftGroupID) -> Void = { _ in }
+    package var repaired: (RaftGroupID) -> Void = { _ in }
 
     /// The maximum number of concurrent probes. Only one rewrite runs at a time.
     private static let probesMax = 8
 
-    public init(environment: any NodeEnvironment, core: Int, peers: any RepairPeers) {
+    package init(environment: any NodeEnvironment, core: Int, peers: any RepairPeers) {
         (self.environment, self.core, self.peers) = (environment, core, peers)
     }
 
     /// Repairs the damage that a replica has now, and any that is found later.
-    public func watch(_ partition: Partition) {
+    package func watch(_ partition: Partition) {
         let partition = partition.state
         partition.log.damageFound = { [weak self, weak partition] damage in
             if let partition { self?.found(damage, in: partition) }
@@ -53,7 +53,7 @@ public final class SegmentRepairs {
 
     /// Starts the probes and the rewrite that are due.
     /// - Returns: when the next probe is due.
-    public func turn(at now: Instant) -> Instant? {
+    package func turn(at now: Instant) -> Instant? {
         guard hasChanged || next.map({ $0 <= now }) ?? false else { return next }
         hasChanged = false
         repairs = repairs.filter { !$0.value.partition.isRemoved && ($0.value.isRewriting || $0.value.partition.log.isDamaged) }

@@ -1,15 +1,15 @@
-public import Environment
-public import KafkaProtocol
-public import NIOCore
+package import Environment
+package import KafkaProtocol
+package import NIOCore
 
 /// A byte range of a file, as part of a response. A real node sends it from the page cache (`sendfile`), and the simulator reads it. It
 /// keeps the file open until the bytes are sent. They must not change meanwhile, which holds because segments are append-only.
-public struct DiskRegion: KafkaProtocol.FileRegion {
-    public let file: any DiskFile
-    public let offset: Int64
-    public let count: Int
+package struct DiskRegion: KafkaProtocol.FileRegion {
+    package let file: any DiskFile
+    package let offset: Int64
+    package let count: Int
 
-    public init(file: any DiskFile, offset: Int64, count: Int) {
+    package init(file: any DiskFile, offset: Int64, count: Int) {
         self.file = file
         self.offset = offset
         self.count = count
@@ -18,7 +18,7 @@ public struct DiskRegion: KafkaProtocol.FileRegion {
 
 extension DiskRegion {
     /// Reads the bytes into memory. Blocks.
-    public func read() throws(DiskError) -> ByteBuffer {
+    package func read() throws(DiskError) -> ByteBuffer {
         var buffer = ByteBuffer()
         var failure: DiskError?
         buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: count) { space in
@@ -30,7 +30,7 @@ extension DiskRegion {
     }
 
     /// Loads the bytes into the page cache, so that sending them does not wait for the disk. Blocks.
-    public func load() throws(DiskError) {
+    package func load() throws(DiskError) {
         // Small enough to stay in the processor's cache.
         var piece = [UInt8](repeating: 0, count: min(count, 128 << 10))
         var done = 0

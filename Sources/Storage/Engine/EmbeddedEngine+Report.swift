@@ -1,29 +1,29 @@
-public import Environment
+package import Environment
 
 /// The metrics of one partition replica.
-public struct PartitionReport: Sendable {
-    public var group: RaftGroupID
-    public var logStart: Int64
+package struct PartitionReport: Sendable {
+    package var group: RaftGroupID
+    package var logStart: Int64
     /// The high watermark as this replica knows it. It is exact on the leader.
-    public var logEnd: Int64
-    public var bytes: Int64
-    public var segments: Int
+    package var logEnd: Int64
+    package var bytes: Int64
+    package var segments: Int
     /// Whether this replica leads and serves.
-    public var isLeading: Bool
+    package var isLeading: Bool
     /// nil: the topic is not compacted.
-    public var compaction: CompactionReport?
+    package var compaction: CompactionReport?
     /// nil if the partition does not use tiered storage.
-    public var archive: ArchiveReport?
+    package var archive: ArchiveReport?
     /// The number of records that the target topic is not known to have stored; nil if this node does not publish the partition.
-    public var unpublished: Int64?
+    package var unpublished: Int64?
 }
 
 extension EmbeddedEngine {
     /// All partitions, in no order.
-    public var report: [PartitionReport] { partitions.values.map(PartitionReport.init) }
+    package var report: [PartitionReport] { partitions.values.map(PartitionReport.init) }
 
     /// nil if the partition has no replica on this core.
-    public func report(_ group: RaftGroupID) -> PartitionReport? { partitions[group].map(PartitionReport.init) }
+    package func report(_ group: RaftGroupID) -> PartitionReport? { partitions[group].map(PartitionReport.init) }
 }
 
 extension PartitionReport {

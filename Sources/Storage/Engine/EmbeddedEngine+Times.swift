@@ -1,15 +1,15 @@
 import Environment
-public import RecordLog
+package import RecordLog
 
 /// A record's timestamp, or the file search that finds it.
-public enum RecordTimeLookup: Sendable {
+package enum RecordTimeLookup: Sendable {
     /// nil if this replica has no such record.
     case known(RecordTime?)
     /// Reads the segment file. Blocks, so run it on a worker thread.
     case search(@Sendable () -> RecordTime?)
 
     /// Blocks if a search is needed.
-    public func time() -> RecordTime? {
+    package func time() -> RecordTime? {
         switch self {
         case .known(let time): time
         case .search(let look): look()
@@ -23,7 +23,7 @@ extension EmbeddedEngine {
     ///
     /// - Parameter searchesMax: the maximum number of file searches. The other lookups get an approximate time from the index.
     /// - Returns: one lookup for each element of `places`.
-    public func times(of places: some Sequence<PartitionOffset>, searchesMax: Int) -> [RecordTimeLookup] {
+    package func times(of places: some Sequence<PartitionOffset>, searchesMax: Int) -> [RecordTimeLookup] {
         var searches = 0
         return places.map { place in
             guard let partition = partitions[place.group]?.state else { return .known(nil) }

@@ -1,48 +1,48 @@
-public import Environment
+package import Environment
 import KafkaProtocol
 import NIOCore
 import Replication
 
 /// The built-in storage engine. Each partition is a Raft group with its log on this node's disk. There is one instance per core.
-public final class EmbeddedEngine: StorageEngine {
+package final class EmbeddedEngine: StorageEngine {
     private(set) var partitions: [RaftGroupID: Partition] = [:]
 
     /// The local cache of archived segments.
-    public let cold = ColdSegments()
+    package let cold = ColdSegments()
 
-    public init() {}
+    package init() {}
 
-    public var count: Int { partitions.count }
+    package var count: Int { partitions.count }
 
-    public func partition(_ group: RaftGroupID) -> Partition? { partitions[group] }
+    package func partition(_ group: RaftGroupID) -> Partition? { partitions[group] }
 
-    public func insert(_ partition: Partition) {
+    package func insert(_ partition: Partition) {
         partition.state.cold = cold
         partitions[partition.group] = partition
     }
 
     /// Only unregisters the partition. The replication core removes its Raft group and its files.
-    public func remove(_ group: RaftGroupID) { partitions[group] = nil }
+    package func remove(_ group: RaftGroupID) { partitions[group] = nil }
 
     /// Sorted by Raft group id.
-    public var all: [Partition] { partitions.sorted { $0.key < $1.key }.map(\.value) }
+    package var all: [Partition] { partitions.sorted { $0.key < $1.key }.map(\.value) }
 
     /// The partitions of compacted topics, sorted by Raft group id.
-    public var compacted: [Partition] {
+    package var compacted: [Partition] {
         partitions.values.filter { $0.settings.compaction != nil }.sorted { $0.group < $1.group }
     }
 
     /// The partitions that use tiered storage, sorted by Raft group id.
-    public var archived: [Partition] { partitions.values.filter(\.hasArchive).sorted { $0.group < $1.group } }
+    package var archived: [Partition] { partitions.values.filter(\.hasArchive).sorted { $0.group < $1.group } }
 
     /// The partitions that are published to other systems, sorted by Raft group id.
-    public var published: [Partition] { partitions.values.filter { $0.settings.published != nil }.sorted { $0.group < $1.group } }
+    package var published: [Partition] { partitions.values.filter { $0.settings.published != nil }.sorted { $0.group < $1.group } }
 
     /// The total size of the recent records that the partitions cache in memory.
-    public var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.state.log.tailByteCount } }
+    package var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.state.log.tailByteCount } }
 
     /// Drops the local copies of archived segments that hold deleted records. A consumer that needs the rest downloads it again.
-    public func dropDeletedCopies() {
+    package func dropDeletedCopies() {
         cold.dropCopies { group, segment in
             guard let partition = partitions[group] else { return true }
             return !partition.state.image.archive.has(segment) || segment.baseOffset < partition.logStart
@@ -51,52 +51,52 @@ public final class EmbeddedEngine: StorageEngine {
 
     // MARK: - StorageEngine
 
-    public func append(_ batch: AppendBatch, to group: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
+    package func append(_ batch: AppendBatch, to group: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.appender.append(batch, done: done)
     }
 
-    public func endTransaction(_ end: TransactionEnd, in group: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
+    package func endTransaction(_ end: TransactionEnd, in group: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.markers.endTransaction(end, done: done)
     }
 
-    public func hasOpenTransaction(of producer: Int64, in group: RaftGroupID, done: @escaping (Bool?) -> Void) {
+    package func hasOpenTransaction(of producer: Int64, in group: RaftGroupID, done: @escaping (Bool?) -> Void) {
         guard let partition = partitions[group] else { return done(nil) }
         partition.markers.hasOpenTransaction(of: producer, done: done)
     }
 
-    public func read(_ request: ReadRequest, from group: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
+    package func read(_ request: ReadRequest, from group: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.reader.read(request, done: done)
     }
 
-    public func offset(_ query: OffsetQuery, in group: RaftGroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
+    package func offset(_ query: OffsetQuery, in group: RaftGroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.offsets.find(query, done: done)
     }
 
-    public func deleteRecords(before offset: Int64, in group: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void) {
+    package func deleteRecords(before offset: Int64, in group: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.retention.deleteRecords(before: offset, done: done)
     }
 
-    public func producers(in group: RaftGroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void) {
+    package func producers(in group: RaftGroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         done(partition.producers.summaries())
     }
 
-    public func wait(
+    package func wait(
         forDataAt offset: Int64, in group: RaftGroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64? {
         partitions[group]?.reader.wait(forDataAt: offset, mayFollow: mayFollow, committedOnly: committedOnly, notify: notify)
     }
 
-    public func cancelWait(_ registration: UInt64, in group: RaftGroupID) {
+    package func cancelWait(_ registration: UInt64, in group: RaftGroupID) {
         partitions[group]?.state.waiters.remove(registration)
     }
 
-    public func usage(of group: RaftGroupID) -> PartitionUsage? {
+    package func usage(of group: RaftGroupID) -> PartitionUsage? {
         guard let partition = partitions[group] else { return nil }
         return PartitionUsage(
             bytes: partition.state.log.byteCount, logStart: partition.logStart, highWatermark: partition.highWatermark,

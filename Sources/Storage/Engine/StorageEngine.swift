@@ -1,11 +1,11 @@
-public import Environment
-public import KafkaProtocol
-public import NIOCore
+package import Environment
+package import KafkaProtocol
+package import NIOCore
 
 /// Stores and reads records. Each core has its own instance, which is confined to that core and serves the core's partitions.
 ///
 /// Every `done` callback is called exactly once, on this core, possibly before the method returns.
-public protocol StorageEngine: AnyObject {
+package protocol StorageEngine: AnyObject {
     /// Appends one validated batch. Succeeds when the batch is committed, that is, on the disks of a quorum.
     func append(_ batch: AppendBatch, to partition: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
     /// Writes a transaction marker. A repeated call does not write it again. Succeeds when the marker is committed.
@@ -34,22 +34,22 @@ public protocol StorageEngine: AnyObject {
 }
 
 /// A validated batch (magic 2). Nothing else may write to its bytes, because the base offset and leader epoch are patched in place.
-public struct AppendBatch: Sendable {
-    public var bytes: ByteBuffer
-    public var recordCount: Int32
-    public var maxTimestamp: Int64
+package struct AppendBatch: Sendable {
+    package var bytes: ByteBuffer
+    package var recordCount: Int32
+    package var maxTimestamp: Int64
     /// -1: not idempotent.
-    public var producerID: Int64
-    public var producerEpoch: Int16
-    public var baseSequence: Int32
-    public var isTransactional: Bool
+    package var producerID: Int64
+    package var producerEpoch: Int16
+    package var baseSequence: Int32
+    package var isTransactional: Bool
     /// The transaction's serial number within its transactional id, from 1. It is set if the coordinator has verified the transaction,
     /// which a transaction's first batch in the partition requires.
-    public var transaction: UInt64?
+    package var transaction: UInt64?
     /// The leader epoch that the client expects; nil if it is not checked. No released version of Produce carries one.
-    public var currentLeaderEpoch: Int32?
+    package var currentLeaderEpoch: Int32?
 
-    public init(
+    package init(
         bytes: ByteBuffer, recordCount: Int32, maxTimestamp: Int64, producerID: Int64 = -1, producerEpoch: Int16 = -1,
         baseSequence: Int32 = -1, isTransactional: Bool = false, currentLeaderEpoch: Int32? = nil
     ) {
@@ -64,40 +64,40 @@ public struct AppendBatch: Sendable {
     }
 }
 
-public struct AppendOutcome: Equatable, Sendable {
-    public var baseOffset: Int64
-    public var logStart: Int64
+package struct AppendOutcome: Equatable, Sendable {
+    package var baseOffset: Int64
+    package var logStart: Int64
     /// Set only for a duplicate batch: the largest timestamp of the original batch.
-    public var originalTimestamp: Int64?
+    package var originalTimestamp: Int64?
 
-    public init(baseOffset: Int64, logStart: Int64, originalTimestamp: Int64? = nil) {
+    package init(baseOffset: Int64, logStart: Int64, originalTimestamp: Int64? = nil) {
         self.baseOffset = baseOffset
         self.logStart = logStart
         self.originalTimestamp = originalTimestamp
     }
 }
 
-public struct ReadRequest: Sendable {
-    public var offset: Int64
-    public var bytesMax: Int
+package struct ReadRequest: Sendable {
+    package var offset: Int64
+    package var bytesMax: Int
     /// Return the first batch even if it is larger than `bytesMax` (KIP-74).
-    public var atLeastOneBatch: Bool
+    package var atLeastOneBatch: Bool
     /// The leader epoch that the client expects; nil (-1 on the wire) if it is not checked (KIP-320).
-    public var currentLeaderEpoch: Int32?
+    package var currentLeaderEpoch: Int32?
     /// The epoch of the last record that the client has; nil: no divergence check (KIP-595 `LastFetchedEpoch`).
-    public var lastFetchedEpoch: Int32?
+    package var lastFetchedEpoch: Int32?
     /// Return large results as file regions, even if the records are cached, so that the response holds no records in memory.
-    public var sparesMemory: Bool
+    package var sparesMemory: Bool
     /// Whether a follower may serve the read (KIP-392).
-    public var mayFollow = false
+    package var mayFollow = false
     /// `read_committed`: read only below the last stable offset, and list the aborted transactions.
-    public var committedOnly = false
+    package var committedOnly = false
     /// Nodes with replicas that are nearer to the client than the leader.
-    public var nearer: [NodeID] = []
+    package var nearer: [NodeID] = []
     /// If false, a read of archived records only starts their download, and returns ``ReadOutcome/Availability/downloading``.
-    public var waitsForArchive = true
+    package var waitsForArchive = true
 
-    public init(
+    package init(
         offset: Int64, bytesMax: Int, atLeastOneBatch: Bool, currentLeaderEpoch: Int32? = nil, lastFetchedEpoch: Int32? = nil,
         sparesMemory: Bool = false
     ) {
@@ -110,29 +110,29 @@ public struct ReadRequest: Sendable {
     }
 }
 
-public struct ReadOutcome: Sendable {
+package struct ReadOutcome: Sendable {
     /// Complete batches; empty if there are no records at the offset yet.
-    public var records: RecordData
-    public var highWatermark: Int64
-    public var lastStableOffset: Int64
-    public var logStart: Int64
+    package var records: RecordData
+    package var highWatermark: Int64
+    package var lastStableOffset: Int64
+    package var logStart: Int64
     /// Set if the client's log diverges before the requested offset: the largest common epoch and its end. `records` is empty then.
-    public var divergingEpoch: EpochEnd?
+    package var divergingEpoch: EpochEnd?
     /// The aborted transactions that overlap `records`, in the order of their markers. Set only for `read_committed`.
-    public var aborted: [AbortedTransaction] = []
+    package var aborted: [AbortedTransaction] = []
     /// A node of ``ReadRequest/nearer`` that the client should read from instead. If it is set, `records` is empty.
-    public var preferredReplica: NodeID?
-    public var availability = Availability.local
+    package var preferredReplica: NodeID?
+    package var availability = Availability.local
 
     /// Whether the node can read the requested offset yet.
-    public enum Availability: Sendable {
+    package enum Availability: Sendable {
         case local
         /// The archived segment with that offset is being downloaded, and `records` is empty. Wait for data at the same offset, and
         /// read again: `ColdSegments.finishDownload` ends the wait.
         case downloading
     }
 
-    public init(
+    package init(
         records: RecordData, highWatermark: Int64, lastStableOffset: Int64, logStart: Int64, divergingEpoch: EpochEnd? = nil
     ) {
         self.records = records
@@ -144,28 +144,28 @@ public struct ReadOutcome: Sendable {
 }
 
 /// An offset in a partition.
-public struct PartitionOffset: Hashable, Sendable {
-    public var group: RaftGroupID
-    public var offset: Int64
+package struct PartitionOffset: Hashable, Sendable {
+    package var group: RaftGroupID
+    package var offset: Int64
 
-    public init(group: RaftGroupID, offset: Int64) {
+    package init(group: RaftGroupID, offset: Int64) {
         self.group = group
         self.offset = offset
     }
 }
 
-public struct EpochEnd: Hashable, Sendable {
-    public var epoch: Int32
-    public var endOffset: Int64
+package struct EpochEnd: Hashable, Sendable {
+    package var epoch: Int32
+    package var endOffset: Int64
 
-    public init(epoch: Int32, endOffset: Int64) {
+    package init(epoch: Int32, endOffset: Int64) {
         self.epoch = epoch
         self.endOffset = endOffset
     }
 }
 
-public struct OffsetQuery: Sendable {
-    public enum Kind: Sendable {
+package struct OffsetQuery: Sendable {
+    package enum Kind: Sendable {
         case earliest
         /// The high watermark. The node first confirms its leadership with a quorum.
         case latest
@@ -183,41 +183,41 @@ public struct OffsetQuery: Sendable {
         case endOfEpoch(Int32)
     }
 
-    public var kind: Kind
+    package var kind: Kind
     /// `read_committed`: ignore the records from the last stable offset on.
-    public var committedOnly = false
-    public var currentLeaderEpoch: Int32?
+    package var committedOnly = false
+    package var currentLeaderEpoch: Int32?
 
-    public init(_ kind: Kind, currentLeaderEpoch: Int32? = nil) {
+    package init(_ kind: Kind, currentLeaderEpoch: Int32? = nil) {
         self.kind = kind
         self.currentLeaderEpoch = currentLeaderEpoch
     }
 }
 
-public struct OffsetOutcome: Equatable, Sendable {
+package struct OffsetOutcome: Equatable, Sendable {
     /// -1: none.
-    public var offset: Int64
+    package var offset: Int64
     /// -1 if there is none, or the query does not return one.
-    public var timestamp: Int64
+    package var timestamp: Int64
     /// -1: unknown.
-    public var leaderEpoch: Int32
+    package var leaderEpoch: Int32
 
-    public init(offset: Int64, timestamp: Int64, leaderEpoch: Int32) {
+    package init(offset: Int64, timestamp: Int64, leaderEpoch: Int32) {
         self.offset = offset
         self.timestamp = timestamp
         self.leaderEpoch = leaderEpoch
     }
 }
 
-public struct ProducerSummary: Sendable {
-    public var producerID: Int64
-    public var epoch: Int16
-    public var lastSequence: Int32
-    public var lastTimestamp: Int64
+package struct ProducerSummary: Sendable {
+    package var producerID: Int64
+    package var epoch: Int16
+    package var lastSequence: Int32
+    package var lastTimestamp: Int64
     /// The first offset of the producer's open transaction; nil if it has none.
-    public var transactionStart: Int64?
+    package var transactionStart: Int64?
 
-    public init(producerID: Int64, epoch: Int16, lastSequence: Int32, lastTimestamp: Int64, transactionStart: Int64?) {
+    package init(producerID: Int64, epoch: Int16, lastSequence: Int32, lastTimestamp: Int64, transactionStart: Int64?) {
         self.producerID = producerID
         self.epoch = epoch
         self.lastSequence = lastSequence
@@ -226,17 +226,17 @@ public struct ProducerSummary: Sendable {
     }
 }
 
-public struct PartitionUsage: Sendable {
-    public var bytes: Int64
-    public var logStart: Int64
-    public var highWatermark: Int64
-    public var segments: Int
+package struct PartitionUsage: Sendable {
+    package var bytes: Int64
+    package var logStart: Int64
+    package var highWatermark: Int64
+    package var segments: Int
     /// nil: the topic is not compacted.
-    public var compaction: CompactionReport?
+    package var compaction: CompactionReport?
     /// nil if the partition does not use tiered storage.
-    public var archive: ArchiveReport?
+    package var archive: ArchiveReport?
 
-    public init(
+    package init(
         bytes: Int64, logStart: Int64, highWatermark: Int64, segments: Int, compaction: CompactionReport? = nil,
         archive: ArchiveReport? = nil
     ) {

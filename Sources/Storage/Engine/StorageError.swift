@@ -1,7 +1,7 @@
-public import Environment
+package import Environment
 
 /// Why a storage operation failed, or has an unknown outcome. `Gateway` maps these to Kafka's error codes in one place.
-public enum StorageError: Error, Equatable, Sendable {
+package enum StorageError: Error, Equatable, Sendable {
     /// This node does not lead the partition, or has no replica of it. `leader` is set if known. Only the metadata says whether the
     /// partition exists.
     case notLeader(leader: NodeID?)

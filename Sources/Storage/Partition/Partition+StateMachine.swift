@@ -1,15 +1,15 @@
-public import Environment
-public import NIOCore
-public import Raft
+package import Environment
+package import NIOCore
+package import Raft
 import RecordLog
-public import Replication
+package import Replication
 
 extension Partition: StateMachine {
-    public var isDamaged: Bool { state.log.isDamaged }
+    package var isDamaged: Bool { state.log.isDamaged }
 
     // MARK: - Replay
 
-    public func replay(_ entries: [LogEntry], at now: Instant) -> Int {
+    package func replay(_ entries: [LogEntry], at now: Instant) -> Int {
         state.recentAppends.note(state.log.endOffset, at: now)
         var batches = CommittedBatches()
         var applied = 0
@@ -75,7 +75,7 @@ extension Partition: StateMachine {
 
     // MARK: - Role and members
 
-    public func roleChanged(_ role: GroupRole, at now: Instant) {
+    package func roleChanged(_ role: GroupRole, at now: Instant) {
         guard !state.isRemoved else { return }
         state.changeRole(to: .follower(leaderlessSince: nil))
         activeArchiver = nil
@@ -96,15 +96,15 @@ extension Partition: StateMachine {
         return leadership
     }
 
-    public func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }
+    package func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }
 
-    public func remove(at now: Instant) {
+    package func remove(at now: Instant) {
         state.log.stopCleaning()
         state.changeRole(to: .removed)
         state.waiters.wakeAll()
     }
 
-    public func removeFiles(then: @escaping @Sendable () -> Void) {
+    package func removeFiles(then: @escaping @Sendable () -> Void) {
         if state.mutant == .deletedFilesKept { return then() }
         let (directory, environment) = (state.directory, state.environment)
         guard state.log.isCleaning else { return Self.removeFiles(directory, environment, then: then) }
@@ -114,9 +114,9 @@ extension Partition: StateMachine {
 
     // MARK: - Checkpoints and snapshots
 
-    public func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? { snapshotter.beginCheckpoint(mark) }
+    package func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? { snapshotter.beginCheckpoint(mark) }
 
-    public func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
+    package func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
         guard let result = outcome.detail as? CheckpointResult else { violated("a partition's checkpoint must carry the log's result") }
         state.log.finishCheckpoint(result)
         compactionAgreement.proposeCleanedOffset()
@@ -124,15 +124,15 @@ extension Partition: StateMachine {
         if outcome.isDurable, state.log.uncheckpointedBytes == 0 { state.log.releaseIdle() }
     }
 
-    public func snapshot(at mark: SnapshotMark) -> ByteBuffer { snapshotter.encodeHead() }
+    package func snapshot(at mark: SnapshotMark) -> ByteBuffer { snapshotter.encodeHead() }
 
-    public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords {
+    package func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords {
         snapshotter.records(in: range, bytesMax: bytesMax)
     }
 
-    public func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)? {
+    package func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)? {
         snapshotter.beginIntake(mark, head, after: previous as? PartitionIntake)
     }
 
-    public func resumeSnapshot() -> (any SnapshotIntake)? { snapshotter.resumeIntake() }
+    package func resumeSnapshot() -> (any SnapshotIntake)? { snapshotter.resumeIntake() }
 }

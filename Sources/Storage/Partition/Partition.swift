@@ -1,26 +1,26 @@
-public import Environment
-public import NIOCore
-public import Raft
-public import RecordLog
-public import Replication
+package import Environment
+package import NIOCore
+package import Raft
+package import RecordLog
+package import Replication
 
 /// One replica of a partition. It composes the parts that implement its features, and is the state machine of their Raft group.
 ///
 /// The parts share a `PartitionState` and do not refer back to this class. A part without state of its own is a struct that is created for
 /// each call. A part with state is created when it is first used, because a node may hold 100,000 idle partitions.
-public final class Partition {
+package final class Partition {
     let state: PartitionState
-    public let producers: PartitionProducers
+    package let producers: PartitionProducers
     private lazy var abortLookup = AbortIndexLookup(state)
     private(set) lazy var abortIndexer = AbortIndexer(state, lookup: abortLookup)
-    public private(set) lazy var compactor = PartitionCompactor(state, aborts: abortLookup)
+    package private(set) lazy var compactor = PartitionCompactor(state, aborts: abortLookup)
     /// Every change of role discards it. See ``archiver``.
     var activeArchiver: PartitionArchiver?
     /// The last entry that dropped aborted transactions because all members had compacted their records away.
-    public internal(set) var snapshotOnlyThrough = LogIndex.zero
+    package internal(set) var snapshotOnlyThrough = LogIndex.zero
 
     /// - Parameter image: the image in the log's manifest; an empty one for a new log.
-    public init(
+    package init(
         group: RaftGroupID, log: PartitionLog, image: PartitionImage, directory: String, settings: PartitionSettings,
         environment: any NodeEnvironment, limits: Limits, mutant: Mutant? = nil
     ) {
@@ -37,13 +37,13 @@ public final class Partition {
     var reader: ReplicaReader { ReplicaReader(partition: state, aborts: abortLookup) }
     var offsets: OffsetLookup { OffsetLookup(partition: state) }
     var snapshotter: PartitionSnapshotter { PartitionSnapshotter(partition: state) }
-    public var retention: PartitionRetention { PartitionRetention(partition: state) }
-    public var compactionAgreement: CompactionAgreement { CompactionAgreement(partition: state) }
-    public var publishing: PartitionPublishing { PartitionPublishing(partition: state) }
-    public var inspector: PartitionInspector { PartitionInspector(partition: state) }
+    package var retention: PartitionRetention { PartitionRetention(partition: state) }
+    package var compactionAgreement: CompactionAgreement { CompactionAgreement(partition: state) }
+    package var publishing: PartitionPublishing { PartitionPublishing(partition: state) }
+    package var inspector: PartitionInspector { PartitionInspector(partition: state) }
 
     /// nil if the partition does not use tiered storage.
-    public var archiver: PartitionArchiver? {
+    package var archiver: PartitionArchiver? {
         if activeArchiver == nil, hasArchive { activeArchiver = PartitionArchiver(state, aborts: abortIndexer) }
         return activeArchiver
     }
@@ -52,39 +52,39 @@ public final class Partition {
     var compactionReport: CompactionReport? { settings.compaction == nil ? nil : compactor.report }
 
     /// nil if the partition does not use tiered storage.
-    public var archiveReport: ArchiveReport? { hasArchive ? archiver?.report : nil }
+    package var archiveReport: ArchiveReport? { hasArchive ? archiver?.report : nil }
 
     // MARK: - Interface for the node
 
-    public var group: RaftGroupID { state.group }
-    public var settings: PartitionSettings { state.settings }
+    package var group: RaftGroupID { state.group }
+    package var settings: PartitionSettings { state.settings }
     /// For log lines.
-    public var name: String { state.name }
+    package var name: String { state.name }
 
     /// Must be set once, right after the replica is added to its core.
-    public var replica: Replica! {
+    package var replica: Replica! {
         get { state.replica }
         set { state.replica = newValue }
     }
 
     /// The leader, as far as this replica knows.
-    public var leader: NodeID? { state.leader }
+    package var leader: NodeID? { state.leader }
     /// Whether this replica leads and serves.
-    public var isLeading: Bool { state.isLeading }
+    package var isLeading: Bool { state.isLeading }
 
     /// The first offset that can be read, from the local log or from the archive.
-    public var logStart: Int64 { state.logStart }
+    package var logStart: Int64 { state.logStart }
     /// The end of what is committed and applied on this replica. Consumers read below it.
-    public var highWatermark: Int64 { state.highWatermark }
+    package var highWatermark: Int64 { state.highWatermark }
     /// Every transaction below this offset is committed or aborted. `read_committed` consumers read below it.
-    public var lastStableOffset: Int64 { state.lastStableOffset }
+    package var lastStableOffset: Int64 { state.lastStableOffset }
 
     /// Whether the partition has objects in the archive, or will have.
-    public var hasArchive: Bool { state.hasArchive }
+    package var hasArchive: Bool { state.hasArchive }
     /// The next checkpoint removes the files of dropped segments.
-    public var hasFilesToRemove: Bool { state.log.obsoleteFileCount > 0 }
+    package var hasFilesToRemove: Bool { state.log.obsoleteFileCount > 0 }
 
-    public func configure(_ settings: PartitionSettings) {
+    package func configure(_ settings: PartitionSettings) {
         state.settings = settings
         if settings.compaction == nil { activeArchiver?.compactor.cancel() }
         state.log.configuration.segmentBytes = settings.segmentBytes
@@ -93,7 +93,7 @@ public final class Partition {
     }
 
     /// Limits how many bytes of the newest records the partition keeps in memory.
-    public func limitTail(to bytes: Int) {
+    package func limitTail(to bytes: Int) {
         state.log.configuration.limits.tailBytesMax = bytes
         if state.log.tailByteCount > bytes { state.log.trimTail(to: bytes) }
     }
@@ -102,7 +102,7 @@ public final class Partition {
 
     /// Decodes the members and the image that a checkpoint stored in the log's manifest.
     /// - Returns: nil if a newer release wrote the bytes, or if they are invalid.
-    public static func decodeOwnerState(_ bytes: ByteBuffer) -> (Configuration, PartitionImage)? {
+    package static func decodeOwnerState(_ bytes: ByteBuffer) -> (Configuration, PartitionImage)? {
         var bytes = bytes
         guard let configuration = Configuration(reading: &bytes), let image = PartitionImage(decoding: bytes) else { return nil }
         return (configuration, image)
@@ -110,7 +110,7 @@ public final class Partition {
 
     /// Removes the directory of a deleted partition, in the background.
     /// - Parameter then: called on the worker thread when the files are gone, or cannot be removed.
-    public static func removeFiles(_ directory: String, _ environment: any NodeEnvironment, then: @escaping @Sendable () -> Void = {}) {
+    package static func removeFiles(_ directory: String, _ environment: any NodeEnvironment, then: @escaping @Sendable () -> Void = {}) {
         environment.backgroundLane.run {
             do throws(RecordLogError) {
                 try PartitionLog.remove(environment.disk, directory: PartitionSnapshotter.stageDirectory(of: directory))

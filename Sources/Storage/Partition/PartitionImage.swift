@@ -1,15 +1,15 @@
 import Environment
 import KafkaRecords
-public import NIOCore
+package import NIOCore
 import Replication
 
 /// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the epochs.
 ///
 /// A restarted replica reads the image from its checkpoint, and replays the entries after it.
-public struct PartitionImage: Hashable, Sendable {
-    public internal(set) var producers = ProducerTable()
-    public internal(set) var transactions = PartitionTransactions()
-    public internal(set) var archive = PartitionArchive()
+package struct PartitionImage: Hashable, Sendable {
+    package internal(set) var producers = ProducerTable()
+    package internal(set) var transactions = PartitionTransactions()
+    package internal(set) var archive = PartitionArchive()
     var compaction = CompactionProgress()
     var publishing = PublishingProgress()
     var arrivals = ArrivalTimes()
@@ -17,7 +17,7 @@ public struct PartitionImage: Hashable, Sendable {
     /// level, because that would lose content.
     private(set) var featureLevel = FeatureLevel.first
 
-    public init() {}
+    package init() {}
 
     mutating func requireFeatureLevel(_ level: Int16) { featureLevel = max(featureLevel, level) }
 
@@ -60,7 +60,7 @@ extension PartitionImage {
 
     /// Writes the format version, and then each section. The same image always gives the same bytes.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
-    public func encoded(at level: Int16) -> ByteBuffer {
+    package func encoded(at level: Int16) -> ByteBuffer {
         let level = max(level, featureLevel)
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
@@ -73,7 +73,7 @@ extension PartitionImage {
     }
 
     /// nil if the bytes are invalid, or of a newer format.
-    public init?(decoding bytes: ByteBuffer) {
+    package init?(decoding bytes: ByteBuffer) {
         var bytes = bytes
         guard let version = bytes.readInteger(as: Int16.self), let level = Self.versions.level(of: Int(version)),
             let compaction = CompactionProgress(reading: &bytes, at: level),

@@ -1,15 +1,15 @@
 import Environment
-public import KafkaProtocol
+package import KafkaProtocol
 import KafkaRecords
-public import NIOCore
-public import RecordLog
+package import NIOCore
+package import RecordLog
 
 /// Exposes a replica's state and records to the simulator's checks and to tests, whatever the replica's role.
-public struct PartitionInspector {
+package struct PartitionInspector {
     let partition: PartitionState
 
     /// All replicated state except the records. Two replicas that have applied the same entries return the same bytes.
-    public var replicatedState: ByteBuffer {
+    package var replicatedState: ByteBuffer {
         var buffer = partition.image.encoded(at: .max)
         buffer.writeInteger(partition.log.startOffset)
         buffer.writeInteger(partition.log.endOffset)
@@ -21,19 +21,19 @@ public struct PartitionInspector {
     }
 
     /// The first offset on this node's own disk.
-    public var localStart: Int64 { partition.log.startOffset }
+    package var localStart: Int64 { partition.log.startOffset }
 
     /// How far the archive is compacted.
-    public var archiveCleanedUpTo: Int64 { partition.image.archive.cleanedUpTo }
+    package var archiveCleanedUpTo: Int64 { partition.image.archive.cleanedUpTo }
 
     /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
-    public var isToBeRestored: Bool { partition.isToBeRestored }
+    package var isToBeRestored: Bool { partition.isToBeRestored }
 
     /// Reads all segments and verifies their checksums. Blocks.
-    public func verifySegments() throws(RecordLogError) { _ = try partition.log.verify() }
+    package func verifySegments() throws(RecordLogError) { _ = try partition.log.verify() }
 
     /// Whole committed batches from `offset`. Blocks.
-    public func replicatedRecords(from offset: Int64, bytesMax: Int) throws(StorageError) -> RecordData {
+    package func replicatedRecords(from offset: Int64, bytesMax: Int) throws(StorageError) -> RecordData {
         guard offset < partition.highWatermark else { return .empty }
         if offset < localStart, let segment = partition.image.archive.segment(holding: offset), let store = partition.environment.archive {
             var batches = try ColdSegments.object(segment, of: partition.settings.place, in: store).batches

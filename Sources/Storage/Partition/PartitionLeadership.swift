@@ -1,6 +1,6 @@
 import DequeModule
 import Environment
-public import Raft
+package import Raft
 
 /// A replica's current role in its partition.
 enum PartitionRole {
@@ -103,5 +103,5 @@ final class PartitionLeadership {
 
 extension Term {
     /// Kafka's leader epoch: terms count from 1, epochs from 0.
-    public var leaderEpoch: Int32 { Int32(clamping: rawValue == 0 ? 0 : rawValue - 1) }
+    package var leaderEpoch: Int32 { Int32(clamping: rawValue == 0 ? 0 : rawValue - 1) }
 }

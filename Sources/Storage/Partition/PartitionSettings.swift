@@ -1,28 +1,28 @@
-public import Environment
-public import RecordLog
+package import Environment
+package import RecordLog
 
 /// The topic settings that a partition applies itself.
-public struct PartitionSettings: Hashable, Sendable {
+package struct PartitionSettings: Hashable, Sendable {
     /// nil for no time limit.
-    public var retentionMilliseconds: Int64?
+    package var retentionMilliseconds: Int64?
     /// nil for no size limit.
-    public var retentionBytes: Int64?
-    public var segmentBytes: Int64
-    public var segmentMilliseconds: Int64
-    public var indexIntervalBytes: Int
+    package var retentionBytes: Int64?
+    package var segmentBytes: Int64
+    package var segmentMilliseconds: Int64
+    package var indexIntervalBytes: Int
     /// nil: the topic is not compacted.
-    public var compaction: CompactionSettings?
+    package var compaction: CompactionSettings?
     /// nil if the topic does not use tiered storage.
-    public var archive: ArchiveSettings?
+    package var archive: ArchiveSettings?
     /// The topic in another system that this partition is published to. The partition number is in `place`.
-    public var published: PublishedPartition?
+    package var published: PublishedPartition?
     /// The partition's topic and number, which also locate its objects in the archive.
-    public var place: ArchivePlace
+    package var place: ArchivePlace
 
     /// How long a segment stays active. `max.compaction.lag.ms` caps it, because the active segment is never compacted.
-    public var segmentTime: Duration { .milliseconds(min(segmentMilliseconds, compaction?.lagMax ?? .max)) }
+    package var segmentTime: Duration { .milliseconds(min(segmentMilliseconds, compaction?.lagMax ?? .max)) }
 
-    public init(
+    package init(
         retentionMilliseconds: Int64?, retentionBytes: Int64?, segmentBytes: Int64, segmentMilliseconds: Int64,
         indexIntervalBytes: Int = 4096, compaction: CompactionSettings? = nil, archive: ArchiveSettings? = nil,
         published: PublishedPartition? = nil,

@@ -1,20 +1,20 @@
-public import Coordination
-public import Environment
+package import Coordination
+package import Environment
 import Replication
 
 /// A replicated change to one transactional id.
-public struct TransactionRecord: CoordinatorRecord, Equatable {
-    public var name: String
-    public var at: WallTime
-    public var change: Change
+package struct TransactionRecord: CoordinatorRecord, Equatable {
+    package var name: String
+    package var at: WallTime
+    package var change: Change
 
-    public init(_ name: String, at: WallTime, _ change: Change) {
+    package init(_ name: String, at: WallTime, _ change: Change) {
         self.name = name
         self.at = at
         self.change = change
     }
 
-    public enum Change: Equatable, Sendable {
+    package enum Change: Equatable, Sendable {
         /// The id has a new producer, which has not begun a transaction.
         case initialized(ProducerIdentity, former: ProducerIdentity?, timeoutMilliseconds: Int32)
         /// These Raft groups become participants. The first such record begins the transaction.
@@ -52,7 +52,7 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
         }
     }
 
-    public func encode(into writer: inout EntryWriter) {
+    package func encode(into writer: inout EntryWriter) {
         writer.int(kind.rawValue)
         writer.int(UInt8(Self.versions.written(at: writer.featureLevel)))
         writer.text(name)
@@ -73,7 +73,7 @@ public struct TransactionRecord: CoordinatorRecord, Equatable {
         }
     }
 
-    public init(from reader: inout EntryReader) throws(EntryCodingError) {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let number = try reader.int(UInt8.self)
         guard let kind = Kind(rawValue: number) else {
             throw EntryCodingError(description: "a transaction record of kind \(number), which this version of Martlet does not know")
@@ -128,11 +128,11 @@ extension EntryReader {
 }
 
 /// A producer id and its epoch. A later producer with the same transactional id fences this one by using a higher epoch (KIP-98).
-public struct ProducerIdentity: Hashable, Sendable {
-    public var id: Int64
-    public var epoch: Int16
+package struct ProducerIdentity: Hashable, Sendable {
+    package var id: Int64
+    package var epoch: Int16
 
-    public init(id: Int64, epoch: Int16) {
+    package init(id: Int64, epoch: Int16) {
         self.id = id
         self.epoch = epoch
     }

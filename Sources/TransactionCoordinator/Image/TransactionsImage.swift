@@ -1,17 +1,17 @@
-public import Coordination
+package import Coordination
 import Environment
-public import KafkaProtocol
+package import KafkaProtocol
 import Replication
 
 /// The replicated state of all transactional ids of one coordinator shard.
-public struct TransactionsImage: CoordinatorImage, Equatable {
-    public internal(set) var transactions = NameTable<TransactionImage>()
-    public var featureLevel = FeatureLevel.first
+package struct TransactionsImage: CoordinatorImage, Equatable {
+    package internal(set) var transactions = NameTable<TransactionImage>()
+    package var featureLevel = FeatureLevel.first
 
-    public init() {}
+    package init() {}
 
     /// Never fails, because a follower cannot reject a committed record. A record that does not fit the state changes nothing.
-    public mutating func replay(_ record: TransactionRecord) {
+    package mutating func replay(_ record: TransactionRecord) {
         switch record.change {
         case .initialized(let producer, let former, let timeout):
             var next = TransactionImage(producer, timeoutMilliseconds: timeout, at: record.at)
@@ -27,7 +27,7 @@ public struct TransactionsImage: CoordinatorImage, Equatable {
     }
 
     /// In order of name, so that equal images give equal bytes.
-    public func encode(into writer: inout EntryWriter) {
+    package func encode(into writer: inout EntryWriter) {
         let version = TransactionRecord.versions.written(at: max(writer.featureLevel, featureLevel))
         writer.int(UInt8(version))
         writer.list(transactions.inOrder) { writer, entry in
@@ -46,7 +46,7 @@ public struct TransactionsImage: CoordinatorImage, Equatable {
         }
     }
 
-    public init(from reader: inout EntryReader) throws(EntryCodingError) {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let version = try reader.version(TransactionRecord.versions, "a snapshot of transactions")
         let read = try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
             var (name, transaction) = try TransactionImage.read(&reader)

@@ -1,16 +1,16 @@
-public import Coordination
+package import Coordination
 import KafkaProtocol
 
 /// One entry of a ListTransactions response.
-public struct ListedTransaction: Sendable {
-    public var name: String
-    public var producerID: Int64
-    public var phase: TransactionImage.Phase
+package struct ListedTransaction: Sendable {
+    package var name: String
+    package var producerID: Int64
+    package var phase: TransactionImage.Phase
 }
 
 extension Transactions {
     /// Serves DescribeTransactions. Responds with nil if the id is unknown or has expired.
-    public func describe(_ name: String, reply: @escaping Reply<TransactionImage?>, _ decision: inout TransactionDecision) {
+    package func describe(_ name: String, reply: @escaping Reply<TransactionImage?>, _ decision: inout TransactionDecision) {
         decision.answer(reply, image.transactions[name].map { shown(name, $0) })
     }
 
@@ -24,14 +24,14 @@ extension Transactions {
     }
 
     /// All transactional ids as clients see them.
-    public var shown: TransactionsImage {
+    package var shown: TransactionsImage {
         var all = image
         for (name, _) in next.inOrder { all.transactions[name] = image.transactions[name].map { shown(name, $0) } }
         return all
     }
 
     /// ListTransactions.
-    public func list(
+    package func list(
         where isAsked: (TransactionImage) -> Bool, reply: @escaping Reply<[ListedTransaction]>,
         _ decision: inout TransactionDecision
     ) {

@@ -1,5 +1,5 @@
-public import Coordination
-public import Environment
+package import Coordination
+package import Environment
 import KafkaProtocol
 import Replication
 
@@ -8,7 +8,7 @@ extension Transactions {
     ///
     /// - Parameter raisesEpoch: the producer gets a new epoch for its next transaction (KIP-890), so that a late request of this
     ///   transaction cannot become part of the next. Such a producer may also abort a transaction that it never began, as a precaution.
-    public func end(
+    package func end(
         _ name: String, _ producer: ProducerIdentity, commits: Bool, raisesEpoch: Bool, reply: @escaping Reply<ProducerAnswer>,
         _ decision: inout TransactionDecision
     ) {
@@ -83,7 +83,7 @@ extension Transactions {
     }
 
     /// Participants have written their markers, or were deleted with their topic. After the last one, the transaction has ended.
-    public func markersWritten(
+    package func markersWritten(
         _ name: String, _ serial: UInt64, by participants: some Sequence<RaftGroupID>, _ decision: inout TransactionDecision
     ) {
         guard image.transactions[name]?.serial == serial else { return }
@@ -114,7 +114,7 @@ extension Transactions {
     }
 
     /// How long a participant has to confirm its marker before the marker is sent again.
-    public static var retryPause: Duration { .milliseconds(250) }
+    package static var retryPause: Duration { .milliseconds(250) }
 
     func resendMarkers(_ decision: inout TransactionDecision) {
         guard let due = retryAt, due <= decision.now else { return }

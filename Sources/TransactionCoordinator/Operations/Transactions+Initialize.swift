@@ -1,8 +1,8 @@
-public import Coordination
-public import KafkaProtocol
+package import Coordination
+package import KafkaProtocol
 
 /// The identity that a producer must use from now on, or an error.
-public typealias ProducerAnswer = Result<ProducerIdentity, ErrorCode>
+package typealias ProducerAnswer = Result<ProducerIdentity, ErrorCode>
 
 extension Transactions {
     /// Serves InitProducerId with a transactional id. Fences the previous producer and aborts its open transaction.
@@ -10,7 +10,7 @@ extension Transactions {
     /// - Parameters:
     ///   - expected: the client's current producer id and epoch, if it is recovering from an error (KIP-360).
     ///   - user: the user that is charged for the memory of a new id.
-    public func initialize(
+    package func initialize(
         _ name: String, timeoutMilliseconds: Int32, as expected: ProducerIdentity?, by user: String? = nil,
         reply: @escaping Reply<ProducerAnswer>, _ decision: inout TransactionDecision
     ) {

@@ -1,23 +1,23 @@
-public import Coordination
-public import Environment
-public import KafkaProtocol
+package import Coordination
+package import Environment
+package import KafkaProtocol
 import Replication
 
 /// What a partition needs to know about a transaction to accept its records.
-public struct OpenTransaction: Equatable, Sendable {
+package struct OpenTransaction: Equatable, Sendable {
     /// The transaction's number under its transactional id, starting at 1. It equals the serial of its future commit or abort.
-    public var number: UInt64
+    package var number: UInt64
     /// Empty if the transaction has not begun.
-    public var participants: Set<RaftGroupID>
+    package var participants: Set<RaftGroupID>
 }
 
 /// A producer's transaction, or an error.
-public typealias TransactionAnswer = Result<OpenTransaction, ErrorCode>
+package typealias TransactionAnswer = Result<OpenTransaction, ErrorCode>
 
 extension Transactions {
     /// Adds these Raft groups to the transaction, which begins with its first participant. Serves AddPartitionsToTxn and AddOffsetsToTxn,
     /// and the implicit add on a newer client's first records or offsets (KIP-890).
-    public func join(
+    package func join(
         _ name: String, _ producer: ProducerIdentity, _ participants: Set<RaftGroupID>, reply: @escaping Reply<TransactionAnswer>,
         _ decision: inout TransactionDecision
     ) {
@@ -47,7 +47,7 @@ extension Transactions {
     }
 
     /// Looks up a producer's transaction for a participant that has received records of it.
-    public func participants(
+    package func participants(
         _ name: String, _ producer: ProducerIdentity, reply: @escaping Reply<TransactionAnswer>,
         _ decision: inout TransactionDecision
     ) {

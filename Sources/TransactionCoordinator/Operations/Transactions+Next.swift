@@ -1,5 +1,5 @@
-public import Coordination
-public import Environment
+package import Coordination
+package import Environment
 import KafkaProtocol
 
 /// Leader-only state of a producer's next transaction: the carried-over participants, which joined it without a log record.
@@ -78,7 +78,7 @@ extension Transactions {
     }
 
     /// Handles a participant's response to ``TransactionEffect/queryParticipants(_:)``.
-    public func participantResponded(
+    package func participantResponded(
         _ doubtful: DoubtfulTransaction, isOpen: Bool, in participant: RaftGroupID, _ decision: inout TransactionDecision
     ) {
         let name = doubtful.name

@@ -1,16 +1,16 @@
 package import Coordination
 import Environment
-public import GroupCoordinator
-public import KafkaMessages
+package import GroupCoordinator
+package import KafkaMessages
 
 /// A LeaveGroup request that can be forwarded to the current coordinator. A closing client sends it once, to the coordinator that it knows,
 /// and does not retry. Without forwarding, its partitions would not be consumed until its session times out.
-public struct GroupLeave: Sendable {
-    public var message: LeaveGroupRequest
-    public var version: Int16
-    public var client: GroupClient
+package struct GroupLeave: Sendable {
+    package var message: LeaveGroupRequest
+    package var version: Int16
+    package var client: GroupClient
 
-    public init(_ message: LeaveGroupRequest, version: Int16, client: GroupClient) {
+    package init(_ message: LeaveGroupRequest, version: Int16, client: GroupClient) {
         (self.message, self.version, self.client) = (message, version, client)
     }
 }

@@ -1,5 +1,5 @@
-public import Coordination
-public import Environment
+package import Coordination
+package import Environment
 import KafkaMessages
 import KafkaProtocol
 
@@ -17,7 +17,7 @@ extension MemberLiveness {
     ///   - isGone: the client had several connections and has none left, so it is presumed dead. An unknown heartbeat interval is then
     ///     assumed to be the usual one. If other members only learn of a rebalance at their next heartbeat, the rebalance begins now, and
     ///     this member can still rejoin until the deadline above.
-    public func disconnected(
+    package func disconnected(
         _ connection: ConnectionID, member: String, of group: String, closedAt: Instant, isGone: Bool,
         _ decision: inout GroupDecision
     ) {

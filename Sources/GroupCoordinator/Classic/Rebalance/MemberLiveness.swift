@@ -4,7 +4,7 @@ import KafkaMessages
 import KafkaProtocol
 
 /// Removes the members of classic groups that miss a deadline or lose their connection.
-public final class MemberLiveness {
+package final class MemberLiveness {
     let state: GroupShardState
     let table: ClassicGroupTable
     let rebalancer: Rebalancer

@@ -1,23 +1,23 @@
-public import Environment
+package import Environment
 
 /// Why and how a group rebalanced once.
-public struct RebalanceFact: Equatable, Sendable {
+package struct RebalanceFact: Equatable, Sendable {
     /// The generation that the rebalance produced.
-    public var generation: Int32
-    public var begunAt: WallTime
+    package var generation: Int32
+    package var begunAt: WallTime
     /// The trigger, followed by other events before the generation was formed; at most ``causesMax``.
-    public var causes: [RebalanceCause]
+    package var causes: [RebalanceCause]
     /// The time from the start of the rebalance until the generation was formed.
-    public var joinMilliseconds: Int64
+    package var joinMilliseconds: Int64
     /// The member whose JoinGroup was waited for longest.
-    public var lastToJoin: String?
+    package var lastToJoin: String?
     /// The time from the forming of the generation to the group leader's assignment; nil until then.
-    public var syncMilliseconds: Int64?
-    public var members: Int32
+    package var syncMilliseconds: Int64?
+    package var members: Int32
 
-    public static let causesMax = 8
+    package static let causesMax = 8
 
-    public init(
+    package init(
         generation: Int32, begunAt: WallTime, causes: [RebalanceCause], joinMilliseconds: Int64, lastToJoin: String?,
         syncMilliseconds: Int64? = nil, members: Int32
     ) {
@@ -32,8 +32,8 @@ public struct RebalanceFact: Equatable, Sendable {
 }
 
 /// An event that triggered a rebalance or occurred during one.
-public struct RebalanceCause: Equatable, Sendable {
-    public enum Kind: UInt8, Sendable, CaseIterable {
+package struct RebalanceCause: Equatable, Sendable {
+    package enum Kind: UInt8, Sendable, CaseIterable {
         case memberJoined = 1
         /// LeaveGroup by the member itself.
         case memberLeft = 2
@@ -59,15 +59,15 @@ public struct RebalanceCause: Equatable, Sendable {
         case coordinatorMoved = 12
     }
 
-    public var kind: Kind
-    public var member: String
-    public var clientID: String
-    public var instanceID: String?
+    package var kind: Kind
+    package var member: String
+    package var clientID: String
+    package var instanceID: String?
     /// The reason that the client gave (KIP-800), cut to 256 bytes; else empty.
-    public var detail: String
-    public var milliseconds: Int64
+    package var detail: String
+    package var milliseconds: Int64
 
-    public init(
+    package init(
         _ kind: Kind, member: String = "", clientID: String = "", instanceID: String? = nil, detail: String = "", milliseconds: Int64 = 0
     ) {
         self.kind = kind

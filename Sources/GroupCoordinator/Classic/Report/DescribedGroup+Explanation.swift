@@ -1,12 +1,12 @@
 import Environment
-public import KafkaMessages
+package import KafkaMessages
 
 extension DescribeGroupsResponse.DescribedGroup {
     /// Adds the generation and the rebalance history, oldest first, for `martlet groups explain`. Only requests that set
     /// `ExplainRebalances` get them. For all others, the response is identical to Kafka's.
     ///
     /// - Parameter awaited: the members that have not rejoined the current rebalance, which is last in the history; nil if there is none.
-    public mutating func explain(by image: ClassicMembership, awaited: [String]?) {
+    package mutating func explain(by image: ClassicMembership, awaited: [String]?) {
         generation = image.generation
         rebalances = image.history.map(DescribeGroupsResponse.Rebalance.init)
         if let awaited, !rebalances.isEmpty {
@@ -18,7 +18,7 @@ extension DescribeGroupsResponse.DescribedGroup {
 
 extension DescribeGroupsResponse.Rebalance {
     /// A rebalance that has formed its generation.
-    public init(_ fact: RebalanceFact) {
+    package init(_ fact: RebalanceFact) {
         self.init()
         generation = fact.generation
         begunAtMs = fact.begunAt.milliseconds
@@ -31,7 +31,7 @@ extension DescribeGroupsResponse.Rebalance {
 }
 
 extension DescribeGroupsResponse.Cause {
-    public init(_ cause: RebalanceCause) {
+    package init(_ cause: RebalanceCause) {
         self.init()
         kind = Int8(cause.kind.rawValue)
         memberId = cause.member

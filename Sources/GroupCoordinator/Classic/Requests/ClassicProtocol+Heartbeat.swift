@@ -1,6 +1,6 @@
-public import Coordination
+package import Coordination
 import Environment
-public import KafkaMessages
+package import KafkaMessages
 import KafkaProtocol
 
 extension ClassicProtocol {
@@ -9,7 +9,7 @@ extension ClassicProtocol {
     ///
     /// - Parameter holdFor: how long the response may be held; nil to respond at once. It is never held longer than 30% of the session
     ///   timeout or 95% of the member's heartbeat interval.
-    public func heartbeat(
+    package func heartbeat(
         _ request: HeartbeatRequest, from client: GroupClient, holdFor: Duration?, reply: @escaping Reply<HeartbeatResponse>,
         _ decision: inout GroupDecision
     ) {
@@ -48,7 +48,7 @@ extension ClassicProtocol {
     }
 
     /// Responds to the member's held heartbeat now, because another request has arrived on its connection.
-    public func releaseHeartbeat(of member: String, in group: String, _ decision: inout GroupDecision) {
+    package func releaseHeartbeat(of member: String, in group: String, _ decision: inout GroupDecision) {
         guard let member = table.live[group]?.members[member] else { return }
         member.answerHeartbeat(.none, &decision)
     }

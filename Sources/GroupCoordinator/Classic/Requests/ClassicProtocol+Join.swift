@@ -1,6 +1,6 @@
-public import Coordination
+package import Coordination
 import Environment
-public import KafkaMessages
+package import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
@@ -12,7 +12,7 @@ extension ClassicProtocol {
     /// - v4: a dynamic member without an id gets one and must join again (KIP-394). Older clients do not understand that response.
     /// - v5: static members (KIP-345).
     /// - v9: a static group leader that restarts gets the member list and skips the assignment (KIP-814).
-    public func join(
+    package func join(
         _ request: JoinGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<JoinGroupResponse>,
         _ decision: inout GroupDecision
     ) {

@@ -1,6 +1,6 @@
-public import Coordination
+package import Coordination
 import Environment
-public import KafkaMessages
+package import KafkaMessages
 import KafkaProtocol
 
 extension ClassicProtocol {
@@ -8,7 +8,7 @@ extension ClassicProtocol {
     ///
     /// - v3: several members at once. An admin can name a static member by its instance id alone (KIP-345).
     /// - v5: has a reason (KIP-800).
-    public func leave(
+    package func leave(
         _ request: LeaveGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<LeaveGroupResponse>,
         _ decision: inout GroupDecision
     ) {

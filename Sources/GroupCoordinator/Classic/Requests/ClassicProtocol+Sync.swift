@@ -1,6 +1,6 @@
-public import Coordination
+package import Coordination
 import Environment
-public import KafkaMessages
+package import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
@@ -9,7 +9,7 @@ extension ClassicProtocol {
     ///
     /// - v3: static members (KIP-345).
     /// - v5: names the protocol, which must match the generation's (KIP-559).
-    public func sync(
+    package func sync(
         _ request: SyncGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<SyncGroupResponse>,
         _ decision: inout GroupDecision
     ) {

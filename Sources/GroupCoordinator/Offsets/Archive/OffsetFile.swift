@@ -1,24 +1,24 @@
-public import NIOCore
+package import NIOCore
 
 /// A group's committed offsets as a file in tiered storage, for people and programs to read. The format is that of `martlet groups export`.
-public struct OffsetFile: Sendable {
-    public var group: String
-    public var offsets: OffsetTable
+package struct OffsetFile: Sendable {
+    package var group: String
+    package var offsets: OffsetTable
 
-    public init(group: String, offsets: OffsetTable) {
+    package init(group: String, offsets: OffsetTable) {
         self.group = group
         self.offsets = offsets
     }
 
     /// The common prefix of all these files' names.
-    public static let prefix = "groups/"
+    package static let prefix = "groups/"
 
     /// The most bytes of the escaped group name in a file name. File systems allow 255 bytes for a name.
     private static let nameBytesMax = 200
 
     /// For example `groups/orders-app.json`. Each byte other than an ASCII letter, digit, dot, hyphen or underscore is escaped as `~` and
     /// two hex digits. A long name is truncated, and its hash is appended.
-    public var name: String {
+    package var name: String {
         var bytes: [UInt8] = []
         for byte in group.utf8 {
             switch byte {
@@ -38,7 +38,7 @@ public struct OffsetFile: Sendable {
 
     private static func digit(_ value: UInt8) -> UInt8 { value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "A") + value - 10 }
 
-    public var content: ByteBuffer {
+    package var content: ByteBuffer {
         var content = ByteBuffer()
         let group = Self.quoted(group)
         for topic in offsets.topics {

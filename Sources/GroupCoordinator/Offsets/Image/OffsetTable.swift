@@ -5,28 +5,28 @@ import KafkaProtocol
 ///
 /// It uses sorted arrays instead of dictionaries: a group has few topics, all nodes must encode an image to the same bytes, and an offset
 /// takes 48 bytes instead of about 190.
-public struct OffsetTable: Equatable, Sendable {
+package struct OffsetTable: Equatable, Sendable {
     /// A topic's offsets. It always has at least one.
-    public struct Topic: Equatable, Sendable {
-        public internal(set) var name: String
+    package struct Topic: Equatable, Sendable {
+        package internal(set) var name: String
         /// In order of partition.
-        public internal(set) var partitions: [Entry]
+        package internal(set) var partitions: [Entry]
     }
 
-    public struct Entry: Equatable, Sendable {
-        public internal(set) var offset: CommittedOffset
-        public internal(set) var partition: Int32
+    package struct Entry: Equatable, Sendable {
+        package internal(set) var offset: CommittedOffset
+        package internal(set) var partition: Int32
     }
 
     /// In order of name.
-    public internal(set) var topics: [Topic] = []
+    package internal(set) var topics: [Topic] = []
 
-    public init() {}
+    package init() {}
 
-    public var isEmpty: Bool { topics.isEmpty }
+    package var isEmpty: Bool { topics.isEmpty }
 
     /// The number of offsets over all topics.
-    public var count: Int { topics.reduce(0) { $0 + $1.partitions.count } }
+    package var count: Int { topics.reduce(0) { $0 + $1.partitions.count } }
 
     /// All offsets, as changes that can be applied to another table.
     var changes: [GroupRecord.OffsetChange] {
@@ -35,12 +35,12 @@ public struct OffsetTable: Equatable, Sendable {
         }
     }
 
-    public subscript(_ topic: String, _ partition: Int32) -> CommittedOffset? {
+    package subscript(_ topic: String, _ partition: Int32) -> CommittedOffset? {
         guard let found = self[topic], let index = found.index(of: partition) else { return nil }
         return found.partitions[index].offset
     }
 
-    public subscript(_ topic: String) -> Topic? { index(of: topic).map { topics[$0] } }
+    package subscript(_ topic: String) -> Topic? { index(of: topic).map { topics[$0] } }
 
     mutating func set(_ partition: GroupPartition, _ offset: CommittedOffset) {
         let position = position(of: partition.topic)

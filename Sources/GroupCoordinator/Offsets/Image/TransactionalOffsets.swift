@@ -2,7 +2,7 @@ import Environment
 import KafkaProtocol
 
 /// The pending offsets of open transactions, for all groups of a shard (KIP-98).
-public struct TransactionalOffsets: Equatable, Sendable {
+package struct TransactionalOffsets: Equatable, Sendable {
     struct Producer: Equatable, Sendable {
         /// The number of the producer's newest transaction whose marker this shard has written.
         var ended: UInt64 = 0
@@ -24,7 +24,7 @@ public struct TransactionalOffsets: Equatable, Sendable {
     /// How long an ended transaction is remembered. No delayed request of it can arrive after that.
     private static let endedMilliseconds: Int64 = 3_600_000
 
-    public init() {}
+    package init() {}
 
     /// Whether this transaction, or a later one of the same producer, has ended.
     func hasEnded(_ transaction: GroupTransaction) -> Bool { (producers[transaction.producerID]?.ended ?? 0) >= transaction.number }
@@ -122,12 +122,12 @@ public struct TransactionalOffsets: Equatable, Sendable {
 }
 
 /// Identifies a transaction at its participants.
-public struct GroupTransaction: Equatable, Sendable {
-    public var producerID: Int64
+package struct GroupTransaction: Equatable, Sendable {
+    package var producerID: Int64
     /// The transaction's number under its transactional id, starting at 1.
-    public var number: UInt64
+    package var number: UInt64
 
-    public init(producerID: Int64, number: UInt64) {
+    package init(producerID: Int64, number: UInt64) {
         self.producerID = producerID
         self.number = number
     }

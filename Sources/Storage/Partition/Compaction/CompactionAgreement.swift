@@ -1,4 +1,4 @@
-public import Environment
+package import Environment
 import NIOCore
 import Raft
 import RecordLog
@@ -8,7 +8,7 @@ import Replication
 ///
 /// Each replica compacts on its own and reports its progress to the leader, which logs the lowest offset. An offline member holds that offset back:
 /// it may still have an old value of a key, which would come back if the others removed the key's tombstone.
-public struct CompactionAgreement {
+package struct CompactionAgreement {
     /// What the leader knows about the members' compaction.
     struct Reports {
         /// How far each other member has durably compacted its log.
@@ -22,7 +22,7 @@ public struct CompactionAgreement {
     let partition: PartitionState
 
     /// How far this follower has durably compacted its log; nil if there is nothing new to report to the leader.
-    public var offsetToReport: Int64? {
+    package var offsetToReport: Int64? {
         let cleaned = partition.log.durablyCleanedUpTo
         return !partition.isLeading && partition.settings.compaction != nil && cleaned > agreedOffset ? cleaned : nil
     }
@@ -30,7 +30,7 @@ public struct CompactionAgreement {
     private var agreedOffset: Int64 { partition.image.compaction.cleanedUpTo }
 
     /// Records that another member has durably compacted its log up to an offset.
-    public func noteCleaned(upTo offset: Int64, by member: VoterID) {
+    package func noteCleaned(upTo offset: Int64, by member: VoterID) {
         partition.leadership?.compaction.byMember[member] = offset
         proposeCleanedOffset()
     }

@@ -1,19 +1,19 @@
-public import Environment
-public import RecordLog
+package import Environment
+package import RecordLog
 import Replication
 
 /// A topic's compaction settings.
-public struct CompactionSettings: Hashable, Sendable {
+package struct CompactionSettings: Hashable, Sendable {
     /// The fraction of the log that must be dirty before it is compacted (`min.cleanable.dirty.ratio`).
-    public var dirtyRatioMin: Double
+    package var dirtyRatioMin: Double
     /// The minimum time in milliseconds that a record stays uncompacted (`min.compaction.lag.ms`).
-    public var lagMin: Int64
+    package var lagMin: Int64
     /// The time in milliseconds after which a dirty record triggers compaction, whatever the dirty ratio (`max.compaction.lag.ms`).
-    public var lagMax: Int64
+    package var lagMax: Int64
     /// How long tombstones are retained, in milliseconds (`delete.retention.ms`).
-    public var tombstones: Int64
+    package var tombstones: Int64
 
-    public init(dirtyRatioMin: Double, lagMin: Int64, lagMax: Int64, tombstones: Int64) {
+    package init(dirtyRatioMin: Double, lagMin: Int64, lagMax: Int64, tombstones: Int64) {
         self.dirtyRatioMin = dirtyRatioMin
         self.lagMin = lagMin
         self.lagMax = lagMax
@@ -34,13 +34,13 @@ public struct CompactionSettings: Hashable, Sendable {
 }
 
 /// A replica's compaction statistics since the node started.
-public struct CleaningTally: Hashable, Sendable {
+package struct CleaningTally: Hashable, Sendable {
     /// When a compaction last succeeded; nil if none has.
-    public var last: WallTime?
+    package var last: WallTime?
     /// The total number of bytes that compaction has removed.
-    public var savedBytes: Int64 = 0
+    package var savedBytes: Int64 = 0
     /// Why the last compaction failed; nil if it succeeded.
-    public var trouble: String?
+    package var trouble: String?
     /// An intact batch has records that cannot be decoded, so a retry would fail too.
     var isHopeless = false
     /// A damaged replica can use this one as its source only once it is compacted this far.
@@ -48,35 +48,35 @@ public struct CleaningTally: Hashable, Sendable {
 }
 
 /// The status of a replica's compaction.
-public struct CompactionReport: Hashable, Sendable {
+package struct CompactionReport: Hashable, Sendable {
     /// Bytes that have never been compacted, including those that are not eligible yet.
-    public var dirtyBytes: Int64
+    package var dirtyBytes: Int64
     /// Bytes that compaction has removed since the node started.
-    public var savedBytes: Int64
+    package var savedBytes: Int64
     /// When a compaction last succeeded; nil if none has since the node started.
-    public var last: WallTime?
-    public var isInTrouble: Bool
+    package var last: WallTime?
+    package var isInTrouble: Bool
 }
 
 /// The resources that one compaction may use.
-public struct CompactionBudget: Sendable {
+package struct CompactionBudget: Sendable {
     /// The memory limit of the key map (`log.cleaner.dedupe.buffer.size`).
-    public var keyBytesMax: Int
+    package var keyBytesMax: Int
     /// The disk space that must stay free.
-    public var freeBytesMin: Int64
+    package var freeBytesMin: Int64
 
-    public init(keyBytesMax: Int, freeBytesMin: Int64) {
+    package init(keyBytesMax: Int, freeBytesMin: Int64) {
         self.keyBytesMax = keyBytesMax
         self.freeBytesMin = freeBytesMin
     }
 }
 
 /// Compacts one replica's local log, so that only the newest record of each key stays. Each replica does this on its own schedule.
-public final class PartitionCompactor {
+package final class PartitionCompactor {
     private let partition: PartitionState
     private let aborts: AbortIndexLookup
     /// What compaction has done on this replica since the node started.
-    public private(set) var tally = CleaningTally()
+    package private(set) var tally = CleaningTally()
 
     init(_ partition: PartitionState, aborts: AbortIndexLookup) { (self.partition, self.aborts) = (partition, aborts) }
 
@@ -87,7 +87,7 @@ public final class PartitionCompactor {
     }
 
     /// What there is to compact; nil if the topic is not compacted.
-    public func dirt(at now: WallTime) -> PartitionLog.Dirt? {
+    package func dirt(at now: WallTime) -> PartitionLog.Dirt? {
         guard let compaction = partition.settings.compaction, partition.replica.featureLevel >= FeatureLevel.compaction else {
             return nil
         }
@@ -100,7 +100,7 @@ public final class PartitionCompactor {
     }
 
     /// How urgent a compaction is; nil if none is due.
-    public func urgency(at now: WallTime) -> Double? {
+    package func urgency(at now: WallTime) -> Double? {
         guard let compaction = partition.settings.compaction, let dirt = dirt(at: now), dirt.dirtyBytes > 0, !log.isCleaning,
             !tally.isHopeless, !partition.isRemoved, !partition.replica.isFetchingSnapshot, !log.isDamaged
         else { return nil }
@@ -115,7 +115,7 @@ public final class PartitionCompactor {
 
     /// Compacts the log on the compaction thread.
     /// - Parameter done: called on this core when that has succeeded or failed. The log may then have files to remove.
-    public func compact(at now: WallTime, _ budget: CompactionBudget, done: @escaping () -> Void) {
+    package func compact(at now: WallTime, _ budget: CompactionBudget, done: @escaping () -> Void) {
         guard let dirt = dirt(at: now) else { return done() }
         // The aborted transactions get as much memory as the keys. With more of them, the next compaction continues where this one ends.
         let countMax = max(1, budget.keyBytesMax / 128)

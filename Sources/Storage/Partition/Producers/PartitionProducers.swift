@@ -3,7 +3,7 @@ import KafkaRecords
 import Replication
 
 /// Validates the batches of idempotent and transactional producers, and decides when a partition forgets a producer.
-public final class PartitionProducers {
+package final class PartitionProducers {
     /// What to do with a valid batch.
     enum Admission {
         case append
@@ -125,7 +125,7 @@ public final class PartitionProducers {
     ///
     /// The log entry selects producers by their own timestamps. An idle producer therefore expires only if its records are older than those
     /// of every active producer. Otherwise it stays until those are idle too, or until it is evicted.
-    public func expire(silentFor expiration: Duration) {
+    package func expire(silentFor expiration: Duration) {
         let now = partition.environment.clock.now
         refusedBeginnings.forgetOld(at: now)
         guard let leadership = partition.leadership else { return }

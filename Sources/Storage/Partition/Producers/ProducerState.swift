@@ -1,14 +1,14 @@
 /// A partition's state for one idempotent producer: its epoch and its last batches, which distinguish a retry from a gap (KIP-98).
-public struct ProducerState: Hashable, Sendable {
+package struct ProducerState: Hashable, Sendable {
     /// A batch that was appended.
-    public struct Batch: Hashable, Sendable {
-        public var firstSequence: Int32
-        public var lastSequence: Int32
-        public var firstOffset: Int64
-        public var lastOffset: Int64
-        public var timestamp: Int64
+    package struct Batch: Hashable, Sendable {
+        package var firstSequence: Int32
+        package var lastSequence: Int32
+        package var firstOffset: Int64
+        package var lastOffset: Int64
+        package var timestamp: Int64
 
-        public init(firstSequence: Int32, lastSequence: Int32, firstOffset: Int64, lastOffset: Int64, timestamp: Int64) {
+        package init(firstSequence: Int32, lastSequence: Int32, firstOffset: Int64, lastOffset: Int64, timestamp: Int64) {
             self.firstSequence = firstSequence
             self.lastSequence = lastSequence
             self.firstOffset = firstOffset
@@ -21,30 +21,30 @@ public struct ProducerState: Hashable, Sendable {
     }
 
     /// Kafka keeps five: a producer has at most five requests in flight.
-    public static let batchesMax = 5
+    package static let batchesMax = 5
 
-    public var epoch: Int16
+    package var epoch: Int16
     /// Oldest first, at most ``batchesMax``.
-    public var batches: [Batch]
+    package var batches: [Batch]
     /// The largest timestamp of the producer's records, as the producer set it. Expiry entries select producers by it.
-    public var lastTimestamp: Int64
+    package var lastTimestamp: Int64
     /// The first offset of the producer's open transaction in this partition; nil if it has none.
-    public var transactionStart: Int64?
+    package var transactionStart: Int64?
     /// The serial number of the producer's newest transaction that has a marker here. It identifies a resent marker.
-    public var outcomes: UInt64 = 0
+    package var outcomes: UInt64 = 0
     /// The offset of the producer's newest transaction marker; -1 if there is none.
-    public var markerOffset: Int64 = -1
+    package var markerOffset: Int64 = -1
     /// The offset of the producer's last record or marker.
     var newestOffset: Int64 { max(batches.last?.lastOffset ?? -1, markerOffset) }
 
-    public init(epoch: Int16, batches: [Batch] = [], lastTimestamp: Int64 = -1) {
+    package init(epoch: Int16, batches: [Batch] = [], lastTimestamp: Int64 = -1) {
         self.epoch = epoch
         self.batches = batches
         self.lastTimestamp = lastTimestamp
     }
 
     /// What to do with a batch.
-    public enum Verdict: Equatable, Sendable {
+    package enum Verdict: Equatable, Sendable {
         case append
         /// The batch is a retry of this earlier one.
         case duplicate(Batch)
@@ -55,7 +55,7 @@ public struct ProducerState: Hashable, Sendable {
     }
 
     /// Validates a batch with the sequences `first...last`, which may wrap past `Int32.max` to 0.
-    public func judge(epoch batchEpoch: Int16, first: Int32, last: Int32) -> Verdict {
+    package func judge(epoch batchEpoch: Int16, first: Int32, last: Int32) -> Verdict {
         if batchEpoch < epoch { return .staleEpoch(current: epoch) }
         if batchEpoch > epoch { return first == 0 ? .append : .outOfOrder(expected: 0) }
         if let known = batches.first(where: { $0.firstSequence == first && $0.lastSequence == last }) { return .duplicate(known) }
@@ -74,7 +74,7 @@ public struct ProducerState: Hashable, Sendable {
     }
 
     /// Records an appended batch.
-    public mutating func note(_ batch: Batch, epoch batchEpoch: Int16) {
+    package mutating func note(_ batch: Batch, epoch batchEpoch: Int16) {
         if batchEpoch != epoch {
             epoch = batchEpoch
             batches = []
@@ -103,10 +103,10 @@ public struct ProducerState: Hashable, Sendable {
     }
 
     /// The sequence after `sequence`; after `Int32.max` comes 0.
-    public static func following(_ sequence: Int32) -> Int32 { sequence == .max ? 0 : sequence + 1 }
+    package static func following(_ sequence: Int32) -> Int32 { sequence == .max ? 0 : sequence + 1 }
 
     /// The sequence `count` records after `first`, wrapping.
-    public static func sequence(_ first: Int32, advancedBy count: Int32) -> Int32 {
+    package static func sequence(_ first: Int32, advancedBy count: Int32) -> Int32 {
         let sum = Int64(first) + Int64(count)
         return Int32(truncatingIfNeeded: sum <= Int64(Int32.max) ? sum : sum - Int64(Int32.max) - 1)
     }

@@ -32,10 +32,10 @@ enum ProducerCommand: PartitionCommand {
 }
 
 /// The section of a partition's image that holds the committed state of its idempotent producers.
-public struct ProducerTable: Hashable, Sendable {
+package struct ProducerTable: Hashable, Sendable {
     private(set) var byID: [Int64: ProducerState] = [:]
 
-    public var count: Int { byID.count }
+    package var count: Int { byID.count }
 
     /// In no defined order.
     var states: Dictionary<Int64, ProducerState>.Values { byID.values }

@@ -2,22 +2,22 @@ import NIOCore
 import Replication
 
 /// Records how far a partition is published to another system's topic, so that the next leader continues there.
-public struct PartitionPublishing {
+package struct PartitionPublishing {
     let partition: PartitionState
 
     /// Whether this node publishes the partition now.
-    public var isActive: Bool {
+    package var isActive: Bool {
         partition.isLeading && partition.settings.published != nil && !partition.isToBeRestored
             && partition.replica.featureLevel >= FeatureLevel.archive
     }
 
     /// The first offset that the other system is not known to have stored.
-    public var publishedTo: Int64 { max(partition.image.publishing.publishedTo, partition.logStart) }
+    package var publishedTo: Int64 { max(partition.image.publishing.publishedTo, partition.logStart) }
 
     /// The number of records from ``publishedTo`` on; nil if this node does not publish the partition.
     var unpublishedCount: Int64? { isActive ? partition.highWatermark - publishedTo : nil }
 
-    public func notePublished(to offset: Int64) {
+    package func notePublished(to offset: Int64) {
         guard offset > partition.image.publishing.publishedTo, partition.isLeading else { return }
         partition.proposeQuietly(PublishingCommand.notePublished(to: offset))
     }

@@ -1,5 +1,5 @@
-public import Environment
-public import RecordLog
+package import Environment
+package import RecordLog
 import Replication
 
 /// The log entries that delete records, and those that prepare their deletion.
@@ -37,7 +37,7 @@ enum RetentionCommand: PartitionCommand {
 }
 
 /// Deletes a partition's old records. The leader logs the new log start offset, and each replica then erases the records from its disk.
-public struct PartitionRetention {
+package struct PartitionRetention {
     let partition: PartitionState
 
     private var log: PartitionLog { partition.log }
@@ -64,7 +64,7 @@ public struct PartitionRetention {
 
     /// Proposes the deletions that the retention settings require now. The core calls it periodically.
     /// - Parameter isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
-    public func enforce(at now: WallTime, isPressed: Bool) {
+    package func enforce(at now: WallTime, isPressed: Bool) {
         guard let leadership = partition.leadership, leadership.commands.isEmpty else { return }
         let retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
@@ -158,14 +158,14 @@ public struct PartitionRetention {
     /// The deleted records in the first segment; nil if it has none. A cluster at the first feature level cannot store a rewritten segment.
     ///
     /// DeleteRecords can move the log start offset into a segment. So can retention, on a replica whose segments end elsewhere than the leader's.
-    public var deletedPrefix: DeletedPrefix? {
+    package var deletedPrefix: DeletedPrefix? {
         partition.replica.featureLevel >= FeatureLevel.compaction ? log.deletedPrefix(below: partition.logStart) : nil
     }
 
     /// Rewrites the first segment without its deleted records, on the compaction thread.
     /// - Parameter done: gets the prefix that needs no more work, on this core.
     /// - Returns: false if it cannot begin now. `done` is not called then.
-    public func eraseDeletedPrefix(freeBytesMin: Int64, done: @escaping (Result<DeletedPrefix?, RecordLogError>) -> Void) -> Bool {
+    package func eraseDeletedPrefix(freeBytesMin: Int64, done: @escaping (Result<DeletedPrefix?, RecordLogError>) -> Void) -> Bool {
         guard !partition.replica.isFetchingSnapshot, deletedPrefix != nil,
             let job = log.beginErasure(below: partition.logStart, freeBytesMin: freeBytesMin)
         else { return false }

@@ -5,19 +5,19 @@ import Raft
 import Replication
 
 /// A request to write a transaction's commit or abort marker to one of its partitions.
-public struct TransactionEnd: Hashable, Sendable {
-    public var producerID: Int64
+package struct TransactionEnd: Hashable, Sendable {
+    package var producerID: Int64
     /// After the marker, the partition rejects batches with an older epoch.
-    public var producerEpoch: Int16
-    public var commits: Bool
+    package var producerEpoch: Int16
+    package var commits: Bool
     /// The transaction's serial number within its transactional id, from 1; 0 if it is ended without its coordinator.
-    public var serial: UInt64
-    public var coordinatorEpoch: Int32
+    package var serial: UInt64
+    package var coordinatorEpoch: Int32
     /// If set, the transaction's records have an earlier epoch. Records with ``producerEpoch`` belong to the next transaction, which may
     /// have begun already.
-    public var raisesEpoch: Bool
+    package var raisesEpoch: Bool
 
-    public init(
+    package init(
         producerID: Int64, producerEpoch: Int16, commits: Bool, serial: UInt64, coordinatorEpoch: Int32, raisesEpoch: Bool = false
     ) {
         self.raisesEpoch = raisesEpoch

@@ -4,11 +4,11 @@ import RecordLog
 import Replication
 
 /// An aborted transaction. `read_committed` consumers skip its records.
-public struct AbortedTransaction: Hashable, Sendable {
-    public var producerID: Int64
-    public var firstOffset: Int64
+package struct AbortedTransaction: Hashable, Sendable {
+    package var producerID: Int64
+    package var firstOffset: Int64
     /// The offset of the abort marker.
-    public var lastOffset: Int64
+    package var lastOffset: Int64
     /// The last stable offset right after the marker. No transaction that ends later begins before it.
     var stableOffset: Int64
 }
@@ -24,11 +24,11 @@ extension AbortedTransaction {
 
 /// The transactions with records in a partition: those that are open, and those that were aborted recently. `AbortIndexLookup` finds the
 /// older ones.
-public struct PartitionTransactions: Hashable, Sendable {
+package struct PartitionTransactions: Hashable, Sendable {
     /// The first offset of each open transaction, ascending.
     private var open: [Int64] = []
     /// Sorted by the offset of the marker.
-    public private(set) var aborted: [AbortedTransaction] = []
+    package private(set) var aborted: [AbortedTransaction] = []
     /// Transactions with markers below this offset are in the segments' indexes. ``aborted`` keeps only those that continue past the end of
     /// an archived object, because a read of that object cannot find their markers.
     private(set) var indexedBelow: Int64 = 0
@@ -36,12 +36,12 @@ public struct PartitionTransactions: Hashable, Sendable {
     /// that were open there have usually ended.
     private(set) var nextIndexedBelow: Int64 = 0
 
-    public init() {}
+    package init() {}
 
     var usesIndexes: Bool { nextIndexedBelow > 0 }
 
     /// The first offset of the oldest open transaction; nil if none is open.
-    public var firstOpen: Int64? { open.first }
+    package var firstOpen: Int64? { open.first }
 
     mutating func begin(at offset: Int64) { open.insert(offset, at: place(of: offset)) }
 
