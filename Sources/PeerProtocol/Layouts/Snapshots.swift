@@ -29,8 +29,8 @@ extension SnapshotMessage.Content: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
         switch try reader.int8() {
         case 0:
-            let question = try SnapshotMessage.Question(from: &reader, version: version)
-            self = .ask(question)
+            let request = try SnapshotMessage.Request(from: &reader, version: version)
+            self = .ask(request)
         case 1:
             let answer = try SnapshotMessage.Answer(from: &reader, version: version)
             self = .answer(answer)
@@ -40,9 +40,9 @@ extension SnapshotMessage.Content: PeerCoded {
 
     func write(to writer: inout WireWriter, version: Int16) {
         switch self {
-        case .ask(let question):
+        case .ask(let request):
             writer.int8(0)
-            question.write(to: &writer, version: version)
+            request.write(to: &writer, version: version)
         case .answer(let answer):
             writer.int8(1)
             answer.write(to: &writer, version: version)
@@ -50,7 +50,7 @@ extension SnapshotMessage.Content: PeerCoded {
     }
 }
 
-extension SnapshotMessage.Question: PeerCoded {
+extension SnapshotMessage.Request: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
         switch try reader.int8() {
         case 0:

@@ -1,7 +1,7 @@
 import Environment
 import Raft
 
-// Groups that have lost their majority. Committed entries never change, so one remaining replica of a partition (the caretaker) serves
+// Groups that have lost their majority. Committed entries never change, so one remaining replica of a partition serves
 // reads. Writes are rejected.
 
 extension ReplicationCore {

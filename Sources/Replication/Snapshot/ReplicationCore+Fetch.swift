@@ -147,7 +147,7 @@ extension ReplicationCore {
         guard hasSpace(for: limits.snapshots.pieceBytesMax) else { return }
         nextRequestNumber += 1
         replica.fetch?.asked = nextRequestNumber
-        say(.ask(question(fetch)), number: nextRequestNumber, of: replica.group, to: source)
+        say(.ask(request(fetch)), number: nextRequestNumber, of: replica.group, to: source)
     }
 
     private func takesPlace(_ replica: Replica) -> Bool {
@@ -157,7 +157,7 @@ extension ReplicationCore {
         return true
     }
 
-    private func question(_ fetch: SnapshotFetch) -> SnapshotMessage.Question {
+    private func request(_ fetch: SnapshotFetch) -> SnapshotMessage.Request {
         switch fetch.phase {
         case .head(nil): return .head(atLeast: fetch.wanted)
         case .head(let head?): return .headPart(head.mark.position, from: head.bytes.readableBytes)

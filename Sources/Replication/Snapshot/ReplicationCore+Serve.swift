@@ -9,8 +9,8 @@ extension ReplicationCore {
         guard message.to == voter, let replica = replicas[message.group] else { return }
         switch message.content {
         case .answer(let answer): receive(answer, message, for: replica, at: now)
-        case .ask(let question):
-            switch question {
+        case .ask(let request):
+            switch request {
             case .head(let index): reply(head(of: replica, atLeast: index, at: now), to: message)
             case .headPart(let position, let from):
                 let part = heads.part(of: replica.group, at: position, from: from, now: now)
@@ -24,12 +24,12 @@ extension ReplicationCore {
         outbound.add(SnapshotMessage(group: group, from: voter, to: receiver, number: number, content: content))
     }
 
-    private func reply(_ answer: SnapshotMessage.Answer, to question: SnapshotMessage) {
+    private func reply(_ answer: SnapshotMessage.Answer, to request: SnapshotMessage) {
         switch answer {
         case .head(_, _, _, let bytes), .records(_, let bytes): tally.snapshotBytesSent &+= UInt64(bytes.readableBytes)
         case .gone, .behind: break
         }
-        say(.answer(answer), number: question.number, of: question.group, to: question.from)
+        say(.answer(answer), number: request.number, of: request.group, to: request.from)
     }
 
     private func head(of replica: Replica, atLeast index: LogIndex, at now: Instant) -> SnapshotMessage.Answer {
@@ -41,12 +41,12 @@ extension ReplicationCore {
         return heads.firstPart(of: replica.group, atLeast: index, now: now) ?? .behind
     }
 
-    private func serveRecords(_ from: Int64, _ upTo: Int64, of replica: Replica, to question: SnapshotMessage) {
+    private func serveRecords(_ from: Int64, _ upTo: Int64, of replica: Replica, to request: SnapshotMessage) {
         guard from >= 0, from < upTo else { return }
         switch replica.machine.snapshotRecords(from..<upTo, bytesMax: limits.snapshots.pieceBytesMax) {
-        case .bytes(let bytes): reply(.records(from: from, bytes: bytes), to: question)
-        case .gone: reply(.gone, to: question)
-        case .behind: reply(.behind, to: question)
+        case .bytes(let bytes): reply(.records(from: from, bytes: bytes), to: request)
+        case .gone: reply(.gone, to: request)
+        case .behind: reply(.behind, to: request)
         case .read(let read):
             guard snapshotReads < max(1, limits.snapshots.readsMax) else { return }
             snapshotReads += 1
@@ -55,17 +55,17 @@ extension ReplicationCore {
             environment.readLane.run {
                 do throws(DiskError) {
                     let bytes = try read()
-                    inbox.post { $0.finishRead(.records(from: from, bytes: bytes), to: question) }
+                    inbox.post { $0.finishRead(.records(from: from, bytes: bytes), to: request) }
                 } catch {
-                    environment.log(.error, "Raft group \(question.group): cannot read records for a snapshot: \(error)")
-                    inbox.post { $0.finishRead(.behind, to: question) }
+                    environment.log(.error, "Raft group \(request.group): cannot read records for a snapshot: \(error)")
+                    inbox.post { $0.finishRead(.behind, to: request) }
                 }
             }
         }
     }
 
-    private func finishRead(_ answer: SnapshotMessage.Answer, to question: SnapshotMessage) {
+    private func finishRead(_ answer: SnapshotMessage.Answer, to request: SnapshotMessage) {
         snapshotReads -= 1
-        reply(answer, to: question)
+        reply(answer, to: request)
     }
 }

@@ -13,11 +13,11 @@ public struct SnapshotMessage: Sendable {
     public var content: Content
 
     public enum Content: Sendable {
-        case ask(Question)
+        case ask(Request)
         case answer(Answer)
     }
 
-    public enum Question: Sendable {
+    public enum Request: Sendable {
         /// Requests the first part of a head at this index or later.
         case head(atLeast: LogIndex)
         /// Requests more of the head at this position, starting at byte `from`.
