@@ -1,5 +1,5 @@
 package import Environment
-package import Replication
+import Replication
 
 /// A node's registration. It is replaced as a whole when the node starts with different values.
 package struct NodeRecord: Hashable, Sendable {

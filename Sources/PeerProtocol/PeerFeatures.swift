@@ -1,5 +1,5 @@
 import Environment
-package import Replication
+import Replication
 
 /// The feature levels that a node's release knows, and the one that its cluster has: nodes that cannot live together are told so before either hears anything else.
 package struct PeerFeatures: Hashable, Sendable {

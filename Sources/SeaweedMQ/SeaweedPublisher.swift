@@ -1,6 +1,6 @@
 package import Environment
 package import NIOCore
-package import NIOPosix
+import NIOPosix
 
 /// Publishes records to SeaweedFS's message queue, one message for each.
 ///

@@ -1,4 +1,4 @@
-package import Coordination
+import Coordination
 
 /// The estimated memory of one transactional id on its coordinator.
 package struct TransactionFootprint: Footprint {

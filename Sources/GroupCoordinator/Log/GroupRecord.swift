@@ -1,4 +1,4 @@
-package import Coordination
+import Coordination
 package import Environment
 
 /// A replicated change to one group.

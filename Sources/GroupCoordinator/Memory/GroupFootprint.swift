@@ -1,4 +1,4 @@
-package import Coordination
+import Coordination
 
 /// The estimated memory of one consumer group on its coordinator, in parts that change separately.
 package struct GroupFootprint: Footprint, Equatable {

@@ -1,4 +1,4 @@
-package import Environment
+import Environment
 import Glibc
 
 /// A single worker thread. It runs jobs one at a time, in submission order.

@@ -1,5 +1,5 @@
 package import Environment
-package import KafkaProtocol
+import KafkaProtocol
 package import NIOCore
 
 /// A byte range of a file, as part of a response. A real node sends it from the page cache (`sendfile`), and the simulator reads it. It
