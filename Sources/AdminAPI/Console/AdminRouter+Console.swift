@@ -5,14 +5,14 @@ import NIOCore
 import NIOHTTP1
 import Node
 
-// The HTTP of the web console: its files, and what keeps other sites away from its API.
+// Serves the web console's files, and protects its API from cross-site requests.
 
 extension AdminRouter {
     private static let types: [Substring: String] = [
         "html": "text/html", "css": "text/css", "js": "text/javascript", "svg": "image/svg+xml",
     ]
 
-    /// Nothing comes from other hosts, nothing inline is run, and the browser itself refuses to make markup of a string.
+    /// Security headers: no resources from other hosts, no inline scripts, and no markup built from strings (Trusted Types).
     private static let guards: HTTPHeaders = [
         "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
             + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
@@ -21,7 +21,7 @@ extension AdminRouter {
         "Cross-Origin-Resource-Policy": "same-origin",
     ]
 
-    /// Browsers are known by asking for XHTML: Java's HTTP client asks for HTML, too.
+    /// Whether to redirect to the console. Browsers are detected by accepting XHTML, because Java's HTTP client also accepts HTML.
     func leadsToConsole(_ request: AdminRequest) -> Bool {
         guard console != nil, request.method == .GET else { return false }
         return request.path == "/console" || request.path == "/" && request.accepts("application/xhtml+xml")
@@ -46,14 +46,14 @@ extension AdminRouter {
         }
         let work = Task {
             let response = AdminResponse(await console.answer(call))
-            // If it is cancelled there has been an answer, and the loop may have ended since.
+            // After cancellation a response already exists, and the event loop may have shut down.
             if !Task.isCancelled { guarded(response) }
         }
-        // A page ends when nobody waits for it. A change does not: it must not be left half made, or without its line in the log.
+        // Cancel a GET that is no longer awaited. A POST runs to completion, so that its change is never partial or unlogged.
         if request.method == .GET { answered.futureResult.whenComplete { _ in work.cancel() } }
     }
 
-    /// For everybody: the files are the same on every node, and one of them asks for the token.
+    /// Needs no authentication: the files are the same on every node, and include the login page.
     private static func file(_ name: String) -> AdminResponse {
         guard let text = martlet_console_file(name), let type = name.split(separator: ".").last.flatMap({ types[$0] }) else {
             return .text(.notFound, "the console has no file \(name)")
@@ -66,7 +66,7 @@ extension AdminRouter {
             return .text(.forbidden, "the console rejects requests from pages of other sites")
         }
         guard request.method == .POST else { return nil }
-        // Another site cannot send this type without asking first (CORS), which nobody here answers.
+        // Another site can send this type only after a CORS preflight, which this server never approves.
         guard request.headers.first(name: "Content-Type")?.lowercased().hasPrefix("application/json") == true else {
             return .text(.unsupportedMediaType, "the console requires Content-Type: application/json")
         }
@@ -98,7 +98,7 @@ extension ConsoleRequest {
 }
 
 extension AdminResponse {
-    /// The address is relative, so that it holds behind a proxy that adds to the path.
+    /// The location is relative, so that it works behind a proxy that adds a path prefix.
     static var toConsole: AdminResponse {
         var response = text(.found, "the console is at \(AdminPage.console)")
         response.headers.add(name: "Location", value: ".\(AdminPage.console)")
@@ -113,7 +113,7 @@ extension AdminResponse {
             if self.status == .unauthorized { headers.add(name: "WWW-Authenticate", value: "Bearer") }
         case .events(let next):
             self.init(.ok, "text/event-stream", ByteBuffer())
-            // nginx would else keep events until its buffer is full.
+            // Otherwise nginx holds events back until its buffer is full.
             headers.add(name: "X-Accel-Buffering", value: "no")
             events = next
         }

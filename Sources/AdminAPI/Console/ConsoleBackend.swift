@@ -1,25 +1,25 @@
 public import NIOCore
 
-/// Answers what the web console's pages ask below `/console/api/`. It decides itself who is let in, since a browser brings the token only once.
+/// Handles the console's requests under `/console/api/`. It does its own authentication, because a browser sends the token only once.
 public protocol ConsoleBackend: Sendable {
     /// The task of a GET is cancelled when nobody waits for the answer any more.
     func answer(_ request: ConsoleRequest) async -> ConsoleAnswer
 }
 
-/// A request to the console's API that no other site has made a browser send.
+/// A request to the console's API that has passed the cross-site checks.
 public struct ConsoleRequest: Sendable {
     /// The path after `/console/api/`.
     public var name: String
-    /// Without escapes.
+    /// Percent-decoded.
     public var query: [String: String]
     /// The JSON of a POST; nil for a GET.
     public var body: ByteBuffer?
     /// Whether server-sent events are asked for.
     public var wantsEvents: Bool
-    /// The name by which the node was dialled, in lower case, without port and brackets.
+    /// The name in the Host header, in lower case, without port and brackets.
     public var host: String
     public var authorization: String?
-    /// What a login has returned.
+    /// The session token that a login returned.
     public var session: String?
     public var hasCertificate: Bool
 }

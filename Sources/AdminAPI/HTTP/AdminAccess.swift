@@ -1,11 +1,11 @@
-/// Who may see more of a node than its health.
+/// Controls access to the admin pages other than the health probes.
 public struct AdminAccess: Sendable {
-    /// What a request must bring as `Authorization: Bearer TOKEN`, asked for each: it may change. Nil: none will do.
+    /// Returns the token for `Authorization: Bearer TOKEN`. Called for each request, because it may change. Nil: no token is accepted.
     public var token: (@Sendable () -> String)?
-    /// Whether it is enough to have shown a certificate with TLS.
+    /// Whether a TLS client certificate is sufficient.
     public var takesCertificates: Bool
 
-    /// Without a token and without certificates everybody may.
+    /// With neither a token nor certificates, access is open.
     public init(token: (@Sendable () -> String)? = nil, takesCertificates: Bool = false) {
         self.token = token
         self.takesCertificates = takesCertificates
@@ -18,7 +18,7 @@ public struct AdminAccess: Sendable {
         return parts.count == 2 && parts[0].lowercased() == "bearer" && Self.isSame(String(parts[1]), token())
     }
 
-    /// Takes as long wherever they differ: nobody finds out a token letter by letter.
+    /// Compares in constant time, so that timing does not reveal the token.
     private static func isSame(_ a: String, _ b: String) -> Bool {
         let (a, b) = (Array(a.utf8), Array(b.utf8))
         guard a.count == b.count else { return false }

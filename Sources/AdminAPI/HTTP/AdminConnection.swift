@@ -3,7 +3,7 @@ import Foundation
 import NIOCore
 import NIOHTTP1
 
-/// The serving end of an admin connection: answers its requests one at a time, in their order, and reads on only then. Confined to its loop.
+/// Serves an admin connection: one request at a time, in order, with reading paused meanwhile. Confined to its loop.
 final class AdminConnection: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundIn = Never
@@ -11,28 +11,28 @@ final class AdminConnection: ChannelDuplexHandler {
 
     private enum Arrival {
         case request(AdminRequest, HTTPRequestHead)
-        /// What is no HTTP, or has a head beyond the limits. Nothing can be read after it.
+        /// Invalid HTTP, or a head that exceeds the limits. Nothing can be read after it.
         case nonsense
     }
 
-    /// How long the other side has to take the last answer and close.
+    /// How long the client has to read the last response and close.
     private static let farewellMax: Duration = .seconds(2)
 
     private let desk: AdminRouter
     private let hasCertificate: Bool
     /// The request that is being read.
     private var partial: (request: AdminRequest, head: HTTPRequestHead)?
-    /// Requests that came at once with others.
+    /// Pipelined requests that have not been handled yet.
     private var waiting = CircularBuffer<Arrival>()
     private var isAnswering = false
-    /// Whether there was a wish to read while a request was being answered.
+    /// Whether a read was deferred while a request was being handled.
     private var isReadHeldBack = false
-    /// Whether the answer that is under way is the last one, or has been given.
+    /// Whether the last response is in progress or has been sent.
     private var isEnding = false
     private var deadline: Scheduled<Void>?
-    /// Makes the next event, while the answer is a stream of them.
+    /// Produces the next event of an event stream.
     private var nextEvent: Task<Void, Never>?
-    /// The answer that the console works on.
+    /// The pending response to a console request.
     private var consoleAnswer: EventLoopPromise<AdminResponse>?
     private var isOfConsole = false
 
@@ -46,7 +46,7 @@ final class AdminConnection: ChannelDuplexHandler {
     func channelInactive(context: ChannelHandlerContext) {
         deadline?.cancel()
         nextEvent?.cancel()
-        // Only the metrics see this status, which is nginx's for the same.
+        // nginx's status for "client closed request". It appears only in the metrics.
         if let promise = consoleAnswer { promise.succeed(.text(HTTPResponseStatus(statusCode: 499), "the browser has disconnected")) }
         context.fireChannelInactive()
     }
@@ -61,12 +61,12 @@ final class AdminConnection: ChannelDuplexHandler {
                 head.method, head.uri, isLocal: context.remoteAddress?.isLoopback ?? false, hasCertificate: hasCertificate)
             request.authorization = head.headers.first(name: "Authorization")
             request.headers = head.headers
-            // The short patience is for a browser that asks nothing more, not for a body that takes its time.
+            // The console's short timeout is for idle connections. It must not cut off a slow request body.
             if isOfConsole, !isAnswering { close(context, in: desk.limits.idleMax) }
             isOfConsole = request.isForConsole
             partial = (request, head)
         case .body(var bytes):
-            // One byte too many tells that it was too long; the rest is of no interest.
+            // Keep one byte past the limit, to detect an oversized body, and discard the rest.
             let bytesMax = isOfConsole ? desk.limits.consoleBodyBytesMax : desk.limits.bodyBytesMax
             let room = bytesMax + 1 - (partial?.request.body.readableBytes ?? 0)
             if var taken = bytes.readSlice(length: min(room, bytes.readableBytes)) { partial?.request.body.writeBuffer(&taken) }
@@ -118,7 +118,7 @@ final class AdminConnection: ChannelDuplexHandler {
         consoleAnswer = nil
         guard context.channel.isActive else { return }
         desk.slots.value.note(.waiting, of: context.channel)
-        // Whoever does not take an answer is closed, too.
+        // Also time out a client that does not read its response.
         close(context, in: desk.limits.idleMax)
         var head = HTTPResponseHead(version: request.version, status: response.status, headers: response.headers)
         head.headers.add(name: "Date", value: Self.date())
@@ -151,7 +151,7 @@ final class AdminConnection: ChannelDuplexHandler {
         sendNext(of: events, context)
     }
 
-    /// An event is made only when the one before it is written: nothing piles up for a browser that does not read.
+    /// Produces an event only after the previous one is written, so that events do not pile up for a slow browser.
     private func sendNext(of events: @escaping ConsoleAnswer.Events, _ context: ChannelHandlerContext) {
         guard context.channel.isActive else { return }
         close(context, in: desk.limits.idleMax)
@@ -169,14 +169,14 @@ final class AdminConnection: ChannelDuplexHandler {
     private func goOn(_ context: ChannelHandlerContext) {
         isAnswering = false
         if isEnding {
-            // Were it closed with bytes unread, the other side could lose the answer: it closes first.
+            // Half-close and let the client close first. Closing with unread input could make the client lose the response.
             context.close(mode: .output, promise: nil)
             close(context, in: Self.farewellMax)
             waiting.removeAll()
         } else {
             close(context, in: isOfConsole ? desk.limits.consoleIdleMax : desk.limits.idleMax)
         }
-        // Thousands of requests may have come at once: the next begins on a new stack.
+        // Thousands of requests may be pipelined, so schedule the next one instead of recursing.
         guard waiting.isEmpty else { return context.eventLoop.assumeIsolated().execute { self.answerNext(context) } }
         guard isReadHeldBack else { return }
         isReadHeldBack = false
@@ -188,7 +188,7 @@ final class AdminConnection: ChannelDuplexHandler {
         deadline = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(duration)) { context.close(promise: nil) }
     }
 
-    /// As HTTP writes times (RFC 9110, 5.6.7).
+    /// The current time in HTTP's date format (RFC 9110, 5.6.7).
     private static func date() -> String {
         var now = time(nil)
         var parts = tm()
@@ -200,7 +200,6 @@ final class AdminConnection: ChannelDuplexHandler {
 }
 
 extension SocketAddress {
-    /// Whether it is one of this machine's own, reached from within.
     fileprivate var isLoopback: Bool {
         guard let address = ipAddress else { return false }
         return address.hasPrefix("127.") || address == "::1" || address.hasPrefix("::ffff:127.")

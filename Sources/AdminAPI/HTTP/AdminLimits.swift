@@ -8,20 +8,20 @@ public struct AdminLimits: Sendable {
     public var headBytesMax = 32 << 10
     /// Headers of a request; as above.
     public var headersMax = 64
-    /// Bytes of a request's body where one is read. A longer one is answered with 413.
+    /// Bytes of a request body, for pages that read one. A longer body gets status 413.
     public var bodyBytesMax = 1 << 10
     /// The same for the console, which sends records and the offsets of whole groups.
     public var consoleBodyBytesMax = 1 << 20
-    /// Pages of the console that are live at a time; each takes a connection. One more is answered with 503.
+    /// Concurrent live pages of the console, each with its own connection. Further ones get status 503.
     public var streamsMax = 24
-    /// How long a connection stays after an answer of the console. A browser opens six, which would else keep probes and Prometheus waiting.
+    /// The idle timeout after a console response. It is short because a browser opens six connections, which count toward the limit.
     public var consoleIdleMax: Duration = .seconds(3)
-    /// A connection that brings no whole request for this long, or does not take its answer, is closed. Longer than Prometheus' default interval of a
-    /// minute.
+    /// A connection is closed if it sends no complete request, or does not read its response, for this long. Longer than Prometheus'
+    /// default scrape interval of one minute.
     public var idleMax: Duration = .seconds(90)
-    /// How long the node's cores may take to answer what only they know. After this long a request is answered with 503.
+    /// How long a request may wait for the node's cores before it gets status 503.
     public var answerMax: Duration = .seconds(30)
-    /// Series of a metric that has one for each group, or for each partition of a group. Those beyond are left out, and counted in
+    /// The series limit of a per-group or per-partition metric. Further series are omitted, and counted in
     /// `martlet_metrics_omitted_series`.
     public var seriesMax = 50_000
     /// Groups that /debug/raft shows.

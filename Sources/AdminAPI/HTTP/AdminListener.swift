@@ -3,8 +3,8 @@ import Gateway
 import Logging
 import NIOCore
 
-/// Accepts every admin connection, so that probes always get through. At the limit it closes another one (``AdminSlots/evict()``). Confined to
-/// the listener's loop, on which the connections live, too.
+/// Accepts every admin connection, so that probes always get through. At the limit it closes another one (``AdminSlots/evict()``). Confined
+/// to the listener's loop, on which the connections live, too.
 final class AdminListener: ChannelInboundHandler {
     typealias InboundIn = any Channel
     typealias InboundOut = any Channel
@@ -33,8 +33,8 @@ final class AdminListener: ChannelInboundHandler {
         context.fireChannelRead(data)
     }
 
-    /// Closes the connections: those that are being answered after their answer.
-    /// - Returns: kept when all are closed.
+    /// Closes all connections, after any response in progress.
+    /// - Returns: a future that completes when all are closed.
     func closeConnections(on loop: any EventLoop) -> EventLoopFuture<Void> {
         let connections = slots.value.channels
         for connection in connections { connection.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent()) }

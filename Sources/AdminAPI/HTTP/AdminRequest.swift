@@ -1,19 +1,19 @@
 import NIOCore
 import NIOHTTP1
 
-/// What somebody asks of the admin HTTP, and what is known of them.
+/// An admin request, and what is known about its client.
 struct AdminRequest: Sendable {
     var method: HTTPMethod
-    /// As it was sent, with its escapes.
+    /// Still percent-encoded.
     var path: String
     var query: String?
     var authorization: String?
     var headers = HTTPHeaders()
-    /// No longer than one byte more than is taken.
+    /// Truncated to the size limit plus one byte.
     var body = ByteBuffer()
     /// Whether the request comes from this machine.
     var isLocal: Bool
-    /// Whether who asks has shown a certificate, which was verified then.
+    /// Whether the client presented a verified certificate.
     var hasCertificate: Bool
 
     var isForConsole: Bool { path.hasPrefix(AdminPage.console) }
@@ -29,7 +29,7 @@ struct AdminRequest: Sendable {
         self.isLocal = isLocal
         self.hasCertificate = hasCertificate
         var target = Substring(target)
-        // Whoever asks through a proxy names the whole address (RFC 9112, 3.2.2).
+        // A request through a proxy has an absolute URL as its target (RFC 9112, 3.2.2).
         if !target.hasPrefix("/"), let scheme = target.firstRange(of: "://") {
             target = target[scheme.upperBound...].drop { $0 != "/" && $0 != "?" }
         }

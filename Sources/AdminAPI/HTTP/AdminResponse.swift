@@ -3,13 +3,13 @@ import Foundation
 import NIOCore
 import NIOHTTP1
 
-/// What a page says.
+/// The response to an admin request.
 struct AdminResponse: Sendable {
     var status: HTTPResponseStatus
-    /// Without those of the connection.
+    /// Excludes the headers that ``AdminConnection`` adds.
     var headers: HTTPHeaders
     var body: ByteBuffer
-    /// What follows in place of a body, until either side ends the connection.
+    /// An event stream that replaces the body. It runs until either side ends it.
     var events: ConsoleAnswer.Events?
 
     init(_ status: HTTPResponseStatus, _ type: String, _ body: ByteBuffer) {
@@ -18,12 +18,12 @@ struct AdminResponse: Sendable {
         self.body = body
     }
 
-    /// A line for people and probes.
+    /// A plain text response.
     static func text(_ status: HTTPResponseStatus, _ line: String) -> AdminResponse {
         AdminResponse(status, "text/plain; charset=utf-8", ByteBuffer(string: line + "\n"))
     }
 
-    /// That a page is there and takes something else is no "not found" (RFC 9110, 15.5.6).
+    /// Status 405, for a page that exists but does not support the method (RFC 9110, 15.5.6).
     static func takesOnly(_ methods: [HTTPMethod]) -> AdminResponse {
         let allowed = methods.map(\.rawValue).joined(separator: ", ")
         var refusal = text(.methodNotAllowed, "this page accepts only \(allowed)")
@@ -34,7 +34,7 @@ struct AdminResponse: Sendable {
     /// A page in the text format of Prometheus.
     static func metrics(_ page: ByteBuffer) -> AdminResponse { AdminResponse(.ok, "text/plain; version=0.0.4; charset=utf-8", page) }
 
-    /// Keys in order of name, for eyes and for `jq`.
+    /// Pretty-printed JSON with sorted keys.
     static func json(_ value: some Encodable) -> AdminResponse {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes, .prettyPrinted]

@@ -5,28 +5,28 @@ import NIOPosix
 public import Node
 public import Platform
 
-/// The admin HTTP of a node: health, metrics, what goes on inside. It has a thread of its own, and so answers also while the node's cores do not.
+/// A node's admin HTTP server: health, metrics and debug pages. It has its own thread, so it responds even when the cores stall.
 ///
-/// Start it first; then tell it how far the node is.
+/// Start it before the node, then report each stage of the node's lifecycle to it.
 public final class AdminServer: Sendable {
     public struct Configuration: Sendable {
         /// A host name or address; `0.0.0.0` or `::` for all of the machine's.
         public var host: String
         /// 0 lets the system choose; see ``AdminServer/port``.
         public var port: Int
-        /// Of Martlet.
+        /// Martlet's version.
         public var version: String
         /// Changed by PUT /log-level.
         public var logLevel: LogThreshold
         public var access = AdminAccess()
         /// Nil: requests may name any host.
         public var hosts: AdminHosts?
-        /// Makes what puts TLS on connections, given the loops that they live on; nil: nothing does.
+        /// Creates the TLS setup for connections on the given event loops. Nil: no TLS.
         public var secure: (@Sendable (any EventLoopGroup) throws -> Secure)?
         /// Nil: the web console is switched off.
         public var console: (any ConsoleBackend)?
         public var limits = AdminLimits()
-        /// What swift-metrics was told: on the page of metrics beside what the node knows.
+        /// Metrics reported through swift-metrics. They are added to the metrics page.
         public var reported: MetricRegistry
 
         public init(host: String, port: Int, version: String, logLevel: LogThreshold, reported: MetricRegistry) {
@@ -38,7 +38,7 @@ public final class AdminServer: Sendable {
         }
     }
 
-    /// Puts TLS on a connection, on its loop. `secured` is to be called once that stands, and told whether a certificate was shown.
+    /// Adds TLS to a connection, on its loop. Must call `secured` after the handshake, with whether the client presented a certificate.
     public typealias Secure = @Sendable (any Channel, _ secured: @escaping (_ hasCertificate: Bool) throws -> Void) throws -> Void
 
     private let threads: MultiThreadedEventLoopGroup
@@ -58,7 +58,7 @@ public final class AdminServer: Sendable {
     /// The port in use.
     public var port: Int { channel.localAddress?.port ?? 0 }
 
-    /// Opens the socket and answers from now on.
+    /// Binds the socket and starts serving.
     /// - Throws: ``ListenError``, and what the configuration's `secure` throws.
     public static func start(_ configuration: Configuration, logger: Logger) async throws -> AdminServer {
         let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -107,16 +107,16 @@ public final class AdminServer: Sendable {
         ])
     }
 
-    /// The node's cores run from now on.
+    /// Reports that the node's cores are running.
     public func runs(_ node: Node, on cores: EventLoopCores) { desk.runs(node, on: cores) }
 
-    /// Clients are let in from now on.
+    /// Reports that the node accepts clients.
     public func letsClientsIn() { desk.letsClientsIn() }
 
-    /// The node is about to stop: whoever spreads clients over nodes shall spare this one.
+    /// Reports that the node is about to stop. `/ready` then fails, so that load balancers avoid the node.
     public func stops() { desk.stops() }
 
-    /// How long answers that are under way may take when the server closes.
+    /// How long `close` waits for responses in progress.
     private static let farewellMax: Duration = .seconds(2)
 
     /// Closes everything. To be called while the node's cores still run.

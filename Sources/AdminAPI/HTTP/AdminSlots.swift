@@ -1,8 +1,8 @@
 import NIOCore
 
-/// The open admin connections, and which of them gives way when there are too many. Confined to the admin loop.
+/// Tracks the open admin connections, and chooses which to evict at the limit. Confined to the admin loop.
 struct AdminSlots {
-    /// In the order in which connections give way.
+    /// In eviction order.
     enum Activity: Comparable {
         /// The node waits for the client: for a TLS handshake, for a request, or to read a response.
         case waiting

@@ -2,15 +2,15 @@ import Environment
 import NIOCore
 import Storage
 
-// The page of metrics. One is made at a time, whoever asks: what it costs does not grow with the scrapers.
+// The metrics page. One page is built at a time and waiting scrapers share it, so more scrapers do not add load.
 
 extension AdminRouter {
-    /// Those who wait for a page. Confined to the loop.
+    /// The state of scraping. Confined to the admin event loop.
     struct Scrapes {
         var isUnderWay = false
-        /// Bytes of the last page: the next one is about as long.
+        /// The size of the last page, as an estimate for the next.
         var pageBytes = 4096
-        /// When records were written that groups have still to read, in milliseconds since the epoch.
+        /// Cached timestamps of the groups' first unread records, in milliseconds since the epoch.
         var times: [PartitionOffset: Int64] = [:]
         var waiting: [@Sendable (AdminResponse) -> Void] = []
     }

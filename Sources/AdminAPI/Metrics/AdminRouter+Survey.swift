@@ -5,24 +5,24 @@ import PeerCalls
 import RecordLog
 import Storage
 
-// Asks the cores for committed offsets, then everybody for the ends of partitions, then for when the first records behind the offsets were written. In
-// this order: who reads a partition's end first and the committed offset later finds a consumer ahead of what it reads.
+// Reads the committed offsets, then the log end offsets, then the timestamps of the first unread records. The order matters: if the end
+// offset were read first, a consumer could appear to be past it.
 
 extension AdminRouter {
-    /// How long other nodes may take to tell the ends of what they lead. A replica here tells it well enough then.
+    /// How long to wait for another node's response. After that, the local replica's log end offset is used.
     private static let peerMax: TimeAmount = .milliseconds(400)
 
     /// Partitions, or offsets in them, in one call to another node. Votes and heartbeats share the connection.
     private static let partitionsPerCallMax = 4096
 
-    /// How long the node's own cores may take. One that works takes a turn.
+    /// How long to wait for this node's cores. A healthy core responds within one turn.
     private static let coresMax: TimeAmount = .seconds(10)
 
     struct CoresAreSilent: Error, CustomStringConvertible {
         var description: String { "the node's cores have not responded for 10 s" }
     }
 
-    /// For what the cores tell. They may stand still, or end.
+    /// A promise for a result from the cores. It has a timeout, because the cores may stall or stop.
     private func answer<Value: Sendable>(_: Value.Type) -> EventLoopPromise<Value> {
         let promise = loop.makePromise(of: Value.self)
         let patience = loop.scheduleTask(in: Self.coresMax) { promise.fail(CoresAreSilent()) }
@@ -63,7 +63,7 @@ extension AdminRouter {
                 for (time, (place, entry)) in zip(times, zip(open.places, open.entries)) {
                     guard let time else { continue }
                     lags.times[entry] = time.milliseconds
-                    // What is written does not change, and most groups stand still most of the time.
+                    // Cache exact timestamps: they never change, and most groups are idle most of the time.
                     if time.isExact { self.scrapes.value.times[place] = time.milliseconds }
                 }
                 if self.scrapes.value.times.count > 2 * lags.times.count + 1000 { self.scrapes.value.times = [:] }
@@ -72,7 +72,7 @@ extension AdminRouter {
         }
     }
 
-    /// What other nodes tell of the partitions that they lead.
+    /// Requests the log start and end offsets of partitions that other nodes lead.
     private func endsElsewhere(_ survey: Survey) -> EventLoopFuture<[RaftGroupID: LogEnds]> {
         let elsewhere = survey.lags.partitions.map(\.group).filter { survey.partitions[$0]?.isLeading != true }
         let answers = byLeader(elsewhere, survey.node) { $0 }.map { leader, partitions in
@@ -83,7 +83,7 @@ extension AdminRouter {
         }
     }
 
-    /// When records were written: as a replica here knows, or else the partition's leader.
+    /// Looks up record timestamps: in the local replica if it has the offset, otherwise at the partition's leader.
     private func times(of places: [PartitionOffset], _ survey: Survey) -> EventLoopFuture<[RecordTime?]> {
         guard !places.isEmpty else { return loop.makeSucceededFuture([]) }
         let here = places.indices.filter { places[$0].offset < survey.partitions[places[$0].group]?.logEnd ?? 0 }
@@ -108,7 +108,7 @@ extension AdminRouter {
 
     // MARK: - Other nodes
 
-    /// What is to be asked of which node, in pieces that are not too large: votes and heartbeats go the same way.
+    /// Groups the items by remote leader, in chunks of limited size, because votes and heartbeats share the connection.
     private func byLeader<Asked>(_ asked: [Asked], _ node: Node, _ group: (Asked) -> RaftGroupID) -> [(NodeID, [Asked])] {
         var byLeader: [NodeID: [Asked]] = [:]
         for (one, leader) in zip(asked, node.gateway.leaders.leaders(of: asked.map(group))) {

@@ -3,7 +3,7 @@ import GroupCoordinator
 import KafkaProtocol
 import Node
 
-/// A consumer group coordinated here, and what a page tells of it.
+/// The metrics of a consumer group that this node coordinates.
 struct GroupFigures: Sendable {
     var name: String
     var generation: Int32 = 0
@@ -12,7 +12,7 @@ struct GroupFigures: Sendable {
     var members: Int
     var tally: GroupTally?
 
-    /// All that the cores coordinate, in order of name.
+    /// The groups of all cores, sorted by name.
     static func all(_ cores: [CoreReport]) -> [GroupFigures] {
         var groups: [GroupFigures] = []
         for shard in cores.lazy.flatMap(\.groups) {
@@ -26,7 +26,7 @@ struct GroupFigures: Sendable {
                         name: name, generation: image.membership.generation, offsets: image.offsets, state: alive?.state ?? .empty,
                         members: alive?.members ?? 0, tally: shard.tallies[name]))
             }
-            // Those that form their first generation.
+            // Groups that are still forming their first generation are not in the image.
             for (name, alive) in living { groups.append(GroupFigures(name: name, state: alive.state, members: alive.members)) }
         }
         return groups.sorted { $0.name < $1.name }

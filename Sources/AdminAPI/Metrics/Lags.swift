@@ -5,33 +5,33 @@ import KafkaProtocol
 import Node
 import Storage
 
-/// How far consumer groups are behind: an entry for each committed offset, in the order in which a page tells them.
+/// Consumer lag: one entry for each committed offset, in the order of the metrics page.
 ///
-/// There may be fifty thousand, at every scrape: names are looked up once for each topic of a group, and the rest are plain arrays.
+/// A scrape may have 50,000 entries, so names are looked up once for each topic of a group, and the rest is kept in plain arrays.
 struct Lags: Sendable {
-    /// Of a partition that groups have committed offsets of. Each stands here once.
+    /// The log start and end offsets of a partition. Each partition of a consumed topic is listed once.
     struct Ends: Sendable {
         var group: RaftGroupID
         var start: Int64 = 0
-        /// -1: nothing is known of the partition now.
+        /// -1 if the partition's offsets are unknown.
         var end: Int64 = -1
     }
 
-    /// By topic of a group, in order: where its partitions begin in ``partitions``, and how many there are.
+    /// For each topic of each group, in order: the range of its partitions in ``partitions``.
     private(set) var topics: [Range<Int>] = []
     private(set) var partitions: [Ends] = []
-    /// Records that are there and not read; -1: not known.
+    /// The lag in records; -1 if unknown.
     private(set) var records: [Int64] = []
-    /// When the first of them was written, in milliseconds since the epoch; -1: not known, or there is none.
+    /// The timestamp of the first unread record, in milliseconds since the epoch; -1 if it is unknown or there is no such record.
     var times: [Int64] = []
 
-    /// How long ago the first record not read was written, in milliseconds; nil if that is not known. A producer's clock may be ahead of ours.
+    /// The age of the first unread record in milliseconds; nil if unknown. Never negative, although a producer's clock may be ahead.
     func age(_ entry: Int, at now: Int64) -> Int64? {
         if records[entry] == 0 { return 0 }
         return records[entry] > 0 && times[entry] >= 0 ? Swift.max(0, now - times[entry]) : nil
     }
 
-    /// - Parameter max: offsets to deal with; those behind are left out.
+    /// - Parameter max: the limit on committed offsets. Further ones are omitted.
     init(of groups: [GroupFigures], _ image: MetadataImage, max: Int) {
         var known: [Name: Range<Int>] = [:]
         var left = max
@@ -50,15 +50,15 @@ struct Lags: Sendable {
         }
     }
 
-    /// Tells where partitions begin and end: to be read after the committed offsets, so that no lag is negative.
+    /// Sets the log start and end offsets. Read them after the committed offsets, so that no lag is negative.
     mutating func setEnds(_ ends: (RaftGroupID) -> (start: Int64, end: Int64)?) {
         for place in partitions.indices {
             if let (start, end) = ends(partitions[place].group) { (partitions[place].start, partitions[place].end) = (start, end) }
         }
     }
 
-    /// Works out ``records``, and the times that are known already.
-    /// - Returns: what is not known: places in partitions, and where their times belong.
+    /// Computes ``records``, and fills in the times that `known` has.
+    /// - Returns: the offsets whose times must still be looked up, and their indices in ``times``.
     mutating func measure(_ groups: [GroupFigures], known: [PartitionOffset: Int64], max: Int) -> (
         places: [PartitionOffset], entries: [Int]
     ) {
@@ -68,7 +68,7 @@ struct Lags: Sendable {
             for topic in group.offsets.topics where left > 0 {
                 let range = topics[number]
                 number += 1
-                // Field by field: a copy of each entry would cost more than the rest.
+                // Access single fields: copying each entry would dominate the cost.
                 for index in topic.partitions.indices.prefix(left) {
                     let partition = range.lowerBound + Int(topic.partitions[index].partition)
                     guard range.contains(partition), partitions[partition].end >= 0 else {
@@ -76,7 +76,7 @@ struct Lags: Sendable {
                         times.append(-1)
                         continue
                     }
-                    // What was deleted before it was read is not counted: nobody can read it any more. An offset beyond the end was committed by hand.
+                    // Deleted records do not count as lag. An offset past the log end was committed manually, and has no lag.
                     let next = Swift.max(topic.partitions[index].offset.offset, partitions[partition].start)
                     let lag = Swift.max(0, partitions[partition].end - next)
                     if lag > 0 {

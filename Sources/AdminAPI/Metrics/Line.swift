@@ -1,8 +1,8 @@
 import Environment
 
-/// Writes into memory that is large enough: a page of metrics has numbers by the ten thousand.
+/// Formats text into preallocated memory, because a metrics page has tens of thousands of numbers.
 struct Line {
-    /// What a line has at most behind its beginning: two numbers, and what stands between them.
+    /// The maximum bytes of a line after its prefix: two numbers and their separators.
     static let restMax = 64
 
     private let space: UnsafeMutableRawBufferPointer
@@ -33,7 +33,7 @@ struct Line {
         write(number.magnitude, digits: digits)
     }
 
-    /// A thousandth of a number, without needless zeros.
+    /// Writes `number / 1000` with three decimals, or with none if it is an integer.
     mutating func write(thousandths number: Int64) {
         write(number / 1000)
         let rest = (number % 1000).magnitude
@@ -42,7 +42,7 @@ struct Line {
         write(rest, digits: 3)
     }
 
-    /// With zeros in front, if it has fewer.
+    /// Pads with leading zeros.
     private mutating func write(_ number: UInt64, digits: Int) {
         var rest = number
         for place in (end..<end + digits).reversed() {

@@ -1,4 +1,4 @@
-// Every family that a node tells.
+// The metric families that a node exposes.
 
 extension Metric {
     // MARK: Node
@@ -216,7 +216,7 @@ extension Metric {
         journalBytes, journalPending, slowDisk,
     ]
 
-    // MARK: Process, under the names that all of Prometheus' clients have for them
+    // MARK: Process, with the standard names of Prometheus client libraries
 
     static let processor = Metric(.counter, "process_cpu_seconds_total", help: "User and system CPU time used.")
     static let resident = Metric(.gauge, "process_resident_memory_bytes", help: "Resident memory, including mapped files.")

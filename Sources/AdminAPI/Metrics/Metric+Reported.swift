@@ -1,4 +1,4 @@
-// Families that are reported through swift-metrics, whose labels have dots where Prometheus has none.
+// Families that are reported through swift-metrics. Its labels may contain dots, which Prometheus does not allow.
 
 extension Metric {
     static let logLines = Metric(.counter, "martlet_log_lines_total", "level", help: "Lines logged, by level. Errors need attention.")
@@ -9,13 +9,13 @@ extension Metric {
 
     private static let byName = Dictionary(uniqueKeysWithValues: reported.map { ($0.name, $0) })
 
-    /// The family of what is reported under a label of swift-metrics: one of those above, or else one whose help says little.
+    /// The family for a swift-metrics label: one of those above, or a new one with a generic help text.
     static func reported(_ kind: Kind, _ label: String, labels: [String]) -> Metric {
         let name = name(of: label, kind)
         return byName[name] ?? Metric(kind, name, labels: labels.map(plain), help: "\(label), as reported by a library.")
     }
 
-    /// With its unit, and `_total` behind a counter.
+    /// The Prometheus name: a counter ends in `_total`, and a histogram in `_seconds`.
     private static func name(of label: String, _ kind: Kind) -> String {
         let ending =
             switch kind {
@@ -27,6 +27,6 @@ extension Metric {
         return name.hasSuffix(ending) ? name : name + ending
     }
 
-    /// Prometheus' names have letters, numbers and underscores.
+    /// Replaces characters other than ASCII letters and digits with underscores, as Prometheus requires.
     static func plain(_ label: String) -> String { String(label.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" }) }
 }

@@ -1,10 +1,10 @@
-/// A family of metrics: what its samples mean. All stand in ``Metric/sections``, from which docs/metrics.md is made.
+/// Describes a metric family. ``Metric/sections`` lists all families, and docs/metrics.md is generated from it.
 struct Metric: Sendable {
     enum Kind: String, Sendable {
         case counter, gauge, histogram
     }
 
-    /// With its unit, and `_total` if it is a counter.
+    /// Includes the unit, and `_total` for a counter.
     let name: String
     let kind: Kind
     let labels: [String]

@@ -1,11 +1,11 @@
 public import CoreMetrics
 import Synchronization
 
-/// The end of swift-metrics in this process: what our outer rooms and the libraries that they use report there comes to a page of metrics from here.
+/// The swift-metrics backend. It collects what the outer modules and their libraries report, for the metrics page.
 ///
-/// The node's cores do not count this way, but in plain integers of their own, which are added up for a page (``Survey``).
+/// The node's cores do not use it. They count in plain integers, which a ``Survey`` adds up.
 public final class MetricRegistry: MetricsFactory {
-    /// Series of a family. Those beyond are not told.
+    /// The series limit of a family. Further series are not exposed.
     private static let seriesMax = 1000
 
     private struct Family<Series: Sendable>: Sendable {
@@ -28,7 +28,7 @@ public final class MetricRegistry: MetricsFactory {
 
     public init() {}
 
-    /// Adds all that was reported.
+    /// Writes all reported metrics.
     func write(into text: inout MetricsText) {
         let families = families.withLock { $0 }
         for (_, family) in families.numbers.sorted(by: { $0.key < $1.key }) {
@@ -68,7 +68,7 @@ public final class MetricRegistry: MetricsFactory {
 
     public func makeMeter(label: String, dimensions: [(String, String)]) -> any MeterHandler { number(.gauge, label, dimensions) }
 
-    /// Told by its last value, also if it was to be aggregated.
+    /// Exposes the last value, even if `aggregate` is set.
     public func makeRecorder(label: String, dimensions: [(String, String)], aggregate: Bool) -> any RecorderHandler {
         number(.gauge, label, dimensions)
     }
@@ -77,7 +77,7 @@ public final class MetricRegistry: MetricsFactory {
         series(.histogram, label, dimensions, in: \.durations) { ReportedDurations() }
     }
 
-    // A series stays: what Prometheus has seen once shall not begin anew.
+    // Series are never removed, so that Prometheus does not see them reset.
     public func destroyCounter(_: any CounterHandler) {}
     public func destroyMeter(_: any MeterHandler) {}
     public func destroyRecorder(_: any RecorderHandler) {}

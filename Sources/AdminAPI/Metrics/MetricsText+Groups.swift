@@ -34,7 +34,7 @@ extension MetricsText {
         return all.count - told.count + max(0, told.reduce(0) { $0 + $1.offsets.count } - seriesMax)
     }
 
-    /// A topic of a group: what its lines have in common, and where its partitions stand in ``Lags``.
+    /// One topic of a group: its shared labels, and the range of its entries in ``Lags``.
     private struct Topic {
         var labels: Labels
         var partitions: [OffsetTable.Entry]
@@ -52,7 +52,7 @@ extension MetricsText {
                 next = entries.upperBound
             }
         }
-        // Field by field, here and below: a copy of each entry would cost more than its line.
+        // Access single fields, here and below: copying an entry would cost more than writing its line.
         for topic in topics {
             add(topic.labels, count: topic.entries.count) { (topic.partitions[$0].partition, topic.partitions[$0].offset.offset) }
         }
@@ -87,7 +87,7 @@ extension MetricsText {
 }
 
 extension RebalanceCause.Kind {
-    /// As labels have it.
+    /// The value of the `cause` label.
     var label: String {
         switch self {
         case .memberJoined: "member_joined"

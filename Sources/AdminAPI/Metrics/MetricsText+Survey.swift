@@ -7,10 +7,10 @@ import Quotas
 import Replication
 import Storage
 
-// What a survey found, family by family.
+// Writes the metric families of a survey.
 
 extension MetricsText {
-    /// What can be told while the node is starting.
+    /// The metrics that are available while the node is starting.
     init(process: ProcessFigures?) {
         self.init()
         begin(.ready)
@@ -21,9 +21,9 @@ extension MetricsText {
     }
 
     /// - Parameters:
-    ///   - process: nil where the system does not tell.
-    ///   - seriesMax: of a metric that has one for each partition or group.
-    ///   - capacity: bytes that the page may have.
+    ///   - process: nil if the system does not report process statistics.
+    ///   - seriesMax: the series limit of a per-partition or per-group metric.
+    ///   - capacity: the expected size of the page, in bytes.
     init(_ survey: Survey, process: ProcessFigures?, seriesMax: Int, capacity: Int) {
         self.init(capacity: capacity)
         writeClients(survey)
@@ -51,7 +51,7 @@ extension MetricsText {
         begin(.certificateExpiry)
         for (file, end) in node.gateway.certificates.ends.sorted(by: { $0.key < $1.key }) { add(end.milliseconds / 1000, file) }
         begin(.diskFree)
-        // Where the disk does not tell, there is nothing to tell.
+        // Omit the sample if the free space cannot be read.
         do throws(DiskError) { add(try node.environment.disk.freeBytes()) } catch { node.environment.log(.debug, "metrics: \(error)") }
         let shares = node.gateway.memory.shares
         begin(.recordMemory)
@@ -125,7 +125,7 @@ extension MetricsText {
         begin(.requests)
         for (apiKey, histogram) in inOrder {
             let failed = (failures[apiKey] ?? [:]).sorted { $0.key.rawValue < $1.key.rawValue }
-            // What a core answers while it tells may stand in one of the two and not yet in the other.
+            // A request that completes during the report may be counted as a failure before it is in the histogram.
             let all = histogram.count
             add(all - min(all, failed.reduce(0) { $0 + $1.value }), "\(apiKey)", ErrorCode.none.name)
             for (error, count) in failed { add(count, "\(apiKey)", error.name) }
@@ -151,7 +151,7 @@ extension MetricsText {
         writeUnpublished(survey, names, seriesMax)
         begin(.segments)
         add(survey.partitions.values.reduce(0) { $0 + $1.segments })
-        // As many starts are left out as ends.
+        // The start and end offset metrics omit the same number of series.
         return max(0, names.count - seriesMax) + 2 * max(0, count - seriesMax)
     }
 
@@ -196,8 +196,8 @@ extension MetricsText {
         for topic in topics.prefix(seriesMax) { add(topic.waiting, topic.name) }
     }
 
-    /// Of each partition that this node leads.
-    /// - Returns: how many those are.
+    /// Writes one offset for each partition that this node leads.
+    /// - Returns: the number of those partitions.
     private mutating func writeOffsets(
         _ metric: Metric, _ names: [String], _ survey: Survey, _ seriesMax: Int, _ offset: (PartitionReport) -> Int64
     ) -> Int {

@@ -3,16 +3,16 @@ import NIOCore
 
 /// Writes the text format of Prometheus, version 0.0.4: families one after another, each with its help and type before its first sample.
 ///
-/// A page may have a hundred thousand lines, a new one each second: what many of them have in common is made once (``Labels``), and lines that differ in a
-/// number alone are written together.
+/// A page may have 100,000 lines and be scraped every second. Shared label prefixes are therefore encoded once (``Labels``), and lines that
+/// differ only in a number are written together.
 struct MetricsText {
-    /// The first labels of a family with their values, as they stand in its lines.
+    /// The encoded leading labels of a family, with their values.
     struct Labels {
         fileprivate var bytes: [UInt8] = []
         fileprivate var count = 0
     }
 
-    /// A number in place of a sample that is to be left out.
+    /// The value of a sample that is to be omitted.
     static let none = Int64.min
 
     /// The page as it is sent.
@@ -20,10 +20,10 @@ struct MetricsText {
     private var metric: Metric?
     private var isBegun = false
 
-    /// - Parameter capacity: bytes that the page may have: memory is taken once then.
+    /// - Parameter capacity: the expected size of the page in bytes, so that the buffer is allocated once.
     init(capacity: Int = 4096) { buffer = ByteBufferAllocator().buffer(capacity: capacity) }
 
-    /// The samples that follow are of this family. One without samples leaves no trace.
+    /// Starts a family. A family without samples is not written.
     mutating func begin(_ metric: Metric) {
         self.metric = metric
         isBegun = false
@@ -34,7 +34,7 @@ struct MetricsText {
 
     mutating func add(_ value: Double, _ labels: String...) { add(value, labels) }
 
-    /// - Parameter labels: the values of the family's labels, in order, as for all others.
+    /// - Parameter labels: the values of the family's labels, in order.
     mutating func add(_ value: Double, _ labels: [String]) { add("\(value)", "", labels, nil) }
 
     mutating func add(_ histogram: DurationHistogram, _ labels: String...) { add(histogram, labels) }
@@ -49,7 +49,7 @@ struct MetricsText {
         add(String(count), "_count", labels, nil)
     }
 
-    /// The upper ends of a histogram's classes, in seconds, as labels have them.
+    /// The upper bounds of the histogram buckets in seconds, as `le` label values.
     private static let bounds =
         DurationHistogram.bounds.map { nanoseconds in
             nanoseconds % 1_000_000_000 == 0 ? "\(nanoseconds / 1_000_000_000)" : "\(Double(nanoseconds) / 1e9)"
@@ -70,10 +70,10 @@ struct MetricsText {
 
     // MARK: - Many samples
 
-    /// - Parameter values: of the first labels of the family. Families that begin with the same labels may share what is made of them.
+    /// Encodes the values of the family's leading labels. Families with the same leading labels can share the result.
     func labels(_ values: String...) -> Labels { labels(values) }
 
-    /// A sample whose labels are all known.
+    /// Adds a sample whose labels are all encoded already.
     mutating func add(_ value: some FixedWidthInteger, _ labels: Labels) {
         let metric = writeHead()
         invariant(labels.count == metric.labels.count, "a sample of \(metric.name) must have the labels \(metric.labels)")
@@ -85,7 +85,7 @@ struct MetricsText {
 
     /// Samples that differ in their last label, a number.
     /// - Parameters:
-    ///   - thousandths: whether values are told divided by a thousand: milliseconds as seconds.
+    ///   - thousandths: whether to divide values by 1000, to write milliseconds as seconds.
     ///   - sample: the last label and the value of each; ``none`` leaves it out.
     mutating func add(_ labels: Labels, count: Int, thousandths: Bool = false, _ sample: (Int) -> (last: Int32, value: Int64)) {
         guard isBegun || (0..<count).contains(where: { sample($0).value != Self.none }) else { return }
@@ -127,7 +127,7 @@ struct MetricsText {
             labels.bytes.append(UInt8(ascii: place == 0 ? "{" : ","))
             labels.bytes += metric.labels[place].utf8
             labels.bytes += "=\"".utf8
-            // By bytes: to Swift a quote and an accent behind it are one character, and so are the two that end a line on Windows.
+            // Escape bytes, not characters: Swift treats a quote with a combining accent as one character, and CRLF too.
             for byte in value.utf8 {
                 switch byte {
                 case UInt8(ascii: "\\"), UInt8(ascii: "\""): labels.bytes += [UInt8(ascii: "\\"), byte]

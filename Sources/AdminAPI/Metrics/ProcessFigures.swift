@@ -2,7 +2,7 @@ import Glibc
 
 /// What this process uses, from `/proc`.
 struct ProcessFigures: Sendable {
-    /// Of all its threads, in user code and in the kernel.
+    /// User and system CPU time of all threads.
     var processorSeconds: Double
     var residentBytes: Int64
     var virtualBytes: Int64
@@ -27,7 +27,7 @@ struct ProcessFigures: Sendable {
         descriptorsMax = UInt64(limit.rlim_cur)
     }
 
-    /// Since Linux 6.2 the directory's size is their number. Before, and there may be a hundred thousand, they are counted.
+    /// Since Linux 6.2 the directory's size is the number of descriptors. Older kernels need a scan, of perhaps 100,000 entries.
     private static func countDescriptors() -> Int {
         let path = "/proc/self/fd"
         var status = stat()
@@ -36,11 +36,11 @@ struct ProcessFigures: Sendable {
         defer { closedir(directory) }
         var count = 0
         while readdir(directory) != nil { count += 1 }
-        // Not itself, its parent, and the one that reads it.
+        // Exclude ".", ".." and the descriptor of this scan.
         return max(0, count - 3)
     }
 
-    /// When the process began, in seconds since 1970. Worked out once: it must not waver with the clocks it is made of, or it looks like a restart.
+    /// The process start time, in seconds since 1970. Computed once, because jitter between the clocks would look like a restart.
     static let startedAt: Double? = read("/proc/self/stat").flatMap { fields($0)[22] }.flatMap { Double($0) }.map { ticks in
         func seconds(_ clock: clockid_t) -> Double {
             var time = timespec()

@@ -3,7 +3,7 @@ import Environment
 import Node
 import Storage
 
-/// All that a page of metrics is made of, gathered from the cores and from other nodes.
+/// The data for one metrics page, gathered from the cores and from other nodes.
 struct Survey: Sendable {
     private static let groupNameBytesMax = 512
 
@@ -16,9 +16,9 @@ struct Survey: Sendable {
     let groups: [GroupFigures]
     /// Groups that get no series of their own, because each series would repeat a very long name.
     let groupsWithLongNames: [GroupFigures]
-    /// Taken after the committed offsets that stand in ``groups``.
+    /// Read after the committed offsets in ``groups``.
     var partitions: [RaftGroupID: PartitionReport] = [:]
-    /// Later still.
+    /// Measured after ``partitions``.
     var lags: Lags
 
     init(node: Node, version: String, isReady: Bool, cores: [CoreReport], seriesMax: Int) {

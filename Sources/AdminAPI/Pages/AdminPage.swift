@@ -1,6 +1,6 @@
 import NIOHTTP1
 
-/// What can be asked for, by its path. Everything but what changes something is only read.
+/// The admin pages, by path. All but `logLevel` are read-only.
 enum AdminPage: String {
     case overview = "/"
     case live = "/live"
@@ -12,10 +12,10 @@ enum AdminPage: String {
     case raft = "/debug/raft"
     case logLevel = "/log-level"
 
-    /// Everything of the web console is below this path.
+    /// The path prefix of the web console.
     static let console = "/console/"
 
-    /// For people who look around.
+    /// The index of pages, shown at `/` and with a 404.
     static let list = """
         /console/            the web console, for a browser
         /live                200 while the event loops are responsive
@@ -28,7 +28,7 @@ enum AdminPage: String {
         /log-level           debug, info, warning or error; PUT changes it
         """
 
-    /// - Parameter path: slashes too many are forgiven.
+    /// Extra slashes in `path` are ignored.
     init?(path: String) {
         let parts = path.split(separator: "/")
         if parts.count == 3, parts.starts(with: ["debug", "groups"]) {
@@ -38,9 +38,9 @@ enum AdminPage: String {
         }
     }
 
-    /// Orchestrators and load balancers, which ask for health, have no secrets to show.
+    /// Health probes need no authentication: orchestrators and load balancers have no credentials.
     var isForEverybody: Bool { self == .live || self == .ready }
 
-    /// Whoever can get a page can ask for its head.
+    /// Every page supports GET and HEAD.
     var methods: [HTTPMethod] { self == .logLevel ? [.GET, .HEAD, .PUT] : [.GET, .HEAD] }
 }

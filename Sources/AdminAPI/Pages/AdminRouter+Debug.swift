@@ -6,11 +6,11 @@ import NIOCore
 import Node
 import Replication
 
-// For people who look for a fault.
+// Pages for troubleshooting.
 
 extension AdminRouter {
     func showGroup(at path: String, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
-        // In the path names stand with escapes: they may have any characters.
+        // A group name may contain any character, so it is percent-encoded in the path.
         guard let name = path.split(separator: "/").last.flatMap({ String($0).removingPercentEncoding }) else {
             return reply(.text(.badRequest, "the group name has an invalid percent escape, or is not valid UTF-8"))
         }
@@ -27,7 +27,7 @@ extension AdminRouter {
     }
 
     private struct ConnectionsPage: Encodable {
-        /// Also those that are not shown.
+        /// The total, including connections that are not listed.
         var count: Int
         var connections: [ConnectionReport]
     }
@@ -41,7 +41,7 @@ extension AdminRouter {
     }
 
     private struct RaftPage: Encodable {
-        /// Also those that are not shown.
+        /// The total, including Raft groups that are not listed.
         var count: Int
         var groups: [RaftInspection]
     }
@@ -60,7 +60,7 @@ extension AdminRouter {
     // MARK: - Log
 
     func changeLogLevel(_ request: AdminRequest) -> AdminResponse {
-        // Metrics are often read from elsewhere; what changes something is for those who are on the machine.
+        // The port is often open to remote scrapers, so accept changes only from this machine.
         guard request.isLocal else { return .text(.forbidden, "the log level can be changed only from this machine") }
         guard request.body.readableBytes <= limits.bodyBytesMax else {
             return .text(.payloadTooLarge, "the body is too long for a log level: the limit is \(limits.bodyBytesMax) bytes")
@@ -75,7 +75,7 @@ extension AdminRouter {
 }
 
 extension MetadataImage {
-    /// What the Raft groups replicate, in words.
+    /// A readable name for each Raft group.
     fileprivate var groupNames: [RaftGroupID: String] {
         var names = [RaftGroupID.metadata: "metadata"]
         for (shard, group) in (shards?.groups ?? []).enumerated() { names[group] = "coordinator \(shard)" }

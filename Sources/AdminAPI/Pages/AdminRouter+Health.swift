@@ -3,13 +3,13 @@ import NIOCore
 import Platform
 import Synchronization
 
-// What orchestrators and load balancers ask.
+// Liveness and readiness probes.
 
 extension AdminRouter {
-    /// How long a core may take to answer. One that works takes microseconds.
+    /// How long a core may take to respond. A healthy core takes microseconds.
     private static let lifeMax: Duration = .seconds(2)
 
-    /// Asks every core for a sign of life. While a node opens what is on its disk its cores are busy with that: to restart it would only begin anew.
+    /// Checks that every core responds. A node that is still loading its data counts as live: a restart would only repeat the loading.
     func checkLife(_ reply: @escaping @Sendable (AdminResponse) -> Void) {
         guard let cores = stage.running?.cores else { return reply(.text(.ok, "the node is starting")) }
         let signs = (0..<cores.coreCount).map { core in
@@ -32,12 +32,12 @@ extension AdminRouter {
         var description: String { "core \(core) has not responded for \(AdminRouter.lifeMax)" }
     }
 
-    /// 200 when clients may come, else 503 and why not.
+    /// 200 if the node is ready for clients, otherwise 503 with the reason.
     var readiness: AdminResponse {
         if let obstacle { .text(.serviceUnavailable, "not ready: \(obstacle)") } else { .text(.ok, "ready") }
     }
 
-    /// What keeps clients away, in words; nil if nothing does.
+    /// Why the node is not ready for clients; nil if it is ready.
     var obstacle: String? {
         switch stage {
         case .starting: "this node is looking for its cluster, or loading its data from disk"

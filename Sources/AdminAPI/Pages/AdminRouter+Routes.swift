@@ -4,14 +4,14 @@ import NIOCore
 import NIOHTTP1
 import Node
 
-// Leads each request to its page.
+// Routes each request to its page.
 
 extension AdminRouter {
-    /// Answers in any case, on the admin HTTP's loop: the node's cores may stand still, or end.
-    /// - Parameter promise: for a caller that may stop waiting, which it says by an answer of its own.
+    /// Always responds, on the admin event loop, even if the node's cores stall or stop.
+    /// - Parameter promise: lets the caller stop waiting, by completing the promise itself.
     func answer(_ request: AdminRequest, promise: EventLoopPromise<AdminResponse>? = nil) -> EventLoopFuture<AdminResponse> {
         let answered = promise ?? loop.makePromise(of: AdminResponse.self)
-        // Only the first answer counts.
+        // The first response wins: the page's, or this timeout's.
         let patience = loop.scheduleTask(in: TimeAmount(limits.answerMax)) {
             answered.succeed(.text(.serviceUnavailable, "the node's cores have not responded for \(self.limits.answerMax)"))
         }

@@ -8,23 +8,23 @@ import Replication
 struct StatusPage: Encodable {
     struct Peer: Encodable {
         var id: Int32
-        /// This node, or one that it hears from.
+        /// True for this node and for reachable peers.
         var lives: Bool
-        /// What an operator wants of it: active, drained, leaving.
+        /// The state that the operator set: active, drained or leaving.
         var state: String
         var rack: String?
         /// By listener.
         var addresses: [String: String]
-        /// How many groups it leads, by kind.
+        /// The number of Raft groups that the node leads, by kind.
         var leads: [String: Int]
-        /// What its release can do, as the cluster counts it: the first and the last feature level that it knows.
+        /// The lowest and highest feature level that the node has registered.
         var featureLevels: [Int16]
     }
 
     var node: Int32
-    /// Of this node's release.
+    /// This node's release.
     var version: String
-    /// What all nodes do together: raised when every node knows the next.
+    /// The cluster's feature level. It is raised when all nodes support the next one.
     var featureLevel: Int16
     var cluster: String
     var ready: Bool
@@ -33,11 +33,11 @@ struct StatusPage: Encodable {
     var nodes: [Peer]
     /// Consumer groups that this node coordinates, by state.
     var groups: [String: Int]
-    /// Raft groups that nobody is known to lead.
+    /// Raft groups without a known leader.
     var leaderless: Int
     var topics: Int
     var partitions: Int
-    /// Partitions on their way to other nodes.
+    /// Partitions that are being reassigned.
     var moves: Int
 
     init(_ node: Node, _ cores: [CoreReport], version: String, obstacle: String?) {
@@ -76,7 +76,7 @@ extension AdminRouter {
         }
     }
 
-    /// - Parameter body: makes the answer, if the node runs.
+    /// Calls `body` if the node is running, and otherwise responds with 503.
     func whileRunning(_ reply: @escaping @Sendable (AdminResponse) -> Void, _ body: (Node) -> Void) {
         guard let node = stage.running?.node else { return reply(.text(.serviceUnavailable, "the node is starting")) }
         body(node)

@@ -4,13 +4,13 @@ import Node
 import Platform
 import Synchronization
 
-/// Knows how far the node is, and answers what is asked of it. Any thread.
+/// Tracks the node's lifecycle stage and handles admin requests. Thread-safe.
 final class AdminRouter: Sendable {
     enum Stage: Sendable {
-        /// It looks for its cluster, or opens what is on its disk.
+        /// The node is looking for its cluster, or loading its data from disk.
         case starting
         case opened(Node, EventLoopCores)
-        /// Clients are let in.
+        /// The node accepts clients.
         case serving(Node, EventLoopCores)
         case stopping(Node, EventLoopCores)
 
@@ -23,7 +23,7 @@ final class AdminRouter: Sendable {
     }
 
     let version: String
-    /// Of the admin HTTP itself.
+    /// The admin server's own event loop.
     let loop: any EventLoop
     let limits: AdminLimits
     let logLevel: LogThreshold
@@ -32,7 +32,7 @@ final class AdminRouter: Sendable {
     let reported: MetricRegistry
     let scrapes: NIOLoopBoundBox<Scrapes>
     let console: (any ConsoleBackend)?
-    /// How many connections are being sent events.
+    /// The number of open event streams.
     let streams: NIOLoopBoundBox<Int>
     let slots: NIOLoopBoundBox<AdminSlots>
     private let state = Mutex(Stage.starting)
