@@ -2,7 +2,7 @@ import COpenSSL
 public import Environment
 public import NIOSSL
 
-/// What a certificate says of its owner.
+/// The identity, usage and validity fields of a certificate.
 public struct CertificateDetails: Hashable, Sendable {
     /// As Kafka writes it: `CN=alice,OU=users,C=US`.
     public var subject = ""
@@ -12,7 +12,7 @@ public struct CertificateDetails: Hashable, Sendable {
     public var addresses: [String] = []
     public var emails: [String] = []
     public var uris: [String] = []
-    /// Object identifiers of what it may be used for; nil: for anything.
+    /// The OIDs of the extended key usage; nil if the usage is unrestricted.
     public var usages: [String]?
     public var notBefore = WallTime(milliseconds: .min)
     public var notAfter = WallTime(milliseconds: .max)
@@ -40,10 +40,10 @@ public struct CertificateDetails: Hashable, Sendable {
         }
     }
 
-    /// The names and addresses by which its owner may be dialled.
+    /// The host names and IP addresses that the certificate is valid for.
     public var names: [String] { hosts + addresses }
 
-    /// Whether it may be shown by who connects.
+    /// Whether a client may present it.
     var isForClients: Bool { usages.map { $0.contains(Self.forClients) || $0.contains(Self.forAnything) } ?? true }
 
     /// Whether a server may present it.

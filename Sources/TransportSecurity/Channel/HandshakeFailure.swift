@@ -2,10 +2,10 @@ import Environment
 import NIOCore
 import NIOSSL
 
-/// Why a connection did not come to be: one sentence for an operator, with what to do where that is known.
+/// Why a TLS handshake failed: one sentence for an operator, with the remedy if one is known.
 struct HandshakeFailure: Hashable {
     var cause: String
-    /// Whether anybody should look at it. Port checks and clients that vanish are everyday.
+    /// Whether the failure deserves a warning. Port checks and clients that disconnect are routine.
     var isNews = true
 
     init(_ cause: String, isNews: Bool = true) {
@@ -30,9 +30,9 @@ struct HandshakeFailure: Hashable {
     }
 
     /// - Parameters:
-    ///   - alert: what the other side said in plain words.
-    ///   - peer: the certificate that the other side has shown, if it came so far.
-    ///   - own: the one shown to it.
+    ///   - alert: the unencrypted alert that the peer sent, if any.
+    ///   - peer: the peer's certificate, if the handshake got that far.
+    ///   - own: this node's certificate.
     init(_ error: any Error, alert: UInt8?, peer: CertificateDetails?, own: CertificateDetails, at now: WallTime) {
         if let refusal = error as? TLSProblem {
             self.init(refusal.description)
@@ -57,7 +57,7 @@ struct HandshakeFailure: Hashable {
         }
     }
 
-    /// BoringSSL's word for what happened, `CERTIFICATE_VERIFY_FAILED`; nil if the connection just ended. Its texts read
+    /// BoringSSL's reason code, such as `CERTIFICATE_VERIFY_FAILED`; nil if the connection just ended. Its error texts have the form
     /// `...:OPENSSL_internal:WORD at FILE:LINE`.
     static func word(_ error: any Error) -> String? {
         var cause = error as? BoringSSLError
@@ -66,7 +66,7 @@ struct HandshakeFailure: Hashable {
         return text.firstRange(of: "OPENSSL_internal:").map { text[$0.upperBound...].prefix { $0 != " " } }.map(String.init)
     }
 
-    /// The same words for alerts, by their numbers (RFC 8446, section 6).
+    /// The reason code for an alert number (RFC 8446, section 6).
     private static func word(_ alert: UInt8) -> String? {
         switch alert {
         case 42: "SSLV3_ALERT_BAD_CERTIFICATE"

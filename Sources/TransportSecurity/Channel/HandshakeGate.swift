@@ -1,8 +1,8 @@
 import NIOCore
 import NIOSSL
 
-/// First in the pipeline of an accepted connection until its handshake is done. Bytes wait here for the loop's ``HandshakeQueue``; the TLS handler
-/// is made when the first of them have their turn, so that a connection that says nothing costs next to nothing. Confined to its loop.
+/// The first handler of an accepted connection until its handshake is done. Incoming bytes wait here for the loop's ``HandshakeQueue``. The
+/// TLS handler is created when the first bytes are processed, so a silent connection costs almost nothing. Confined to its loop.
 final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler, HandshakeStep {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
@@ -10,7 +10,7 @@ final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler, Handsh
 
     private let queue: HandshakeQueue
     private let patience: TimeAmount
-    /// Makes the handlers behind this one.
+    /// Adds the handlers that follow this one.
     private let begin: (HandshakeGate) throws -> Void
     private let failed: (HandshakeFailure) -> Void
     private var context: ChannelHandlerContext?
@@ -19,12 +19,12 @@ final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler, Handsh
     private var isReadDue = false
     private var hasBegun = false
     private var isDone = false
-    /// Whether it has told a failure itself; what then comes from the TLS handler only follows from that.
+    /// Whether the gate has reported a failure. Later errors of the TLS handler are its consequences.
     private(set) var hasFailed = false
-    /// What the other side said in plain words before it left, as OpenSSL does when it rejects a certificate: the TLS handler, which expects it
-    /// encrypted, cannot read that.
+    /// An unencrypted alert from the peer, such as OpenSSL sends when it rejects a certificate. The TLS handler expects an encrypted alert,
+    /// and cannot read this one.
     private(set) var alert: UInt8?
-    /// Whether it left with bytes still waiting for their turn: it may have finished its part.
+    /// Whether the peer disconnected while its bytes were still queued. It may have completed its side of the handshake.
     private(set) var hasLeftEarly = false
 
     init(
@@ -37,7 +37,7 @@ final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler, Handsh
         self.failed = failed
     }
 
-    /// The handshake is done: from here on everything passes.
+    /// Marks the handshake as done, after which the gate removes itself.
     func open() {
         isDone = true
         timer?.cancel()
@@ -57,7 +57,7 @@ final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler, Handsh
             do { try begin(self) } catch { return fail(HandshakeFailure("\(error)")) }
         }
         for part in bytes { context.fireChannelRead(wrapInboundOut(part)) }
-        // What they brought may have ended the connection.
+        // Processing the bytes may have closed the connection.
         guard self.context != nil else { return }
         context.fireChannelReadComplete()
         if isReadDue {
@@ -109,7 +109,7 @@ final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler, Handsh
         if held.isEmpty { context.fireChannelReadComplete() }
     }
 
-    /// While bytes wait no more are read.
+    /// Pauses reading while bytes are queued.
     func read(context: ChannelHandlerContext) {
         if held.isEmpty { context.read() } else { isReadDue = true }
     }

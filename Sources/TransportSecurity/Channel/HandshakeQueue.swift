@@ -1,14 +1,14 @@
 import DequeModule
 public import NIOCore
 
-/// Handshakes of one loop, one at a time. A handshake costs as much as hundreds of requests: after each, whoever is connected already gets the
-/// loop for as long as it took. So a flood of new connections slows new connections, and takes at most half of a core from the others.
+/// Runs the handshakes of one event loop, one step at a time. A handshake costs as much as hundreds of requests, so after each step the
+/// queue pauses for as long as the step took. A flood of new connections therefore takes at most half of a core.
 final class HandshakeQueue: Sendable {
     private struct State {
         var waiting: Deque<any HandshakeStep> = []
-        /// Until then the loop is the others'.
+        /// No step runs before this time.
         var resumption = NIODeadline.uptimeNanoseconds(0)
-        /// A step runs, or a timer will bring the next.
+        /// Whether a step is running, or a timer is set for the next one.
         var isTaken = false
     }
 
@@ -20,7 +20,7 @@ final class HandshakeQueue: Sendable {
         state = NIOLoopBoundBox.makeBoxSendingValue(State(), eventLoop: loop)
     }
 
-    /// Gives a step its turn, at once if nobody was before it. On the loop.
+    /// Queues a step. It runs at once if the queue is empty and not pausing. Call it on the loop.
     func enter(_ step: any HandshakeStep) {
         state.value.waiting.append(step)
         if !state.value.isTaken { runNext() }
@@ -37,7 +37,7 @@ final class HandshakeQueue: Sendable {
         }
         guard !state.value.waiting.isEmpty else { return }
         state.value.isTaken = true
-        // A timer, not a task: tasks run before sockets are looked at again.
+        // Use a timer: a task would run before the loop polls its sockets again.
         loop.assumeIsolated().scheduleTask(deadline: state.value.resumption) {
             self.state.value.isTaken = false
             self.runNext()
@@ -52,7 +52,7 @@ final class HandshakeQueue: Sendable {
     }
 }
 
-/// A part of a handshake: what can be done with the bytes that are here.
+/// The part of a handshake that can be done with the bytes received so far.
 protocol HandshakeStep: AnyObject {
     /// False once the connection is gone.
     var isWanted: Bool { get }

@@ -2,7 +2,7 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 
-/// Behind a TLS handler: tells when the handshake is done, and why it failed if it does; keeps TLS's everyday ends from whoever comes after.
+/// Follows a TLS handler in the pipeline. Reports the handshake's result, and hides routine TLS shutdown errors from later handlers.
 /// Confined to its loop.
 final class HandshakeWatch: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
@@ -45,13 +45,13 @@ final class HandshakeWatch: ChannelInboundHandler {
         }
     }
 
-    /// The first reason is the cause; others follow from it.
+    /// Reports only the first error. Later ones are its consequences.
     private func fail(_ error: any Error) {
         guard !hasFailed else { return }
         hasFailed = true
         failed(error, peer)
     }
 
-    /// What the other side has shown, verified or not.
+    /// The peer's certificate, verified or not.
     private var peer: CertificateDetails? { handler.peerCertificate.flatMap(CertificateDetails.init) }
 }

@@ -1,14 +1,14 @@
 import Environment
 
-/// Keeps lines that come again and again from filling a log: one goes through when it is new, and then once a minute with how often it came since.
+/// Rate-limits repeated log lines: a line is logged when it is new, and then at most once a minute with a repeat count.
 struct RepeatedLines {
     private static let interval: Duration = .seconds(60)
     private static let linesMax = 1000
 
     private var seen: [String: (told: Instant, since: Int)] = [:]
 
-    /// - Parameter key: what makes lines the same.
-    /// - Returns: how many like it were kept back before it; nil if this one is to be kept back too.
+    /// - Parameter key: identifies equal lines.
+    /// - Returns: how many equal lines were suppressed before this one; nil if this one is suppressed too.
     mutating func pass(_ key: String, at now: Instant) -> Int? {
         if let (told, since) = seen[key] {
             guard now - told >= Self.interval else {
@@ -18,7 +18,7 @@ struct RepeatedLines {
             seen[key] = (now, 0)
             return since
         }
-        // Too many kinds at once: better some lines twice than memory without end.
+        // Bound the memory, at the cost of repeating some lines.
         if seen.count >= Self.linesMax { seen.removeAll() }
         seen[key] = (now, 0)
         return 0

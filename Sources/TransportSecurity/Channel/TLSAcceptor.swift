@@ -3,7 +3,7 @@ public import NIOCore
 import NIOSSL
 import Synchronization
 
-/// The server's side of TLS on accepted connections: handshakes by turns, with the newest certificates, and a line in the log for each that fails.
+/// Server-side TLS for accepted connections. Queues handshakes, uses the newest certificates, and logs failures.
 public final class TLSAcceptor: Sendable {
     private let name: String
     private let contexts: TLSContexts
@@ -14,9 +14,9 @@ public final class TLSAcceptor: Sendable {
     private let lines = Mutex(RepeatedLines())
 
     /// - Parameters:
-    ///   - name: of the door, for the log.
-    ///   - policy: one of those of `contexts`.
-    ///   - patience: how long a connection may take for its handshake.
+    ///   - name: the listener's name, for the log.
+    ///   - policy: one of the policies of `contexts`.
+    ///   - patience: the handshake timeout.
     public init(
         name: String, contexts: TLSContexts, policy: TLSPolicy, queues: HandshakeQueues, patience: Duration,
         environment: any NodeEnvironment
@@ -29,9 +29,9 @@ public final class TLSAcceptor: Sendable {
         self.environment = environment
     }
 
-    /// Puts TLS on a channel just accepted; on its loop.
-    /// - Parameter secured: called on the loop when the handshake is done, with the peer's certificate if it has shown one; adds the handlers that
-    ///   serve the connection, or refuses it by throwing.
+    /// Adds TLS to a newly accepted channel. Call it on the channel's loop.
+    /// - Parameter secured: called on the loop when the handshake is done, with the peer's certificate if it has shown one; adds the
+    ///   handlers that serve the connection, or refuses it by throwing.
     public func accept(_ channel: any Channel, secured: @escaping (CertificateDetails?) throws -> Void) throws {
         guard let queue = queues[channel.eventLoop] else {
             violated("a connection must run on an event loop of the handshake queues' group")
@@ -50,7 +50,7 @@ public final class TLSAcceptor: Sendable {
         let handler = NIOSSLServerHandler(context: contexts[policy])
         let remote = channel.remoteAddress
         let watch = HandshakeWatch(handler) { peer in
-            // A session resumed was verified when it began.
+            // A resumed session skips verification, and the certificate may have expired since.
             if let peer, self.environment.clock.wallTime > peer.notAfter {
                 throw TLSProblem("its certificate (\(peer.subject)) expired on \(CertificateExpiry.text(peer.notAfter))")
             }

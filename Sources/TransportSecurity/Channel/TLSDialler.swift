@@ -2,7 +2,7 @@ import Environment
 public import NIOCore
 package import NIOSSL
 
-/// TLS for a program that dials: whom it trusts, and who it is. One for all its connections.
+/// Client-side TLS: the trusted CAs and the client certificate. One value serves all connections of a program.
 public struct TLSDialler: Sendable {
     private let context: NIOSSLContext
     /// For libraries that set up TLS themselves.
@@ -12,7 +12,7 @@ public struct TLSDialler: Sendable {
     ///
     /// - Parameters:
     ///   - authorities: the CAs that are trusted, a PEM file; nil: those of the system.
-    ///   - certificate: shown to who asks for one, a PEM file; nil: none.
+    ///   - certificate: the client certificate, a PEM file; nil: none.
     ///   - key: the certificate's private key; nil: in the same file.
     public init(authorities: String?, certificate: String? = nil, key: String? = nil) throws(TLSProblem) {
         var configuration = TLSConfiguration.makeClientConfiguration()
@@ -36,8 +36,8 @@ public struct TLSDialler: Sendable {
         configuration.privateKey = .privateKey(try TLSMaterial.key(files))
     }
 
-    /// Takes any certificate for good: only to find out whether somebody is there. Nothing that matters may go over such a connection.
-    /// - Parameter files: what is shown to who asks for a certificate; nil: nothing.
+    /// Accepts any server certificate. Use it only to check that a server is reachable, and never to send sensitive data.
+    /// - Parameter files: the client certificate and key; nil: none.
     public static func trustingAnybody(as files: TLSFiles? = nil) throws(TLSProblem) -> TLSDialler {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.certificateVerification = .none
@@ -50,15 +50,15 @@ public struct TLSDialler: Sendable {
         }
     }
 
-    /// Puts TLS on a channel that connects to a host, before those handlers that are to speak through it; on its loop.
+    /// Adds TLS to an outgoing channel. Call it on the channel's loop, before adding the application's handlers.
     ///
     /// - Parameters:
-    ///   - secured: called when the handshake is done, with the certificate that was shown.
+    ///   - secured: called after the handshake, with the server's certificate.
     ///   - failed: called at most once, if the handshake fails. The channel closes then.
     public func secure(
         _ channel: any Channel, host: String, secured: @escaping (CertificateDetails?) -> Void, failed: @escaping (TLSRefusal) -> Void
     ) throws {
-        // An address is looked for in the certificate without being named: TLS knows only host names (RFC 6066, section 3).
+        // SNI allows only host names (RFC 6066, section 3). An IP address is still checked against the certificate.
         let handler = try NIOSSLClientHandler(context: context, serverHostname: Self.isAddress(host) ? nil : host)
         let watch = HandshakeWatch(handler, secured: secured, failed: { error, peer in failed(TLSRefusal(error, dialled: host, peer)) })
         try channel.pipeline.syncOperations.addHandlers([handler, watch])

@@ -3,29 +3,29 @@ public import NIOCore
 import NIOSSL
 import Synchronization
 
-/// Mutual TLS between the nodes of a cluster. Either side must show a certificate of a CA that is trusted, and it must name the node: `node-3` for node 3, as
-/// its common name or among its alternative names.
+/// Mutual TLS between nodes. Each side must present a certificate from a trusted CA. It must name the node (`node-3` for node 3) in its
+/// common name or in a subject alternative name.
 public final class TLSPeers: Sendable {
     private let contexts: TLSContexts
     private let policy: TLSPolicy
     private let environment: any NodeEnvironment
     private let lines = Mutex(RepeatedLines())
 
-    /// - Parameter policy: one of those of `contexts`, which asks for the peer's certificate.
+    /// - Parameter policy: a policy of `contexts` that requests the peer's certificate.
     public init(_ contexts: TLSContexts, policy: TLSPolicy, environment: any NodeEnvironment) {
         self.contexts = contexts
         self.policy = policy
         self.environment = environment
     }
 
-    /// What a node's certificate is made out to.
+    /// The name that a node's certificate must contain.
     public static func name(of node: NodeID) -> String { "node-\(node)" }
 
-    /// Puts TLS on a channel, before those handlers that speak for the node; on its loop.
-    /// - Parameter isServer: the other side dialled.
+    /// Adds TLS to a channel. Call it on the channel's loop, before adding the peer protocol's handlers.
+    /// - Parameter isServer: whether the peer opened the connection.
     public func secure(_ channel: any Channel, isServer: Bool) throws {
         let context = contexts[policy]
-        // The name is not that of a host: see ``objection(to:on:)``.
+        // No host name verification: ``objection(to:on:)`` checks the node's name instead.
         let handler: NIOSSLHandler =
             isServer ? NIOSSLServerHandler(context: context) : try NIOSSLClientHandler(context: context, serverHostname: nil)
         let remote = channel.remoteAddress
@@ -39,7 +39,7 @@ public final class TLSPeers: Sendable {
         try channel.pipeline.syncOperations.addHandlers([handler, watch])
     }
 
-    /// Why who is on a channel is not taken for a node; nil if its certificate names it. On the channel's loop, after the handshake.
+    /// Why the peer is not accepted as `node`; nil if its certificate names that node. Call it on the channel's loop, after the handshake.
     public func objection(to node: NodeID, on channel: any Channel) -> String? {
         guard let certificate = certificate(on: channel) else { return "it presented no certificate" }
         // The handshake checks only the usage for one direction, which a client's certificate passes when it connects.
@@ -57,7 +57,7 @@ public final class TLSPeers: Sendable {
         do {
             shown = try pipeline.handler(type: NIOSSLServerHandler.self).peerCertificate
         } catch {
-            // It was we who dialled.
+            // This node opened the connection.
             do { shown = try pipeline.handler(type: NIOSSLClientHandler.self).peerCertificate } catch { return nil }
         }
         return shown.flatMap(CertificateDetails.init)
@@ -68,7 +68,7 @@ public final class TLSPeers: Sendable {
         return HandshakeFailure(error, alert: nil, peer: peer, own: contexts.ownCertificate, at: environment.clock.wallTime)
     }
 
-    /// So often within a minute no node starts anew.
+    /// More disconnects than this within a minute are not explained by restarts, and cause a warning.
     private static let restartsMax = 5
 
     private func tell(_ failure: HandshakeFailure, _ remote: SocketAddress?) {

@@ -1,19 +1,19 @@
 import NIOSSL
 
-/// Why no TLS connection came about, or why it ended, as the one who dialled sees it.
+/// Why a TLS connection failed or ended, from the client's point of view.
 public enum TLSRefusal: Error, Hashable, Sendable {
-    /// The certificate that was shown is out of date, or of no CA that is trusted here. Nil: it cannot be read.
+    /// The server's certificate has expired, or its CA is not trusted. Nil: the certificate cannot be read.
     case notTrusted(CertificateDetails?)
-    /// The certificate is made out to other names than the one dialled.
+    /// The certificate does not match the host name that the client connected to.
     case otherName(dialled: String, CertificateDetails?)
-    /// Something else than TLS is spoken there.
+    /// The server does not use TLS on this port.
     case noTLS
-    /// It left in the midst of the handshake, and did not say why.
+    /// The server disconnected during the handshake without giving a reason.
     case leftEarly
-    /// It asks for a certificate, and none was shown.
+    /// The server requires a client certificate, and none was presented.
     case certificateWanted
     case ownNotTrusted
-    /// In the words of the library.
+    /// Any other failure, with BoringSSL's reason.
     case failed(String)
 
     /// Nil for an error that has nothing to do with TLS.
@@ -28,7 +28,7 @@ public enum TLSRefusal: Error, Hashable, Sendable {
         }
     }
 
-    /// - Parameter peer: the certificate that was shown, if it came so far.
+    /// - Parameter peer: the server's certificate, if the handshake got that far.
     init(_ error: any Error, dialled host: String, _ peer: CertificateDetails?) {
         if (error as? NIOSSLExtraError) == .failedToValidateHostname {
             self = .otherName(dialled: host, peer)

@@ -1,7 +1,7 @@
 import Environment
 import Glibc
 
-/// A certificate that ends within a month, or has ended.
+/// A certificate that expires within 30 days, or has expired.
 struct CertificateExpiry {
     static let day: Int64 = 86_400_000
     private static let warning = 30 * day

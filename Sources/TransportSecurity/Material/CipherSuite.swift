@@ -8,18 +8,18 @@ public enum CipherSuite: String, CaseIterable, Hashable, Sendable {
     case rsaAES256GCM = "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"
     case ecdsaChaCha20 = "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256"
     case rsaChaCha20 = "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256"
-    // For clients that know no better; only if asked for.
+    // For legacy clients. Used only if configured.
     case ecdsaAES128CBC = "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA"
     case rsaAES128CBC = "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA"
     case ecdsaAES256CBC = "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA"
     case rsaAES256CBC = "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA"
 
-    /// Those with authenticated encryption and keys of each connection's own.
+    /// The suites with authenticated encryption and forward secrecy.
     public static let preferred: [CipherSuite] = [
         .ecdsaAES128GCM, .rsaAES128GCM, .ecdsaAES256GCM, .rsaAES256GCM, .ecdsaChaCha20, .rsaChaCha20,
     ]
 
-    /// The suites of TLS 1.3, which cannot be chosen from.
+    /// The TLS 1.3 suites, which are not configurable.
     public static let ofTLS13: Set<String> = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"]
 
     var value: NIOTLSCipher {

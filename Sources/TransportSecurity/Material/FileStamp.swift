@@ -1,13 +1,13 @@
 import Glibc
 
-/// What tells whether a file is still the one that was read. Links are followed: certificate managers swap those.
+/// Detects that a file has changed. Follows symbolic links, because certificate managers swap them.
 struct FileStamp: Hashable, Sendable {
     private let device: UInt
     private let inode: UInt
     private let size: Int
     private let modified: [Int]
 
-    /// Nil if there is no such file, or it cannot be looked at.
+    /// Nil if `stat` fails, as it does for a missing file.
     init?(_ path: String) {
         var status = stat()
         guard stat(path, &status) == 0 else { return nil }

@@ -1,7 +1,7 @@
 import Environment
 
-/// Writes a PEM file anew as BoringSSL reads it. Files that went through mail, Windows or a web form may have text around their blocks, be indented or in UTF-16,
-/// have everything on one line, or have `\n` written out instead of line ends.
+/// Normalizes a PEM file for BoringSSL. Files that went through mail, Windows or a web form may have text around their blocks, be indented
+/// or in UTF-16, have everything on one line, or have `\n` written out instead of line ends.
 enum PEMText {
     /// Characters on a line of PEM (RFC 7468).
     private static let lineLength = 64
@@ -35,7 +35,7 @@ enum PEMText {
     }
 
     private static func content(_ text: ArraySlice<UInt8>) -> [UInt8] {
-        // Older encrypted keys say how above the key itself, with an empty line between.
+        // A legacy encrypted key has headers and an empty line before the key data.
         if text.contains(UInt8(ascii: ":")) {
             let lines = String(decoding: text, as: UTF8.self).split(separator: "\n", omittingEmptySubsequences: false).dropFirst()
             return Array(lines.map { $0.split(whereSeparator: \.isWhitespace).joined(separator: " ") }.joined(separator: "\n").utf8)

@@ -2,10 +2,10 @@ import Environment
 public import NIOSSL
 import Synchronization
 
-/// The TLS contexts made of one set of files, made anew when these change. Knows nothing of who connects. Any thread.
+/// The TLS contexts for one set of files, rebuilt when the files change. Thread-safe.
 ///
-/// A connection keeps the context it began with, so that a change drops none; new handshakes take the newest. Tickets of an old context are void
-/// in a new one: nobody resumes a session on the word of a CA that is gone.
+/// A connection keeps its context, so a reload drops no connection. New handshakes use the newest context. Session tickets of an old
+/// context are invalid in a new one, so a client of a removed CA cannot resume its session.
 public final class TLSContexts: Sendable {
     public let files: TLSFiles
     private let policies: [TLSPolicy]
@@ -14,14 +14,14 @@ public final class TLSContexts: Sendable {
     private struct State {
         var material: TLSMaterial
         var contexts: [TLSPolicy: NIOSSLContext]
-        /// Of the files as they were before they were read.
+        /// Taken before the files were read.
         var stamps: [FileStamp?]
         var failure = Failure.none
         var nextExpiryCheck = WallTime(milliseconds: .min)
     }
 
-    /// Files that changed and cannot be used. Told only if they stay so from one look to the next: certificate and key are replaced one after the
-    /// other.
+    /// Changed files that cannot be used. The error is logged only if the next poll finds the same files, because the certificate and the
+    /// key are replaced one after the other.
     private enum Failure {
         case none
         case seen([FileStamp?])
@@ -56,8 +56,8 @@ public final class TLSContexts: Sendable {
 
     // MARK: Changes
 
-    /// Reads the files again if they have changed, or in any case. What cannot be used is told, and the old stays in use. Blocks on the disk; one
-    /// call at a time.
+    /// Reloads the files if they have changed or `always` is set. If they are unusable, logs an error and keeps the old contexts. Blocks on
+    /// the disk. Calls must not overlap.
     func refresh(always: Bool, at now: WallTime, log: (LogLevel, String) -> Void) {
         let stamps = files.paths.map(FileStamp.init)
         let (known, failure) = state.withLock { ($0.stamps, $0.failure) }
@@ -84,7 +84,7 @@ public final class TLSContexts: Sendable {
         checkExpiry(at: now, log: log)
     }
 
-    /// Tells once a day of certificates that end soon.
+    /// Once a day, logs the certificates that expire soon or have expired.
     private func checkExpiry(at now: WallTime, log: (LogLevel, String) -> Void) {
         let (material, isDue) = state.withLock { state in
             let isDue = now >= state.nextExpiryCheck

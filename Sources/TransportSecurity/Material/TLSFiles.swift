@@ -1,13 +1,12 @@
 /// Where a node's certificate, its key and the CAs it trusts are: PEM files, as certificate managers write them.
 public struct TLSFiles: Hashable, Sendable {
-    /// The certificate, and behind it those between it and its CA.
+    /// The certificate, followed by any intermediate certificates.
     public var certificate: String
     /// The certificate's private key; may be the same file.
     public var key: String
-    /// What the key is encrypted with; nil if it is not.
+    /// Nil if the key is not encrypted.
     public var keyPassword: String?
-    /// The CAs whose certificates are accepted from the other side: as many as the file holds, so that an old and a new one can stand side by
-    /// side. Nil: none are accepted.
+    /// The CAs that are trusted for peer certificates. The file may hold several, so that a CA can be rotated. Nil: no CA is trusted.
     public var authorities: String?
 
     public init(certificate: String, key: String, keyPassword: String? = nil, authorities: String? = nil) {

@@ -1,7 +1,7 @@
 import Glibc
 import NIOSSL
 
-/// What ``TLSFiles`` held when they were read.
+/// The parsed contents of ``TLSFiles``.
 struct TLSMaterial: Sendable {
     /// The node's own certificate first.
     private let chain: [NIOSSLCertificate]
@@ -35,7 +35,7 @@ struct TLSMaterial: Sendable {
         configuration.minimumTLSVersion = policy.versions.lowerBound.value
         configuration.maximumTLSVersion = policy.versions.upperBound.value
         configuration.cipherSuiteValues = policy.suites.map(\.value)
-        // A peer that does not say goodbye is not waited for long.
+        // Do not wait long for the peer's close_notify.
         configuration.shutdownTimeout = .seconds(1)
         if policy.peerCertificate != .none {
             guard !authorities.isEmpty else {
@@ -60,7 +60,7 @@ struct TLSMaterial: Sendable {
         do {
             let found = try NIOSSLCertificate.fromPEMBytes(PEMText.plain(bytes))
             if !found.isEmpty { return found }
-        } catch {}  // Told below: the library has no more to say than that.
+        } catch {}  // Reported below: the library's error adds no detail.
         throw TLSProblem("\(path) holds no certificate in PEM format (-----BEGIN CERTIFICATE-----)\(advice(path, bytes, "x509"))")
     }
 
@@ -76,7 +76,7 @@ struct TLSMaterial: Sendable {
     static func key(_ files: TLSFiles) throws(TLSProblem) -> NIOSSLPrivateKey {
         let bytes = try read(files.key)
         do {
-            // With a callback in any case: without, the library asks on the terminal for a password.
+            // Always pass a callback. Without one, the library prompts for a password on the terminal.
             return try NIOSSLPrivateKey(bytes: PEMText.plain(bytes), format: .pem) { $0(Array((files.keyPassword ?? "").utf8)) }
         } catch {
             let isEncrypted = String(decoding: PEMText.plain(bytes), as: UTF8.self).contains("ENCRYPTED")
@@ -94,7 +94,7 @@ struct TLSMaterial: Sendable {
     private static func advice(_ path: String, _ bytes: [UInt8], _ tool: String) -> String {
         let isStore = [".p12", ".pfx", ".jks", ".keystore", ".truststore"].contains { path.lowercased().hasSuffix($0) }
         if isStore { return "; convert it with: openssl pkcs12 -in \(path) -nodes -out node.pem (a JKS store first with keytool)" }
-        // Windows saves certificates as bytes unless it is told not to: a sequence of DER begins like this.
+        // Windows exports certificates as DER by default. These bytes begin a DER sequence.
         return bytes.starts(with: [0x30, 0x82])
             ? "; it is in DER format: convert it with: openssl \(tool) -inform der -in \(path) -out node.pem" : ""
     }

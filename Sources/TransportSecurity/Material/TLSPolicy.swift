@@ -1,6 +1,6 @@
 import NIOSSL
 
-/// How a context made of ``TLSFiles`` behaves.
+/// The settings of a TLS context, apart from its ``TLSFiles``.
 public struct TLSPolicy: Hashable, Sendable {
     public enum Version: Int, Hashable, Sendable, Comparable {
         case tls12 = 12
@@ -16,16 +16,16 @@ public struct TLSPolicy: Hashable, Sendable {
         }
     }
 
-    /// What is asked of the other side.
+    /// Whether the peer must present a certificate.
     public enum PeerCertificate: Hashable, Sendable {
         case none
-        /// If it has one it must be good.
+        /// A certificate is optional, but must be valid if presented.
         case requested
         case required
     }
 
     public var versions: ClosedRange<Version>
-    /// Of TLS 1.2, for the client to choose from. TLS 1.3 always has its three.
+    /// The TLS 1.2 suites. The three TLS 1.3 suites are always enabled.
     public var suites: [CipherSuite]
     public var peerCertificate: PeerCertificate
 

@@ -2,29 +2,29 @@ public import Environment
 public import NIOCore
 import Synchronization
 
-/// Looks at certificate files so often that a change is in use within a second.
+/// Polls certificate files, so that a change takes effect within a second.
 public final class TLSWatcher: Sendable {
     private static let interval = TimeAmount.milliseconds(400)
 
     private let contexts: [TLSContexts]
     private let environment: any NodeEnvironment
     private let lane: any Lane
-    /// A slow disk must not pile up looks.
+    /// Keeps polls from piling up on a slow disk.
     private let isLooking = Atomic<Bool>(false)
 
-    /// - Parameter lane: where the files are read; nothing slow may wait there.
+    /// - Parameter lane: the worker that reads the files. It must not be shared with slow work.
     public init(_ contexts: [TLSContexts], environment: any NodeEnvironment, lane: any Lane) {
         self.contexts = contexts
         self.environment = environment
         self.lane = lane
     }
 
-    /// When the node's own certificates end, by file.
+    /// When the node's own certificates expire, by file.
     public var expiries: [String: WallTime] {
         Dictionary(contexts.map { ($0.files.certificate, $0.ownCertificate.notAfter) }, uniquingKeysWith: min)
     }
 
-    /// Looks now and from now on, until the loop ends.
+    /// Polls until the loop shuts down, starting now.
     public func start(on loop: any EventLoop) {
         loop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.interval) { _ in self.look() }
     }
