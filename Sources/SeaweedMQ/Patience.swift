@@ -1,24 +1,23 @@
 import NIOCore
 
-/// How long a publisher waits for what.
+/// A publisher's timeouts and intervals.
 struct Patience: Sendable {
-    /// For a connection.
+    /// The connect timeout.
     var connecting = TimeAmount.seconds(5)
-    /// Before a broker that was lost is dialled again.
+    /// The delay before reconnecting to a lost broker, or retrying a lookup.
     var again = TimeAmount.seconds(1)
-    /// Before a broker that was lost is asked for topics. One that has just begun knows of no broker, not even of itself, and goes by that for
-    /// 30 s.
+    /// The delay between reconnecting to a lost broker and the first topic lookup. A broker that has just started knows no brokers, not
+    /// even itself, and caches that for 30 s.
     var settling = TimeAmount.seconds(5)
-    /// For a topic that is being made, and for a broker that takes on a partition.
+    /// The timeout for topic creation and partition assignment.
     var searching = TimeAmount.seconds(35)
-    /// For an answer that needs no work.
+    /// The timeout for a simple request.
     var answer = TimeAmount.seconds(20)
-    /// For the next acknowledgement. A broker that cannot write its buffers takes no more records after some 100 MB, and goes on as soon as it
-    /// can.
+    /// The timeout for the next acknowledgement. A broker that cannot flush stops accepting records after about 100 MB, until it can.
     var taking = TimeAmount.seconds(30)
-    /// For the next records to be on disk: brokers write every 5 s, unless they are told otherwise.
+    /// The timeout for more records to reach the disk. Brokers flush every 5 s by default.
     var storing = TimeAmount.seconds(60)
-    /// Between two looks at what is on disk.
+    /// The interval for polling the filer.
     var looking = TimeAmount.seconds(1)
 }
 

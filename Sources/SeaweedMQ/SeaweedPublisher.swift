@@ -4,8 +4,8 @@ public import NIOPosix
 
 /// Publishes records to SeaweedFS's message queue, one message for each.
 ///
-/// A broker acknowledges what it has in memory, and writes it to the filer some seconds later. So the filer is asked what is there before a
-/// record is told to be stored.
+/// A broker acknowledges records from memory, and writes them to the filer seconds later. A record is therefore reported as stored only
+/// after the filer has it.
 public final class SeaweedPublisher: RecordPublisher {
     private let loop: any EventLoop
     private let hub: NIOLoopBoundBox<PublisherHub>
@@ -40,7 +40,7 @@ public final class SeaweedPublisher: RecordPublisher {
     }
 }
 
-/// Passes calls of any thread on to the event loop.
+/// Forwards calls from any thread to the event loop.
 private final class StreamHandle: PublishingStream {
     private let loop: any EventLoop
     private let stream: NIOLoopBoundBox<PartitionStream?>
@@ -67,7 +67,7 @@ final class PublisherHub {
     let patience: Patience
     private let broker: ServerAddress
     private var connections: [ServerAddress: BrokerConnection] = [:]
-    /// Brokers that were lost or did not answer: when one is dialled again, it has probably just begun.
+    /// Brokers that were lost or unreachable. On reconnecting, such a broker has probably just started.
     private var lost: Set<ServerAddress> = []
     /// Former streams of partitions that the broker has not ended yet.
     private var endings: [PublishedPartition: EventLoopFuture<Void>] = [:]
@@ -91,7 +91,7 @@ final class PublisherHub {
         return connection
     }
 
-    /// Succeeds when the broker has ended the partition's former stream: it would lose what a second one sends meanwhile.
+    /// Succeeds when the broker has ended the partition's previous stream. Until then, it would lose records from a new stream.
     func whenFree(_ partition: PublishedPartition) -> EventLoopFuture<Void> { endings[partition] ?? loop.makeSucceededVoidFuture() }
 
     func note(_ ending: EventLoopFuture<Void>, of partition: PublishedPartition) {

@@ -6,7 +6,7 @@ public struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
     /// Reads `HOST:PORT` or `[IPv6]:PORT`. Nil for anything else.
     public init?(_ text: some StringProtocol) {
         guard let colon = text.lastIndex(of: ":") else { return nil }
-        // SeaweedFS itself writes HOST:PORT.GRPCPORT where the second is not the first one plus 10000. Brokers have only one.
+        // SeaweedFS writes HOST:PORT.GRPCPORT if the gRPC port is not PORT + 10000. Brokers have only one port.
         guard
             let port = text[text.index(after: colon)...].split(separator: ".", omittingEmptySubsequences: false).last.flatMap({ UInt16($0) }
             ),

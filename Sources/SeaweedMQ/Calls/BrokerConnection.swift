@@ -4,22 +4,22 @@ import NIOPosix
 import NetworkErrors
 import SwiftProtobuf
 
-/// The one connection to a broker, for all calls. Lives on one event loop.
+/// The HTTP/2 connection that all calls to a broker share. Confined to one event loop.
 final class BrokerConnection {
     let address: ServerAddress
     private let loop: any EventLoop
     private let patience: Patience
     private let multiplexer: EventLoopFuture<NIOHTTP2Handler.StreamMultiplexer>
-    /// Succeeds when it can be asked for topics.
+    /// Succeeds when the broker is ready for topic lookups.
     let settled: EventLoopFuture<Void>
     private var callCount = 0
 
-    /// So much may be on its way to us before we have read it: acknowledgements, 30 bytes each.
+    /// The HTTP/2 receive window. It mostly carries acknowledgements, of 30 bytes each.
     private static let windowSize = 4 << 20
 
     /// - Parameters:
-    ///   - wasLost: an earlier connection was, or could not be made: the broker has probably just begun.
-    ///   - retired: no new call may be made here, since the broker is lost or the connection is not needed.
+    ///   - wasLost: whether the previous connection failed or was lost. If so, the broker has probably just started.
+    ///   - retired: called when the connection must get no new calls, because the broker is lost or the connection is idle.
     init(
         _ address: ServerAddress, on loop: any EventLoop, _ patience: Patience, wasLost: Bool, retired: @escaping (_ isLost: Bool) -> Void
     ) {
@@ -58,7 +58,7 @@ final class BrokerConnection {
             HTTP2Setting(parameter: .maxHeaderListSize, value: 16 << 10),
         ]
         configuration.targetWindowSize = windowSize
-        // Go's gRPC measures the line with a ping for each round of data.
+        // Go's gRPC sends a ping with each round of data, to estimate the bandwidth.
         configuration.controlFrameRateLimit.maximumCount = 100_000
         return configuration
     }
@@ -69,7 +69,7 @@ final class BrokerConnection {
         return configuration
     }
 
-    /// Begins a call. What happens is told on the connection's event loop.
+    /// Starts a call. Its events are delivered on the connection's event loop.
     func call(_ method: String, tell: @escaping (Call.Event) -> Void) -> Call {
         callCount += 1
         let call = Call(method, authority: address.description, tell: tell) { [self] in callCount -= 1 }
@@ -82,10 +82,10 @@ final class BrokerConnection {
         return call
     }
 
-    /// Says who has failed.
+    /// Adds the broker's address to an error.
     func failure(_ error: any Error) -> CallFailure { CallFailure("the broker at \(address): \(error)") }
 
-    /// A question with one answer.
+    /// Makes a unary call.
     func ask<Answer: Message>(_ method: String, _ question: any Message) -> EventLoopFuture<Answer> {
         let promise = loop.makePromise(of: Answer.self)
         var answer: ByteBuffer?
@@ -115,7 +115,7 @@ extension Message {
         do { try self.init(serializedBytes: Array(buffer: answer)) } catch { throw CallFailure("its response cannot be decoded") }
     }
 
-    /// With the head that it needs in a call.
+    /// The serialized message with its gRPC prefix.
     func framed() throws -> ByteBuffer {
         let bytes: [UInt8] = try serializedBytes()
         var buffer = ByteBuffer()

@@ -3,21 +3,21 @@ import NIOCore
 import NIOHPACK
 import NIOHTTP2
 
-/// One call of a broker's service: a stream of the connection, with messages both ways. Lives on the connection's event loop.
+/// One gRPC call to a broker: an HTTP/2 stream with messages in both directions. Confined to the connection's event loop.
 final class Call: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame.FramePayload
     typealias OutboundOut = HTTP2Frame.FramePayload
 
     enum Event {
         case message(ByteBuffer)
-        /// All that has arrived was told.
+        /// All messages received so far have been delivered.
         case pause
-        /// Nothing follows. Nil: it ended well.
+        /// The last event. Nil means success.
         case ended(CallFailure?)
     }
 
     private enum State {
-        /// What is to be sent once the stream is there, and whether that is all.
+        /// The bytes to send once the stream is open, and whether they complete the request.
         case opening(ByteBuffer, isAll: Bool)
         case open(ChannelHandlerContext)
         case ended
@@ -31,19 +31,19 @@ final class Call: ChannelInboundHandler {
     private var release: (() -> Void)?
 
     /// - Parameters:
-    ///   - method: of the service `SeaweedMessaging`.
-    ///   - release: called once when it has ended.
+    ///   - method: a method of the service `SeaweedMessaging`.
+    ///   - release: called once, when the call ends.
     init(_ method: String, authority: String, tell: @escaping (Event) -> Void, release: @escaping () -> Void) {
         path = "/messaging_pb.SeaweedMessaging/\(method)"
         self.authority = authority
         (self.tell, self.release) = (tell, release)
     }
 
-    /// - Parameter messages: each with its head.
+    /// - Parameter messages: each with its gRPC prefix.
     func send(_ messages: ByteBuffer) {
         switch state {
         case .opening(var waiting, let isAll):
-            state = .ended  // so that the bytes have one owner while they grow
+            state = .ended  // avoids a copy-on-write of the buffer
             waiting.writeImmutableBuffer(messages)
             state = .opening(waiting, isAll: isAll)
         case .open(let context): context.writeAndFlush(wrapOutboundOut(.data(.init(data: .byteBuffer(messages)))), promise: nil)
@@ -60,11 +60,11 @@ final class Call: ChannelInboundHandler {
         }
     }
 
-    /// Ends it at once, for a reason of ours.
+    /// Aborts the call.
     func fail(_ failure: CallFailure) { end(failure) }
 
     private func end(_ failure: CallFailure?) {
-        // First of all: to close the stream causes an error that nobody has to hear of.
+        // Clear the callbacks first: closing the stream raises an error that must not be reported.
         let (former, tell, release) = (state, self.tell, self.release)
         (state, self.tell, self.release) = (.ended, nil, nil)
         if case .open(let context) = former { context.close(promise: nil) }
@@ -96,7 +96,7 @@ final class Call: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
         case .headers(let part):
-            // The first headers, unless the answer has nothing else.
+            // Skip the initial headers, unless they also end the response.
             if !part.endStream, part.headers.first(name: ":status") == "200" { return }
             end(CallFailure(ending: part.headers) ?? (reader.isInside ? CallFailure("the response ended in the middle of a message") : nil))
         case .data(let part):

@@ -7,7 +7,7 @@ struct CallFailure: Error, Hashable, CustomStringConvertible {
 
     init(_ description: String) { self.description = description }
 
-    /// Of an answer's last headers; nil: they say that all went well.
+    /// Reads a response's trailers; nil if they report success.
     init?(ending headers: HPACKHeaders) {
         if let status = headers.first(name: ":status"), status != "200" {
             self.init("it responded with HTTP status \(Self.plain(status)): is this the address of a SeaweedMQ broker?")
@@ -23,7 +23,7 @@ struct CallFailure: Error, Hashable, CustomStringConvertible {
         self.init(told.isEmpty ? name : "\(name): \(told)")
     }
 
-    /// Of gRPC's status codes.
+    /// The names of gRPC's status codes, by number.
     private static let names = [
         "ok", "cancelled", "error", "invalid argument", "deadline exceeded", "not found", "already exists", "permission denied",
         "resource exhausted", "failed precondition", "aborted", "out of range", "unimplemented", "internal error", "unavailable",
@@ -31,7 +31,7 @@ struct CallFailure: Error, Hashable, CustomStringConvertible {
         "not authenticated",
     ]
 
-    /// What somebody else has written, so that it fits into a line of a log. gRPC writes some characters as `%20`.
+    /// Makes a remote message safe for the log: decodes gRPC's percent escapes, truncates it, and blanks control characters.
     static func plain(_ text: String) -> String {
         var bytes: [UInt8] = []
         var rest = Array(text.utf8.prefix(900))[...]

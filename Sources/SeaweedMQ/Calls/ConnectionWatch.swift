@@ -1,12 +1,12 @@
 import NIOCore
 import NIOHTTP2
 
-/// Notices when a broker is silent, and when it takes no more calls; closes a connection that nobody needs.
+/// Detects a broker that is unresponsive or has sent GOAWAY, and closes an idle connection.
 final class ConnectionWatch: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame
     typealias OutboundOut = HTTP2Frame
 
-    /// SeaweedFS closes connections that ask more often than every 20 s.
+    /// The ping interval. SeaweedFS closes connections that ping more often than every 20 s.
     private static let interval = TimeAmount.seconds(30)
 
     private let isNeeded: () -> Bool
@@ -14,7 +14,7 @@ final class ConnectionWatch: ChannelInboundHandler {
     private var isAsked = false
     private var timer: Scheduled<Void>?
 
-    /// - Parameter retire: no new call may be made here, since the broker is gone or the connection is not needed.
+    /// - Parameter retire: called when the connection must get no new calls, because the broker is lost or the connection is idle.
     init(isNeeded: @escaping () -> Bool, retire: @escaping (_ isLost: Bool) -> Void) { (self.isNeeded, self.retire) = (isNeeded, retire) }
 
     func channelActive(context: ChannelHandlerContext) {
@@ -52,7 +52,7 @@ final class ConnectionWatch: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        // An error of one stream ends up there, too; any other has broken the connection's rules.
+        // A stream error also reaches its stream. Any other error is fatal for the connection.
         if !(error is NIOHTTP2Errors.StreamError) { context.close(promise: nil) }
     }
 }

@@ -1,8 +1,8 @@
 import NIOCore
 
-/// Cuts what a call answers into messages. Each has five bytes before it: whether it is compressed, and its length.
+/// Splits a gRPC response into messages. Each has a five-byte prefix: a compression flag and the length.
 struct MessageReader {
-    /// Answers have some hundred bytes; that of a topic with thousands of partitions has some hundred thousand.
+    /// Most responses have a few hundred bytes. A topic with thousands of partitions needs a few hundred kilobytes.
     static let lengthMax = 4 << 20
 
     private var buffer = ByteBuffer()
@@ -16,7 +16,7 @@ struct MessageReader {
         buffer.writeImmutableBuffer(bytes)
     }
 
-    /// Nil: its end has not arrived yet.
+    /// Nil if no complete message has arrived yet.
     mutating func next() throws(CallFailure) -> ByteBuffer? {
         guard let (compression, length) = buffer.peekMultipleIntegers(as: (UInt8, UInt32).self) else { return nil }
         guard compression == 0 else { throw CallFailure("it sent a compressed message, which was not requested") }
@@ -26,12 +26,12 @@ struct MessageReader {
         return buffer.readSlice(length: Int(length))
     }
 
-    /// Whether the end of a message is missing.
+    /// Whether a partial message is buffered.
     var isInside: Bool { buffer.readableBytes > 0 }
 }
 
 extension ByteBuffer {
-    /// What stands before a message of a call.
+    /// Writes the gRPC message prefix.
     mutating func writeMessageHead(length: Int) {
         writeMultipleIntegers(UInt8(0), UInt32(length))
     }

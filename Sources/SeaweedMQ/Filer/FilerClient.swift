@@ -3,23 +3,23 @@ import NIOCore
 import NIOHTTP1
 import SwiftProtobuf
 
-/// Reads directories and files of SeaweedFS. Each request has a connection of its own: there are few. Lives on one event loop.
+/// Reads SeaweedFS directories and files. Requests are rare, so each has its own connection. Confined to one event loop.
 final class FilerClient {
     let address: ServerAddress
     private let loop: any EventLoop
     private let patience: Patience
 
     private static let answerMax = 16 << 20
-    /// Of a buffer, at a time.
+    /// Bytes of a buffer to read per request.
     private static let pieceSize: Int64 = 1 << 20
-    /// Of a directory, at a time.
+    /// Directory entries to list per request.
     private static let entriesMax = 1000
 
     init(_ address: ServerAddress, on loop: any EventLoop, _ patience: Patience) {
         (self.address, self.loop, self.patience) = (address, loop, patience)
     }
 
-    /// The files of a directory behind a name, in order; none if there is no such directory.
+    /// The files of a directory whose names sort after `name`, in order. Empty if the directory does not exist.
     func list(_ directory: String, after name: String) -> EventLoopFuture<[MQListing.Entry]> {
         let own = NIOLoopBound(self, eventLoop: loop)
         let query = "limit=\(Self.entriesMax)&lastFileName=\(Self.escaped(name))"
@@ -31,7 +31,7 @@ final class FilerClient {
                 throw CallFailure("its listing of \(directory) cannot be decoded")
             }
         }.flatMap { listing in
-            // A list that does not go on would be asked for without end.
+            // Stop if the listing does not advance, to avoid an endless loop.
             guard listing.hasMore_p, let last = listing.entries.last?.name, last > name else {
                 return own.value.loop.makeSucceededFuture(listing.entries)
             }
@@ -39,9 +39,9 @@ final class FilerClient {
         }
     }
 
-    /// The last entry of a buffer in a log file; nil if the buffer is not there or does not end with a whole one.
+    /// The last entry of a buffer in a log file; nil if the buffer is missing or ends with a partial entry.
     ///
-    /// It is asked for by its id. Log files have attributes with bytes that must not be in HTTP's headers, and the filer puts them there.
+    /// Reads by chunk id. Reading by path would make the filer put the file's binary attributes into HTTP headers, where they are invalid.
     func lastEntry(of buffer: MQListing.Chunk) -> EventLoopFuture<MQLogEntry?> { read(buffer, from: 0, LogEntryReader()) }
 
     private func read(_ buffer: MQListing.Chunk, from begin: Int64, _ former: LogEntryReader) -> EventLoopFuture<MQLogEntry?> {
@@ -67,7 +67,7 @@ final class FilerClient {
         get(target, ["range": "bytes=\(range.lowerBound)-\(range.upperBound - 1)"])
     }
 
-    /// - Returns: nil if nothing has this name.
+    /// - Returns: nil for status 404.
     private func get(_ target: String, _ headers: HTTPHeaders) -> EventLoopFuture<ByteBuffer?> {
         var request = HTTPGet(target, host: address.host, port: address.port, timeout: .nanoseconds(patience.answer.nanoseconds))
         (request.headers, request.connectTimeout, request.bytesMax) = (headers, patience.connecting, Self.answerMax)

@@ -1,13 +1,13 @@
 import Environment
 import NIOCore
 
-/// Writes records as messages of the call `PublishMessage`: a `PublishRequest` with a `Record`, each with its head.
+/// Encodes records as gRPC messages for `PublishMessage`: each is a length-prefixed `PublishRequest` with a `Record`.
 ///
-/// By hand, since there is one for each record: SwiftProtobuf would copy key and value four times.
+/// Hand-written because it runs for every record, and SwiftProtobuf would copy the key and value four times.
 extension ByteBuffer {
     /// - Parameter time: in nanoseconds since 1970.
     mutating func write(_ record: PublishedRecord, time: Int64) {
-        // SeaweedMQ's subscribers, its SQL and its parquet files leave out what has no key.
+        // SeaweedMQ's subscribers, SQL and Parquet files skip records without a key, so use the offset as the key.
         let key = record.key.flatMap { $0.readableBytes > 0 ? $0 : nil } ?? ByteBuffer(string: String(record.offset))
         let value = record.value ?? ByteBuffer()
         let time = UInt64(max(time, 0))

@@ -1,7 +1,7 @@
 import Environment
 import NIOCore
 
-/// Publishes one partition: finds its broker, sends, and tells what has become of the records. Lives on the publisher's event loop.
+/// Publishes one partition: finds its broker, sends records, and reports their progress. Confined to the publisher's event loop.
 final class PartitionStream {
     private enum State {
         case opening(waiting: [PublishedRecord])
@@ -9,7 +9,7 @@ final class PartitionStream {
         case ended
     }
 
-    /// What there is while records can be sent.
+    /// The state of an open stream.
     private struct Publication {
         let call: Call
         let place: PublishTarget
@@ -26,9 +26,9 @@ final class PartitionStream {
     private var records = SentRecords()
     private var told: (taken: Int64?, stored: Int64?)
     private var timer: Scheduled<Void>?
-    /// Why the filer could not be asked the last time.
+    /// The error of the last filer poll; nil if it succeeded.
     private var filerFailure: String?
-    /// When something was last taken or stored, or began to wait for it.
+    /// When a record was last acknowledged or stored, or when the wait for that began.
     private var progress: (taken: Instant, stored: Instant)
 
     init(_ partition: PublishedPartition, _ hub: PublisherHub, events: @escaping @Sendable (PublishingEvent) -> Void) {
@@ -51,7 +51,7 @@ final class PartitionStream {
         }.flatMap { place in
             own.value.greet(place).flatMap { () -> EventLoopFuture<[MQListing.Entry]> in
                 let hub = own.value.hub
-                // What is there now is not ours, whatever its numbers are.
+                // Existing files are not from this stream, whatever their record numbers.
                 return hub.filer.list(place.directory, after: StoredMark.oldest(hub.clock.wallTime.milliseconds * 1_000_000))
             }.map { (place, $0) }
         }.assumeIsolated().whenComplete { result in
@@ -62,7 +62,7 @@ final class PartitionStream {
         }
     }
 
-    /// Opens the stream to the partition's leader. It has the partition in memory when it greets.
+    /// Opens the stream to the partition's leader. The leader's first response means that it has loaded the partition.
     private func greet(_ place: PublishTarget) -> EventLoopFuture<Void> {
         guard isOpening else { return hub.loop.makeFailedFuture(CallFailure("the stream was closed")) }
         let greeted = hub.loop.makePromise(of: Void.self)
@@ -105,7 +105,7 @@ final class PartitionStream {
         guard !new.isEmpty else { return }
         switch state {
         case .opening(var waiting):
-            state = .ended  // so that the records have one owner while they grow
+            state = .ended  // avoids a copy-on-write of the array
             waiting += new
             state = .opening(waiting: waiting)
         case .open(var publication):
@@ -141,7 +141,7 @@ final class PartitionStream {
         } catch { fail("\(connection.failure(error))") }
     }
 
-    // MARK: - What has become of the records
+    // MARK: - Progress
 
     private func tellProgress() {
         guard case .open = state else { return }
@@ -162,7 +162,7 @@ final class PartitionStream {
         timer = hub.loop.assumeIsolated().scheduleTask(in: hub.patience.looking) { self.look() }
     }
 
-    /// Asks the filer what is on disk now.
+    /// Polls the filer for what is on disk.
     private func look() {
         guard case .open(let publication) = state else { return }
         let now = hub.clock.now
@@ -177,7 +177,7 @@ final class PartitionStream {
         let directory = publication.place.directory
         hub.filer.list(directory, after: publication.mark.listAfter).flatMap { files in own.value.read(files) }
             .assumeIsolated().whenComplete { result in
-                // A filer that does not answer may do so the next time. If it never does, patience ends.
+                // The next poll retries. If the filer keeps failing, the `storing` timeout ends the stream.
                 if case .failure(let error) = result { self.filerFailure = "\(error)" } else { self.filerFailure = nil }
                 self.timer = nil
                 self.tellProgress()

@@ -1,10 +1,10 @@
 import Environment
 import Glibc
 
-/// The times that SeaweedMQ gets with a stream's records, in nanoseconds since 1970. It names its files by them, and its readers go by these
-/// names: so they never go back, not even from one stream of a partition to the next.
+/// Assigns SeaweedMQ timestamps to a stream's records, in nanoseconds since 1970. SeaweedMQ names its files by timestamp and readers rely
+/// on the names, so timestamps never decrease, even across the streams of a partition.
 struct RecordTimes {
-    /// No record before the stream has this time or a later one. It is a full second, as the names of files are.
+    /// Later than every record from before this stream. A whole second, like the file names.
     let first: Int64
     private var last: Int64
     /// Milliseconds.
@@ -12,14 +12,14 @@ struct RecordTimes {
 
     /// - Parameter newest: the name of the partition's newest file.
     init(now: WallTime, newest: String?) {
-        // Whoever published before us may have had a clock that was ahead.
+        // The previous publisher's clock may have been ahead.
         let second = max(now.milliseconds / 1000, newest.flatMap(Self.second) ?? 0) + 1
         first = second * 1_000_000_000
         last = first - 1
     }
 
-    /// A record's own time if it is of the last minutes and from after the stream's beginning, else the present. With old times each flush
-    /// interval of the past would get a file of its own, and a time from the future would hold for all records after it.
+    /// Uses the record's timestamp if it is from the last 10 minutes and not before the stream's start, otherwise the current time. Old
+    /// timestamps would create a file for each past flush interval, and a future one would carry over to all later records.
     mutating func next(for timestamp: Int64, now: WallTime) -> Int64 {
         let oldest = max(first / 1_000_000, now.milliseconds - Self.ageMax)
         let isRecent = (oldest...max(oldest, now.milliseconds)).contains(timestamp)
@@ -27,7 +27,7 @@ struct RecordTimes {
         return last
     }
 
-    /// `2026-12-24-21-29-36`: as SeaweedMQ writes a time into a name.
+    /// Formats a time as in SeaweedMQ's file names: `2026-12-24-21-29-36`.
     static func name(_ nanoseconds: Int64) -> String {
         var seconds = time_t(nanoseconds / 1_000_000_000)
         var parts = tm()
@@ -37,7 +37,7 @@ struct RecordTimes {
             .joined(separator: "-")
     }
 
-    /// Of a name that is a time; behind it there may be more.
+    /// Parses the time at the start of a file name, in seconds since 1970.
     private static func second(_ name: String) -> Int64? {
         let numbers = name.prefix(19).split(separator: "-").map { Int32($0) }
         guard numbers.count == 6, !numbers.contains(nil), let year = numbers[0], year >= 1970 else { return nil }
@@ -45,7 +45,7 @@ struct RecordTimes {
         (parts.tm_year, parts.tm_mon, parts.tm_mday) = (year - 1900, numbers[1]! - 1, numbers[2]!)
         (parts.tm_hour, parts.tm_min, parts.tm_sec) = (numbers[3]!, numbers[4]!, numbers[5]!)
         let second = Int64(timegm(&parts))
-        // Until 2255: a name can say anything.
+        // A file name may hold any date. Accept only those up to 2255, which fit in nanoseconds.
         return (0..<9_000_000_000).contains(second) ? second : nil
     }
 }

@@ -1,21 +1,21 @@
 import NIOCore
 
-/// What of a stream's records has been sent, taken and stored. The broker numbers records for itself: those numbers are not the offsets.
+/// Tracks which records were sent, acknowledged ("taken") and stored. The broker's record numbers differ from the Kafka offsets.
 struct SentRecords {
-    /// Records that follow each other both in our count and in the broker's.
+    /// Records with consecutive offsets and consecutive broker numbers.
     private struct Run {
         var offset: Int64
         var number: Int64
         var count: Int64
     }
 
-    /// Not taken yet; they have no numbers so far.
+    /// Not acknowledged yet, and therefore without numbers.
     private var sent = CircularBuffer<Run>()
-    /// Taken, and not stored.
+    /// Acknowledged, but not stored yet.
     private var taken = CircularBuffer<Run>()
     private var lastNumber: Int64 = -1
 
-    /// All records before it have been taken, or stored.
+    /// All records before this offset are acknowledged. `storedBefore` is the same for stored records.
     private(set) var takenBefore: Int64?
     private(set) var storedBefore: Int64?
 
@@ -24,7 +24,7 @@ struct SentRecords {
 
     mutating func note(sent offset: Int64) { Self.append(Run(offset: offset, number: 0, count: 1), to: &sent, isNumbered: false) }
 
-    /// The next record was taken, under this number of the broker.
+    /// Notes that the broker acknowledged the next record, with this number.
     mutating func note(taken number: Int64) throws(CallFailure) {
         guard let first = sent.first else { throw CallFailure("it acknowledged a record that was not sent") }
         guard number > lastNumber, number < Int64.max / 2 else {
@@ -40,7 +40,7 @@ struct SentRecords {
         }
     }
 
-    /// All records up to this number are on disk. Those that were not taken yet are left out.
+    /// Notes that all records up to this number are on disk. Unacknowledged records are not affected.
     mutating func note(storedUpTo number: Int64) {
         while let first = taken.first, first.number <= number {
             let count = min(first.count - 1, number - first.number) + 1

@@ -3,9 +3,9 @@ import SwiftProtobuf
 
 /// Finds out how far a stream's records are on disk, from what the filer lists of the partition's directory.
 ///
-/// A broker writes its buffer every few seconds, one after the other, and names the file by the buffer's first time. The file's attribute
-/// `offset_max` is the highest number of a record in it. Numbers alone prove nothing, since a broker that was killed gives some of them
-/// again. But a file named by a time of ours has only records of this stream, and all before them are on disk, too.
+/// A broker flushes its buffers in order, every few seconds, and names each file by the buffer's first timestamp. The attribute
+/// `offset_max` is the file's highest record number. Numbers alone prove nothing, because a killed broker reuses some. But a file named by
+/// a timestamp of this stream holds only this stream's records, and all earlier records are on disk too.
 struct StoredMark {
     /// All records up to this number are on disk; -1: none.
     private(set) var number: Int64 = -1
@@ -15,12 +15,12 @@ struct StoredMark {
     private var known: Set<String>
     private var newest: String
 
-    /// Nothing before it is of interest: brokers write their buffers more often.
+    /// The oldest relevant file name, 60 s before `now`. Brokers flush more often than that.
     static func oldest(_ now: Int64) -> String { RecordTimes.name(now - 60 * 1_000_000_000) }
 
     /// - Parameters:
     ///   - first: the time of the stream's first record.
-    ///   - files: that the directory has before the first record is sent, from ``oldest`` on.
+    ///   - files: the directory's files from ``oldest`` on, listed before the first record is sent.
     init(first: Int64, files: [MQListing.Entry]) {
         self.first = first
         firstName = RecordTimes.name(first)
@@ -31,7 +31,7 @@ struct StoredMark {
     /// Files up to this name need not be listed. The newest may still grow, so it has to be.
     var listAfter: String { String(newest.dropLast()) }
 
-    /// - Returns: the buffers that have to be read to know more.
+    /// - Returns: the buffers whose last entry must be read to advance the mark.
     mutating func note(_ files: [MQListing.Entry]) -> [MQListing.Chunk] {
         var unread: [MQListing.Chunk] = []
         for file in files where Self.isLog(file.name) {
@@ -42,7 +42,7 @@ struct StoredMark {
                     continue
                 }
             }
-            // Either the buffer was begun before this stream, or it has the partition's record 0: then the broker leaves the attribute out.
+            // Either the buffer predates this stream, or it holds the partition's record 0, for which the broker omits the attribute.
             unread += file.chunks.filter { !known.contains($0.id) }
         }
         return unread
@@ -63,9 +63,9 @@ struct StoredMark {
     }
 }
 
-/// Goes through a buffer of a log file, and keeps its last entry. Each has its length before it, in four bytes.
+/// Scans a buffer of a log file, and keeps its last entry. Each entry has a four-byte length prefix.
 struct LogEntryReader {
-    /// What a broker takes at most is 1 GiB; what Kafka's clients send has seldom more than some MiB.
+    /// A broker accepts up to 1 GiB, but Kafka records rarely exceed a few MiB.
     static let lengthMax = 256 << 20
 
     private var buffer = ByteBuffer()
@@ -82,7 +82,7 @@ struct LogEntryReader {
         }
     }
 
-    /// Nil: it does not end with a whole entry.
+    /// Nil if the buffer does not end with a complete entry.
     func last() throws(CallFailure) -> MQLogEntry? {
         guard buffer.readableBytes == 0, let lastEntry else { return nil }
         var options = BinaryDecodingOptions()

@@ -7,7 +7,7 @@ struct PublishTarget: Sendable {
     var partition: MQPartition
     var leader: ServerAddress
 
-    /// Where the filer has its log files.
+    /// The filer directory of the partition's log files.
     var directory: String {
         let range = [partition.rangeStart, partition.rangeStop].map { number in
             let digits = String(number)
@@ -26,15 +26,15 @@ extension MQTopic {
     var directory: String { "/topics/\(namespace)/\(name)" }
 }
 
-/// Finds a partition's place, and makes the topic if it is missing.
+/// Looks up a partition's ``PublishTarget``, and creates the topic if it is missing.
 struct TopicSearch {
     let partition: PublishedPartition
-    /// The connection to ask: one that nobody needs for a while is closed.
+    /// Returns the broker connection. Called for each attempt, because idle connections are closed.
     let connection: () -> BrokerConnection
     let filer: FilerClient
     let loop: any EventLoop
     let patience: Patience
-    /// Whether anybody still waits for it.
+    /// Whether the caller still needs the result.
     let isWanted: () -> Bool
 
     func run() -> EventLoopFuture<PublishTarget> { lookUp(until: loop.now + patience.searching) }
@@ -61,9 +61,9 @@ struct TopicSearch {
         }
     }
 
-    /// A broker's error looks the same for a topic that is missing and for a filer that it could not ask. To make a topic that exists would
-    /// orphan what it has: so the filer is asked.
-    /// - Returns: nil: the broker is to be asked again.
+    /// A broker returns the same error for a missing topic and for an unreachable filer. Creating a topic that exists would orphan its
+    /// data, so check with the filer first.
+    /// - Returns: nil if the lookup should be retried.
     private func find(
         after error: any Error, from broker: BrokerConnection, until end: NIODeadline
     ) -> EventLoopFuture<MQAssignments?> {
@@ -71,7 +71,7 @@ struct TopicSearch {
         let broker = NIOLoopBound(broker, eventLoop: loop)
         return filer.has("\(topic.directory)/topic.conf").flatMap { exists in
             let search = own.value
-            // Two nodes that make a topic at the same time would make two generations of partitions: so only one does.
+            // Only the publisher of partition 0 creates the topic. Concurrent creations would produce two generations of partitions.
             let answer = !exists && search.partition.partition == 0 ? search.make(broker.value) : search.loop.makeFailedFuture(error)
             return answer.map { $0 }.flatMapErrorThrowing { error in
                 if own.value.loop.now < end { return nil }
@@ -86,7 +86,7 @@ struct TopicSearch {
         var question = MQConfigureRequest()
         question.topic = topic
         question.partitionCount = partition.partitionCount
-        // A record's value as it is. Without this column SeaweedMQ takes values for messages of its own when it makes parquet files, and fails.
+        // The raw record value. Without this column, SeaweedMQ parses values as its own messages when it writes Parquet files, and fails.
         var value = MQColumns.Column()
         (value.name, value.kind.scalar) = ("_value", 6)
         question.columns.columns = [value]
@@ -97,7 +97,7 @@ struct TopicSearch {
     private func place(_ answer: MQAssignments) throws(CallFailure) -> PublishTarget? {
         let all = answer.assignments.sorted { $0.partition.rangeStart < $1.partition.rangeStart }
         guard all.count == Int(partition.partitionCount), all.indices.contains(Int(partition.partition)) else {
-            // SeaweedMQ cannot add partitions: it would begin anew, with empty ones.
+            // SeaweedMQ cannot add partitions: it would replace them all with empty ones.
             throw CallFailure(
                 "SeaweedMQ's topic \(name) has \(all.count) partitions, not \(partition.partitionCount), and cannot get more:"
                     + " delete it there (weed shell: fs.rm -r \(topic.directory)), or publish to another namespace")
