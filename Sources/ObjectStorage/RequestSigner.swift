@@ -9,7 +9,7 @@ struct RequestSigner: Sendable {
     /// - Parameters:
     ///   - query: names and values, already in the form in which they are sent, in order of name.
     ///   - time: `20261224T165400Z`.
-    ///   - content: nil: what is sent is not part of the signature, since TLS protects it.
+    ///   - content: the body; nil leaves it unsigned, for requests that TLS protects.
     /// - Returns: the headers to be sent besides `Host`.
     func headers(
         _ method: String, host: String, path: String, query: String, at time: String, content: ByteBuffer?

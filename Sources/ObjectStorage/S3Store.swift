@@ -8,16 +8,16 @@ import NIOSSL
 import NetworkErrors
 import Synchronization
 
-/// A store that speaks S3: SeaweedFS, MinIO, Amazon's own. Each call blocks its thread until the answer is there.
+/// An S3-compatible object store, such as SeaweedFS, MinIO or Amazon S3. Each call blocks until the response arrives.
 public final class S3Store: ObjectStore {
     public let address: StoreAddress
     private let client: HTTPClient
     private let signer: RequestSigner
     private let clock: any Environment.Clock
-    /// It answers `If-None-Match` with 501, and is asked without.
+    /// Set once the store rejects `If-None-Match` with 501. Later writes omit the header.
     private let refusesConditions = Atomic(false)
 
-    /// For a whole request: an object has 16 MiB, as a rule.
+    /// The timeout of a whole request. A typical object has 16 MiB.
     private static let patience: TimeAmount = .seconds(60)
     private static let connectionsMax = 16
 
@@ -39,11 +39,11 @@ public final class S3Store: ObjectStore {
         client = HTTPClient(eventLoopGroupProvider: .shared(MultiThreadedEventLoopGroup.singleton), configuration: configuration)
     }
 
-    /// Nothing may be asked any more.
+    /// No requests are allowed afterwards.
     public func close() async throws { try await client.shutdown() }
 
-    /// Finds out whether objects can be listed and made, by making a small one twice.
-    /// - Returns: whether the store keeps an object from being written again. If not, only their names protect them: the same name means the same records.
+    /// Checks that objects can be listed and created, by creating a small object twice.
+    /// - Returns: whether the store rejects overwrites. If not, only the naming protects objects: the same name means the same records.
     public func probe() throws(ObjectStoreError) -> Bool {
         _ = try list("topics/", after: nil)
         do throws(ObjectStoreError) {
@@ -98,7 +98,7 @@ public final class S3Store: ObjectStore {
 
     // MARK: - Requests
 
-    /// In a question's part behind the path.
+    /// Percent-encodes a query value.
     private static func escaped(_ text: String) -> String {
         text.utf8.map { byte in
             if StoreAddress.isPlain(byte) || byte == UInt8(ascii: "~") { return String(Unicode.Scalar(byte)) }
@@ -106,7 +106,7 @@ public final class S3Store: ObjectStore {
         }.joined()
     }
 
-    /// - Parameter name: nil: the bucket is asked.
+    /// - Parameter name: the object; nil addresses the bucket.
     private func ask(
         _ method: HTTPMethod, _ name: String?, _ more: [(String, String)] = [], query: String = "", content: ByteBuffer? = nil
     ) throws(ObjectStoreError) -> StoreAnswer {
@@ -118,7 +118,7 @@ public final class S3Store: ObjectStore {
     private func send(
         _ method: HTTPMethod, _ name: String?, _ more: [(String, String)], query: String, content: ByteBuffer?
     ) throws(ObjectStoreError) -> StoreAnswer {
-        // The bucket of a store without buckets in its hosts' names has no slash behind it.
+        // A path-style bucket URL has no trailing slash.
         let path = name.map { address.path + address.prefix + $0 } ?? (address.path == "/" ? "/" : String(address.path.dropLast()))
         let headers = signer.headers(
             method.rawValue, host: address.host, path: path, query: query, at: Self.time(clock.wallTime),

@@ -1,18 +1,18 @@
-/// Where a store that speaks S3 is, and what of it is ours.
+/// The endpoint, bucket and key prefix of an S3-compatible store.
 public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
-    /// Why a setting is none of these.
+    /// Why the settings are not a valid address.
     public struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
         public let description: String
     }
 
     public let bucket: String
-    /// With what all names begin: empty, or with a slash at its end.
+    /// The prefix of all object names. Empty, or ends with a slash.
     public let prefix: String
     public let region: String
     let isSecure: Bool
-    /// With the port if it is not the usual one.
+    /// Includes the port if the endpoint has one.
     let host: String
-    /// Before each name: the bucket stands there unless it is part of the host.
+    /// The URL path before an object's key. It includes the bucket unless the host name does.
     let path: String
 
     /// - Parameters:
@@ -30,7 +30,7 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         self.region = region ?? "us-east-1"
         guard let endpoint, !endpoint.isEmpty else {
             isSecure = true
-            // A certificate for all buckets has none with a dot.
+            // Amazon's wildcard certificate does not cover bucket names with a dot.
             let isHost = !bucket.contains(".")
             host = (isHost ? "\(bucket)." : "") + "s3.\(self.region).amazonaws.com"
             path = isHost ? "/" : "/\(bucket)/"

@@ -7,7 +7,7 @@ struct StoreAnswer {
     let content: ByteBuffer
 
     /// The names of objects in a list, and the token of the page that follows it.
-    /// - Throws: if it is no whole list. S3 may send anything with status 200, and a restore must not take that for an empty archive.
+    /// - Throws: if the listing is incomplete. S3 may send errors with status 200, and a restore must not mistake one for an empty archive.
     func page() throws(ObjectStoreError) -> (names: [String], next: String?) {
         let xml = XMLTexts(content)
         guard xml.isComplete, !xml.all("ListBucketResult").isEmpty else {
@@ -17,7 +17,7 @@ struct StoreAnswer {
         return (xml.all("ListBucketResult", "Contents", "Key"), next)
     }
 
-    /// Why it is no good one; nil if it is.
+    /// The error that the response reports; nil for success.
     func error(_ address: StoreAddress) -> ObjectStoreError? {
         if (200..<300).contains(status) { return nil }
         let xml = XMLTexts(content)
@@ -28,7 +28,7 @@ struct StoreAnswer {
         case 412: return .exists
         case 404 where code == "NoSuchBucket": return .refused("there is no bucket \(address.bucket)")
         case 404: return .notFound
-        // 409: somebody else makes the same object this moment.
+        // 409: another client is creating the same object.
         case 408, 409, 425, 429, 500...: return .unavailable(told)
         case 400 where ["RequestTimeout", "IncompleteBody", "BadDigest"].contains(code): return .unavailable(told)
         default: return .refused(told)

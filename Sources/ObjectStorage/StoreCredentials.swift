@@ -1,26 +1,26 @@
-/// By what a store knows who asks.
+/// The credentials for an object store.
 public struct StoreCredentials: Hashable, Sendable, CustomStringConvertible, CustomReflectable {
     public var keyID: String
     public var secret: String
-    /// For those that hold for a while only.
+    /// Set for temporary credentials.
     public var sessionToken: String?
 
     public init(keyID: String, secret: String, sessionToken: String? = nil) {
         (self.keyID, self.secret, self.sessionToken) = (keyID, secret, sessionToken)
     }
 
-    /// Nothing of the secret: it must not stand in a log.
+    /// Omits the secret, which must never be logged.
     public var description: String { "the key \(keyID)" }
     public var customMirror: Mirror { Mirror(self, children: ["keyID": keyID]) }
 }
 
-/// What the tools of S3 read for themselves: `~/.aws/credentials` and `~/.aws/config`.
+/// A profile from `~/.aws/credentials` or `~/.aws/config`.
 public struct StoreProfile: Sendable {
     private let values: [String: String]
 
     /// - Parameters:
-    ///   - text: of such a file.
-    ///   - name: of the profile; the others are not looked at.
+    ///   - text: the file's contents.
+    ///   - name: the profile to read. Others are ignored.
     public init(_ text: String, profile name: String) {
         var values: [String: String] = [:]
         var isOurs = false
