@@ -3,7 +3,7 @@ public import Environment
 /// Where a node listens for the others.
 public struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
     public var node: NodeID
-    /// A name or an address. A name is looked up anew for every attempt to connect.
+    /// A host name or an IP address. A name is resolved again for every connection attempt.
     public var host: String
     public var port: Int
 

@@ -2,7 +2,7 @@ import KafkaProtocol
 import NIOCore
 import Raft
 
-// What has no parts. Numbers are big-endian and of fixed width; lengths and counts are unsigned varints of one more than they are (KIP-482).
+// Primitive types. Numbers are big-endian and fixed-width. Lengths and counts are unsigned varints of the value plus one (KIP-482).
 
 extension Int16: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) { self = try reader.int16() }
@@ -44,7 +44,7 @@ extension String: PeerCoded {
     func write(to writer: inout WireWriter, version: Int16) { writer.string(self, true) }
 }
 
-/// Read as a slice of the frame. Written as a piece of its own if it is long, so that it is not copied either.
+/// Avoids copies: read as a slice of the frame, and written as a separate buffer if it is long.
 extension ByteBuffer: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) { self = try reader.bytes(true) }
     func write(to writer: inout WireWriter, version: Int16) { writer.records(RecordData(self), true) }
@@ -64,7 +64,7 @@ extension Array: PeerCoded where Element: PeerCoded {
     }
 }
 
-/// As in the log and in checkpoints: the form there has a version of its own.
+/// Uses the encoding of the log and of checkpoints, which has its own version.
 extension Configuration: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
         let bytes = try reader.bytes(true)

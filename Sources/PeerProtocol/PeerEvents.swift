@@ -1,21 +1,21 @@
 public import Environment
 public import Replication
 
-/// What a node hears of and from its peers. Called on one thread, which serves all peers: take it, and return.
+/// Receives connection events and frames from peers. One thread delivers them for all peers, so the methods must not block.
 ///
-/// Of one peer: `introduced` comes first, then `connected` and frames, at last `disconnected`; then perhaps all of it again.
+/// For each peer the order is `introduced`, then `connected` and frames, then `disconnected`. The sequence repeats on a reconnect.
 public protocol PeerEvents: AnyObject, Sendable {
-    /// A peer is there and may be spoken to on the control lane, or what it says of itself has changed.
+    /// The control lane to the peer is ready, or the peer's introduction has changed.
     func introduced(_ peer: PeerIntroduction)
-    /// Both lanes stand. Comes again if the bulk lane broke and was mended.
+    /// Both lanes are connected. Called again when the bulk lane reconnects.
     func connected(to peer: VoterID)
-    /// The control lane ended. If the peer's process died this comes at once, since its system closes its sockets; if its machine died or the
-    /// network was cut, only silence tells.
+    /// The control lane closed. This is immediate if the peer's process died, because its kernel closes the sockets. A machine or network
+    /// failure is detected only by a timeout.
     func disconnected(from peer: NodeID)
     /// An attempt to connect has failed.
-    /// - Parameter isRefused: the peer's machine answered that nobody listens there: its process has ended. Otherwise nothing is known of it.
+    /// - Parameter isRefused: the connection was refused, so the peer's process is not running. Otherwise its state is unknown.
     func unreachable(_ peer: NodeID, isRefused: Bool)
-    /// Where a node of the list is expected is one that belongs to another cluster.
+    /// The node at the peer's address belongs to another cluster.
     func estranged(from peer: NodeID)
     func received(_ frame: PeerFrame, from peer: NodeID)
 }

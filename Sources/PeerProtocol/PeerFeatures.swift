@@ -1,9 +1,9 @@
 import Environment
 public import Replication
 
-/// The feature levels that a node's release knows, and the one that its cluster has: nodes that cannot live together are told so before either hears anything else.
+/// The feature levels that a node supports, and its cluster's level. Exchanged first, so that incompatible nodes are rejected early.
 public struct PeerFeatures: Hashable, Sendable {
-    /// 0: it does not know its cluster's yet.
+    /// 0 if the node does not know its cluster's level yet.
     public var level: Int16
     public var oldest: Int16
     public var newest: Int16
@@ -12,10 +12,10 @@ public struct PeerFeatures: Hashable, Sendable {
         self.init(level: level, oldest: known.lowerBound, newest: known.upperBound)
     }
 
-    /// For the layout. Those of a hostile peer may stand in any order.
+    /// For the generated decoder. A hostile peer may send the bounds in either order.
     init(level: Int16, oldest: Int16, newest: Int16) { (self.level, self.oldest, self.newest) = (level, oldest, newest) }
 
-    /// Why a node cannot be part of the cluster that has this level; nil if it can, or none is known.
+    /// Why a node cannot join a cluster at this level; nil if it can, or if the level is unknown.
     func objection(to node: NodeID, knowing other: PeerFeatures) -> String? {
         level == 0 ? nil : featureObjection(to: node, knowing: other.oldest, other.newest, at: level)
     }

@@ -11,7 +11,7 @@ extension PeerFrame {
         return sum
     }
 
-    /// The frame as frames of about `bytesMax` at most, in order. What is larger by itself goes whole.
+    /// Splits the frame into frames of at most about `bytesMax`, in order. A single larger message is not split.
     public func parts(bytesMax: Int) -> [PeerFrame] {
         if byteEstimate <= bytesMax { return [self] }
         var parts = [PeerFrame(lane)]

@@ -3,14 +3,14 @@ public import KafkaProtocol
 public import NIOCore
 public import Replication
 
-/// The first thing each end of a connection says: first who dialled, then who was.
+/// The first message in each direction of a connection. The connecting node sends its greeting first.
 public struct PeerGreeting: Hashable, Sendable {
     /// The versions of the protocol that the node speaks.
     public var versions: ClosedRange<Int16>
     public var lane: PeerFrame.Lane
-    /// Drawn by who dials: ties a bulk connection to the control connection beside it.
+    /// A random id from the connecting node, which pairs a bulk connection with its control connection.
     public var link: UInt64
-    /// Whom the greeting is for.
+    /// The intended recipient.
     public var to: NodeID
     public var introduction: PeerIntroduction
     /// Why the connection is closed after this; empty if it is not.
@@ -18,9 +18,9 @@ public struct PeerGreeting: Hashable, Sendable {
     /// The feature levels that the node knows, and its cluster's.
     public var levels: PeerFeatures
 
-    /// "MARTLET1". A Kafka server takes it for an API that does not exist, and closes the connection.
+    /// "MARTLET1". A Kafka broker reads it as an unknown API key, and closes the connection.
     static let magic: Int64 = 0x4D41_5254_4C45_5431
-    /// Greetings are read before a version is agreed on: theirs never changes.
+    /// Greetings are read before version negotiation, so their version never changes.
     private static let version: Int16 = 1
 
     public init(
@@ -36,7 +36,7 @@ public struct PeerGreeting: Hashable, Sendable {
         self.levels = levels
     }
 
-    /// For the layout. The versions of a hostile peer may stand in any order.
+    /// For the generated decoder. A hostile peer may send the versions in either order.
     init(
         oldest: Int16, newest: Int16, lane: PeerFrame.Lane, link: UInt64, to: NodeID, introduction: PeerIntroduction, refusal: String,
         levels: PeerFeatures
@@ -51,12 +51,12 @@ public struct PeerGreeting: Hashable, Sendable {
 
     /// Reads the first frame of a connection, without its length.
     ///
-    /// - Returns: nil if it begins like no greeting at all: somebody who is no peer.
+    /// - Returns: nil if the magic number is missing, which means that the sender is not a Martlet node.
     public static func decode(_ bytes: ByteBuffer) throws(ProtocolError) -> PeerGreeting? {
         guard bytes.getInteger(at: bytes.readerIndex, as: Int64.self) == magic else { return nil }
         return try WireReader.open(bytes) { reader throws(ProtocolError) in
             _ = try reader.int64()
-            // Newer nodes may have more to say behind it.
+            // Ignore trailing bytes: newer nodes may add fields.
             return try PeerGreeting(from: &reader, version: version)
         }
     }
@@ -75,7 +75,7 @@ public struct PeerGreeting: Hashable, Sendable {
         return newest >= max(versions.lowerBound, own.lowerBound) ? newest : nil
     }
 
-    /// Why the node that is greeted cannot talk to the one that greets; nil if it can.
+    /// Why the recipient must reject the sender of this greeting; nil if they are compatible.
     public func objection(
         of own: PeerIntroduction, versions ownVersions: ClosedRange<Int16> = PeerMessage.versions,
         features ownFeatures: PeerFeatures = PeerFeatures()
@@ -99,7 +99,7 @@ public struct PeerGreeting: Hashable, Sendable {
 }
 
 extension PeerIntroduction {
-    /// Why nodes that introduce themselves so cannot belong together; nil if they can.
+    /// An error message if the nodes belong to different clusters; otherwise nil.
     public func objection(of own: PeerIntroduction) -> String? {
         guard cluster != own.cluster, cluster != 0, own.cluster != 0 else { return nil }
         return

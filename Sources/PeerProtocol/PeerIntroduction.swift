@@ -1,12 +1,12 @@
 public import Environment
 
-/// What a node says of itself when a connection begins, and again when it changes.
+/// A node's identity. Sent when a connection opens, and again when it changes.
 public struct PeerIntroduction: Hashable, Sendable {
-    /// The node, and its data directory: after a start on an empty disk it is somebody else.
+    /// Identifies the node and its data directory. A node that restarts on an empty disk is a new voter.
     public var voter: VoterID
-    /// A number drawn when the cluster was founded; 0 while the node belongs to none. Nodes of two clusters do not talk.
+    /// A random id chosen at bootstrap; 0 until the node belongs to a cluster. Nodes of different clusters reject each other.
     public var cluster: UInt64
-    /// The first voters of the cluster's metadata group; empty while it is not founded.
+    /// The initial voters of the metadata group; empty before bootstrap.
     public var founders: [VoterID]
 
     public init(voter: VoterID, cluster: UInt64 = 0, founders: [VoterID] = []) {

@@ -2,16 +2,16 @@ public import KafkaProtocol
 public import NIOCore
 public import Replication
 
-/// What one node says to another by an open connection.
+/// A message between nodes on an established connection.
 public enum PeerMessage: Sendable {
     case frame(PeerFrame)
-    /// Of the control lane: what I say of myself has changed.
+    /// Control lane only: the sender's introduction has changed.
     case introduction(PeerIntroduction)
-    /// Of the control lane, and first: of the connections between us this is the one that counts. Said by the node of the lower id.
+    /// The first message on the control lane, from the node with the lower id: this is the connection that both nodes keep.
     case chosen
 
-    /// The versions of the protocol that this program speaks. Two nodes speak the newest that both know. A release that begins a new one also speaks
-    /// that of the release before, so that nodes can be replaced one by one.
+    /// The supported protocol versions. Two nodes use the newest that both support. A release that adds a version also supports the
+    /// previous release's, to allow rolling upgrades.
     public static let versions: ClosedRange<Int16> = 1...1
 
     /// Reads a message that fills `bytes`, without the length before it. Byte fields share the memory of `bytes`.
@@ -23,10 +23,10 @@ public enum PeerMessage: Sendable {
         }
     }
 
-    /// The message with its length before it. Long byte fields are pieces of their own, not copied.
+    /// Encodes the message with a length prefix. Long byte fields become separate buffers, and are not copied.
     ///
     /// - Parameter writer: must be empty; it is left empty, with its memory kept.
-    /// - Throws: ``ProtocolError/unwritable`` if the version does not have what is to be said, or the message is above 2 GiB.
+    /// - Throws: ``ProtocolError/unwritable`` if the version cannot represent the message, or the message exceeds 2 GiB.
     public func encode(version: Int16, with writer: inout WireWriter) throws(ProtocolError) -> WireOutput {
         writer.beginFrame()
         write(to: &writer, version: version)
