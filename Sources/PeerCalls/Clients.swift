@@ -1,7 +1,7 @@
 public import ClusterMetadata
 import KafkaProtocol
 
-// What calls say about clients.
+// Types that describe clients in peer calls.
 
 /// An address that a node advertises to clients.
 public struct ClientAddress: Hashable, Sendable {
