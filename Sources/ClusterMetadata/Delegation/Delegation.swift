@@ -3,18 +3,18 @@ import Environment
 import NIOCore
 import Raft
 
-/// Operations on the metadata that a node carries out which does not lead it: clients may ask any node.
+/// Runs metadata operations on a node that is not the controller, because clients may send them to any node.
 ///
-/// The node decides on its own image, and sends the commands to the leader together with the version they were decided on. The leader takes them only if
-/// nothing came in between. Whether it did, and whether they were committed, shows in the log, which this node gets anyway: what stands next after that
-/// version is the first of these commands or something else. So a question may be lost, repeated or asked of two leaders, and the outcome is still known
-/// and happens once.
+/// The node decides on its own image, and sends the commands to the controller with that image's version. The controller accepts them only
+/// if the version is still current. The node learns the result from the replicated log: the entry after that version is either its first
+/// command or something else. A request may therefore be lost, repeated or sent to two leaders, and the operation still takes effect at
+/// most once, with a known result.
 ///
-/// One operation at a time: two equal commands of this node could else be taken for each other.
+/// Operations run one at a time. Otherwise two equal commands from this node could be confused.
 struct Delegation {
-    /// An operation, whatever its value.
+    /// An operation with its result type erased.
     struct Operation {
-        /// Decides on an image; called again when that turns out to be too old.
+        /// Computes the commands from an image. Called again if that image turns out to be stale.
         var decide: (MetadataImage) -> [MetadataCommand]
         var done: (Result<Void, MetadataError>) -> Void
         var deadline: Instant
@@ -30,31 +30,31 @@ struct Delegation {
     private struct Attempt {
         var version: UInt64
         var commands: [ByteBuffer]
-        /// How many of the commands stand in the log.
+        /// How many of the commands have appeared in the log.
         var seen = 0
-        /// Of the newest question; answers to others are ignored.
+        /// The number of the latest request. Responses to earlier ones are ignored.
         var number: UInt64 = 0
         var askedAt: Instant?
         var askedOf: NodeID?
-        /// Nothing is to be changed; this version was the newest when it was asked.
+        /// For an operation without commands: the version that the controller confirmed as the latest.
         var confirmed: UInt64?
     }
 
     private var waiting = Deque<Operation>()
-    /// Their askers are told by whoever owns this, not from within: they may have more to ask.
+    /// The owner calls their completion handlers. Calling them here would be reentrant, because a handler may add operations.
     private var finished: [(operation: Operation, result: Result<Void, MetadataError>)] = []
     private var attempt: Attempt?
     private var nextNumber: UInt64 = 1
 
-    /// A question without an answer is asked again after this.
+    /// The retry interval for a request without a response.
     private static let patience: Duration = .milliseconds(250)
 
     var isEmpty: Bool { waiting.isEmpty && finished.isEmpty }
 
     mutating func add(_ operation: Operation) { waiting.append(operation) }
 
-    /// All that wait, for a node that has come to lead: nothing that was asked of another leader and is not in the log will ever be. What is there has
-    /// happened, and must not be decided once more.
+    /// Removes the waiting operations when this node becomes the controller. Commands sent to an earlier leader that are not in the log now
+    /// never will be. An operation with commands in the log is finished instead, so that it does not run twice.
     mutating func takeAll() -> [Operation] {
         if let attempt, attempt.seen > 0 { finish(attempt.seen == attempt.commands.count ? .success(()) : .failure(.outcomeUnknown)) }
         attempt = nil
@@ -62,7 +62,7 @@ struct Delegation {
         return Array(waiting)
     }
 
-    /// Those whose outcome is known.
+    /// Removes and returns the finished operations.
     mutating func takeFinished() -> [(operation: Operation, result: Result<Void, MetadataError>)] {
         defer { finished = [] }
         return finished
@@ -70,21 +70,21 @@ struct Delegation {
 
     // MARK: - The log
 
-    /// An entry of the log is about to be applied to the image of this version.
+    /// Call before a log entry is applied to the image that has `version`.
     mutating func sees(_ payload: ByteBuffer, at version: UInt64) {
         guard let attempt, version == attempt.version + UInt64(attempt.seen), attempt.seen < attempt.commands.count else { return }
         if payload == attempt.commands[attempt.seen] {
             self.attempt?.seen += 1
         } else if attempt.seen == 0 {
-            // Somebody else came first: it is decided anew.
+            // Another change was committed first, so decide again.
             self.attempt = nil
         } else {
-            // A leader fell in the midst of it.
+            // The leader failed after only some of the commands were committed.
             finish(.failure(.outcomeUnknown))
         }
     }
 
-    /// The image was replaced as a whole: what led to it is not known.
+    /// Call when the whole image is replaced. The entries that led to it are unknown.
     mutating func jumped() {
         guard let attempt else { return }
         if attempt.commands.isEmpty { self.attempt = nil } else { finish(.failure(.outcomeUnknown)) }
@@ -92,8 +92,8 @@ struct Delegation {
 
     // MARK: - Step by step
 
-    /// Does what can be done now.
-    /// - Returns: what is to be asked.
+    /// Finishes the operations that are done or have timed out, and advances the next one.
+    /// - Returns: the request to send, if any.
     mutating func proceed(_ image: MetadataImage, leader: NodeID?, at now: Instant) -> Message? {
         while let operation = waiting.first {
             if let attempt {
@@ -133,10 +133,10 @@ struct Delegation {
         return Message(to: leader, number: attempt.number, request: request)
     }
 
-    /// When there is something to do though nothing comes.
+    /// The time of the next retry or deadline; nil if no operation is waiting.
     func due(at now: Instant) -> Instant? {
         guard let operation = waiting.first else { return nil }
-        // What was asked too long ago waits for a leader, or for the log.
+        // If the retry time has passed, the operation is waiting for a leader or for the log.
         let again = (attempt?.askedAt ?? now) + Self.patience
         return min(operation.deadline, again > now ? again : now + Self.patience)
     }
@@ -144,9 +144,9 @@ struct Delegation {
     mutating func answered(_ number: UInt64, _ outcome: ControllerResponse.Outcome, version: UInt64) {
         guard let attempt, attempt.number == number, attempt.seen == 0 else { return }
         switch outcome {
-        // Commands that were not taken show in the log as others in their place.
+        // For an operation with commands, the log shows whether they were accepted.
         case .stands: if attempt.commands.isEmpty { self.attempt?.confirmed = version }
-        // Asked again when another leads, or after a while.
+        // Retried when the leader changes, or after the retry interval.
         case .notController: break
         case .diskFull: finish(.failure(.refused(.diskFull)))
         case .overloaded: finish(.failure(.refused(.raft(.uncommittedBytesLimit))))

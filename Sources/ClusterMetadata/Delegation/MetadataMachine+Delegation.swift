@@ -4,13 +4,13 @@ import NIOCore
 import Raft
 import Replication
 
-// Operations of nodes that do not lead the metadata: those of this node that another decides over, and those of others.
+// Both sides of delegation: sending this node's operations to the controller, and handling those of other nodes.
 
 extension MetadataMachine {
-    /// How long an operation may take that another node has to take up; clients' own patience is longer.
+    /// The timeout of a delegated operation. Clients' timeouts are longer.
     private static let patience: Duration = .seconds(5)
 
-    /// Has the leader take up an operation; `done` when its outcome has come here, so that this node's clients see what they did.
+    /// Sends an operation to the controller. Calls `done` once this node has applied the result, so that its clients read their own writes.
     func delegate<Value>(
         _ decide: @escaping (MetadataImage) -> MetadataDecision<Value>, done: @escaping (Result<Value, MetadataError>) -> Void
     ) {
@@ -32,8 +32,8 @@ extension MetadataMachine {
         replica.wakeCore()
     }
 
-    /// Once a turn, after the log has been applied.
-    /// - Returns: when there is more to do.
+    /// Called once per turn, after the log has been applied.
+    /// - Returns: when to call it next.
     public func timePassed(at now: Instant) -> Instant? {
         guard !delegation.isEmpty else { return nil }
         if isLeading {
