@@ -15,7 +15,7 @@ struct FieldEmitter {
     /// The Swift expression for "the field has its default".
     var isDefault: String { comparison(isEqual: true) }
 
-    /// The Swift expression for "the field has not its default".
+    /// The Swift expression for "the field differs from its default".
     var differsFromDefault: String { comparison(isEqual: false) }
 
     private func comparison(isEqual: Bool) -> String {
@@ -115,7 +115,7 @@ struct FieldEmitter {
         }
     }
 
-    /// A value with a nullable and a plain function; where null is not allowed an empty value is written for it.
+    /// Writes a value that may be nullable. In versions that do not allow null, nil is written as an empty value.
     private func emitWriteNullable(nullable: String, plain: String, empty: String, into out: inout SourceText, when condition: String?) {
         guard isNullable else { return out.statement("writer.\(plain)(\(name), \(flexible))", when: condition) }
         guard let nullCondition else { return out.statement("writer.\(nullable)(\(name), \(flexible))", when: condition) }

@@ -1,6 +1,6 @@
 import SchemaModel
 
-/// Writes the Swift source that reads and writes the types of a file of layouts, a statement a field.
+/// Generates the decoders and encoders for the types in a layout schema, with one statement per field.
 struct LayoutEmitter {
     private static let codec = "(from reader: inout WireReader, version: Int16) throws(ProtocolError)"
 

@@ -1,6 +1,6 @@
 import SchemaModel
 
-/// Writes the Swift source of one message: a struct, its nested structs, and for each of them reading and writing, a statement a field.
+/// Generates the Swift source of one message: its struct and nested structs, each with a decoder and an encoder.
 struct MessageEmitter {
     let message: MessageSchema
     /// The schema file's name.

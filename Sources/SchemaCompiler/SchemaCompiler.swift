@@ -89,7 +89,7 @@ struct SchemaCompiler {
         }
         for (path, source) in files.sorted(by: { $0.key < $1.key }) {
             let target = directory + "/" + path
-            // An unchanged file keeps its date, so that the build need not look at it again.
+            // Keep the modification time of an unchanged file, to avoid a rebuild.
             if let old = FileManager.default.contents(atPath: target), old == Data(source.utf8) { continue }
             let folder = (target as NSString).deletingLastPathComponent
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)

@@ -20,14 +20,14 @@ struct SourceText {
         line("}")
     }
 
-    /// Lines one step further in.
+    /// Indents what `body` writes by one level.
     mutating func indented(_ body: (inout SourceText) -> Void) {
         depth += 1
         body(&self)
         depth -= 1
     }
 
-    /// A comment, broken where it gets too long.
+    /// A documentation comment, wrapped at the line limit.
     mutating func documentation(_ comment: String) {
         var current = "///"
         for word in comment.split(separator: " ") {
@@ -45,7 +45,7 @@ struct SourceText {
         if let condition { loop("if \(condition)", content) } else { line(content) }
     }
 
-    /// `head { content }`, on three lines if one is too short.
+    /// `head { content }`, on three lines if it does not fit on one.
     mutating func loop(_ head: String, _ content: String) {
         let short = "\(head) { \(content) }"
         if fits(short) { line(short) } else { block(head) { $0.line(content) } }

@@ -30,7 +30,7 @@ struct StructEmitter {
         out.block("public func write(to writer: inout WireWriter, version: Int16)") { emitWriting(into: &$0) }
     }
 
-    /// What a tagged struct needs: it is written only when it differs from its default.
+    /// Generates `isDefault`. A tagged struct is written only if it differs from its default.
     func emitIsDefault(into out: inout SourceText) {
         let tests = fields.map { FieldEmitter(message: message, field: $0).isDefault }
         out.line()

@@ -52,7 +52,7 @@ enum SwiftNames {
         return field.nullable == nil ? base : base + "?"
     }
 
-    /// The default; nil where Swift gives it by itself (a null).
+    /// The Swift expression for the field's default; nil if the default is null, which needs no initializer.
     static func defaultValue(_ field: Field) -> String? {
         if field.defaultValue == "null" { return nil }
         switch field.type {
