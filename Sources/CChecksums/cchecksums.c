@@ -14,9 +14,9 @@
 #endif
 #endif
 
-// The hardware paths run three streams side by side (the instruction takes three cycles and can start every cycle), each one block long, and
-// then join them: the checksum of A followed by B is the checksum of A moved over |B| zero bytes, xor that of B. Moving is linear, so it is
-// four table lookups.
+// The CRC instruction takes three cycles but can start every cycle, so the hardware paths checksum three blocks in parallel and then
+// combine them. The checksum of A followed by B is the checksum of A shifted over |B| zero bytes, xor the checksum of B. The shift is
+// linear, so it takes four table lookups.
 enum { LONG_BLOCK = 2048, SHORT_BLOCK = 256 };
 
 static uint32_t slice_table[8][256];
@@ -42,7 +42,7 @@ static void fill_move_table(uint32_t table[4][256], size_t zeros) {
     }
 }
 
-// Before main, so that no call has to ask whether the tables are there. 20 KiB, about 0.1 ms.
+// Runs before main, so that no call has to check that the tables are initialized. 20 KiB, about 0.1 ms.
 __attribute__((constructor)) static void prepare(void) {
     for (uint32_t value = 0; value < 256; value++) {
         uint32_t crc = value;

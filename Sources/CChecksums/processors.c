@@ -6,7 +6,7 @@
 
 int martlet_usable_processors(void) {
 #if defined(__linux__)
-    // One set holds 1024 processors, Linux knows 8192 at most.
+    // One set holds 1024 processors, and Linux supports at most 8192.
     cpu_set_t sets[8];
     if (sched_getaffinity(0, sizeof sets, sets) == 0) return CPU_COUNT_S(sizeof sets, sets);
 #endif

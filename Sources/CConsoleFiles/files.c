@@ -1,10 +1,10 @@
-// The files of web/, put into the program by the assembler: that needs no tool and no time to compile. A new file goes into both lists.
+// Embeds the files of web/ with the assembler's .incbin, which needs no extra tool or compile time. Add a new file to both lists.
 
 #include "CConsoleFiles.h"
 
 #include <string.h>
 
-// The build system does not see what the assembler reads. It does see what __has_include finds, and so compiles this again when a file changes.
+// The build system does not track .incbin files. It does track what __has_include finds, and so recompiles this when a file changes.
 #if !(__has_include("index.html") && __has_include("console.css") && __has_include("icon.svg") && __has_include("main.js") && \
       __has_include("api.js") && __has_include("dom.js") && __has_include("format.js") && __has_include("widgets.js") && \
       __has_include("history.js") && __has_include("login.js") && __has_include("cluster.js") && __has_include("settings.js") && \

@@ -1,4 +1,4 @@
-// What Swift's Glibc module lacks: the C library declares it for _GNU_SOURCE alone.
+// Declarations that Swift's Glibc module lacks, because they require _GNU_SOURCE.
 
 /// SYNC_FILE_RANGE_WRITE_AND_WAIT
 static const unsigned int martlet_write_and_wait = 7;

@@ -9,5 +9,5 @@
 #include <openssl/rsa.h>
 #include <openssl/x509v3.h>
 
-// Swift sees no macros that are made of others.
+// Swift does not import macros that are defined in terms of other macros.
 static const int COpenSSLPublicKey = EVP_PKEY_PUBLIC_KEY;
