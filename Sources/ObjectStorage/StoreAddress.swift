@@ -1,18 +1,18 @@
-/// Where a store that speaks S3 is, and what of it is ours.
+/// The endpoint, bucket and key prefix of an S3-compatible store.
 package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
-    /// Why a setting is none of these.
+    /// Why the settings are not a valid address.
     package struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
         package let description: String
     }
 
     package let bucket: String
-    /// With what all names begin: empty, or with a slash at its end.
+    /// The prefix of all object names. Empty, or ends with a slash.
     package let prefix: String
     package let region: String
     let isSecure: Bool
-    /// With the port if it is not the usual one.
+    /// Includes the port if the endpoint has one.
     let host: String
-    /// Before each name: the bucket stands there unless it is part of the host.
+    /// The URL path before an object's key. It includes the bucket unless the host name does.
     let path: String
 
     /// - Parameters:
@@ -30,7 +30,7 @@ package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         self.region = region ?? "us-east-1"
         guard let endpoint, !endpoint.isEmpty else {
             isSecure = true
-            // A certificate for all buckets has none with a dot.
+            // Amazon's wildcard certificate does not cover bucket names with a dot.
             let isHost = !bucket.contains(".")
             host = (isHost ? "\(bucket)." : "") + "s3.\(self.region).amazonaws.com"
             path = isHost ? "/" : "/\(bucket)/"

@@ -1,26 +1,26 @@
-/// By what a store knows who asks.
+/// The credentials for an object store.
 package struct StoreCredentials: Hashable, Sendable, CustomStringConvertible, CustomReflectable {
     package var keyID: String
     package var secret: String
-    /// For those that hold for a while only.
+    /// Set for temporary credentials.
     package var sessionToken: String?
 
     package init(keyID: String, secret: String, sessionToken: String? = nil) {
         (self.keyID, self.secret, self.sessionToken) = (keyID, secret, sessionToken)
     }
 
-    /// Nothing of the secret: it must not stand in a log.
+    /// Omits the secret, which must never be logged.
     package var description: String { "the key \(keyID)" }
     package var customMirror: Mirror { Mirror(self, children: ["keyID": keyID]) }
 }
 
-/// What the tools of S3 read for themselves: `~/.aws/credentials` and `~/.aws/config`.
+/// A profile from `~/.aws/credentials` or `~/.aws/config`.
 package struct StoreProfile: Sendable {
     private let values: [String: String]
 
     /// - Parameters:
-    ///   - text: of such a file.
-    ///   - name: of the profile; the others are not looked at.
+    ///   - text: the file's contents.
+    ///   - name: the profile to read. Others are ignored.
     package init(_ text: String, profile name: String) {
         var values: [String: String] = [:]
         var isOurs = false

@@ -3,7 +3,7 @@ package import Environment
 /// Where a node listens for the others.
 package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
     package var node: NodeID
-    /// A name or an address. A name is looked up anew for every attempt to connect.
+    /// A host name or an IP address. A name is resolved again for every connection attempt.
     package var host: String
     package var port: Int
 
