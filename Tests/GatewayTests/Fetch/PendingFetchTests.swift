@@ -152,6 +152,18 @@ struct PendingFetchTests {
         #expect(fixture.cores[0].fetchWaits.isEmpty)
     }
 
+    @Test func aFetchThatEndsBeforeItsWaitIsConfirmedLeavesNothingWaiting() throws {
+        let fixture = GatewayFixture(partitions: 2)
+        let client = fixture.connect()
+        try fixture.receive(GatewayFixture.fetch([0: 0, 1: 0]), version: 12, on: client.connection)
+        // The other core reads, the connection's core starts the wait, and the other core registers it.
+        for core in [1, 0, 1] { fixture.cores[core].runtime.inbox.drain(for: fixture.cores[core]) }
+        #expect(fixture.engines.map(\.waiterCount) == [1, 1])
+        client.connection.closedByPeer()
+        fixture.settle()
+        #expect(fixture.engines.map(\.waiterCount) == [0, 0])
+    }
+
     @Test func aNodeThatStopsAnswersWhatWaits() throws {
         let fixture = GatewayFixture(partitions: 2)
         let client = fixture.connect()

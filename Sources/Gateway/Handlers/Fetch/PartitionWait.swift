@@ -97,7 +97,6 @@ final class PartitionWait {
     }
 
     private func confirm(_ registrations: [Registration]?, from owner: Int) {
-        guard waiter != nil else { return }
         guard let registrations else { return wakeWaiter() }
         guard case .active = state else { return unregister(registrations, at: owner) }
         confirmed.append((owner, registrations))
