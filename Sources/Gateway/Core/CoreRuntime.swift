@@ -66,6 +66,11 @@ package final class CoreRuntime {
         }
     }
 
+    /// Runs `body` with the part of type `Part` of another core, without a reply.
+    fileprivate func post<Part: CorePart>(to core: Int, _ body: @escaping @Sendable (Part) -> Void) {
+        inboxes[core].post { body(Part.part(of: $0)) }
+    }
+
     /// Runs slow work on a worker thread. `done` gets the result on this core.
     /// - Parameter lane: nil: the lane for reads.
     package func runOnLane<Value: Sendable>(
@@ -127,5 +132,11 @@ extension CorePart {
     ) {
         guard core != runtime.index else { return body(self, done) }
         runtime.hop(to: core, body, done: done)
+    }
+
+    /// Like ``on(_:_:done:)`` for work without a result, which saves the hop back.
+    func post(to core: Int, _ body: @escaping @Sendable (Self) -> Void) {
+        guard core != runtime.index else { return body(self) }
+        runtime.post(to: core, body)
     }
 }

@@ -26,7 +26,7 @@ package final class FetchWaits {
     func dropTicket(_ ticket: Ticket) { waits[ticket] = nil }
 
     /// Handles a partition's notification. The ticket is unknown if its wait was cancelled in the meantime.
-    func wakeWait(with ticket: Ticket) { waits[ticket]?.wakeWaiter() }
+    func wakeWait(with ticket: Ticket, from owner: Int) { waits[ticket]?.wakeWaiter(from: owner) }
 
     // MARK: - By connection
 

@@ -52,10 +52,10 @@ final class PartitionWait {
         let (home, ticket) = (partitions.runtime.inbox, fetchWaits.issueTicket(for: self))
         state = .active(ticket)
         for (owner, positions) in positions.sorted(by: { $0.key < $1.key }) {
-            partitions.on(owner) { (owner, done: @escaping ([Registration]?) -> Void) in
+            partitions.on(owner) { (client, done: @escaping ([Registration]?) -> Void) in
                 done(
-                    Self.register(positions, mayFollow: mayFollow, committedOnly: committedOnly, with: owner.engine) {
-                        home.post { $0.fetchWaits.wakeWait(with: ticket) }
+                    Self.register(positions, mayFollow: mayFollow, committedOnly: committedOnly, with: client.engine) {
+                        home.post { $0.fetchWaits.wakeWait(with: ticket, from: owner) }
                     })
             } done: { [self] registrations in
                 confirm(registrations, from: owner)
@@ -65,7 +65,14 @@ final class PartitionWait {
         }
     }
 
-    func wakeWaiter() {
+    /// Handles the notification of a partition on the core `owner`.
+    func wakeWaiter(from owner: Int) {
+        // A partition removes the registration that it notifies. If that was the core's only one, nothing is left to cancel there.
+        confirmed.removeAll { $0.owner == owner && $0.registrations.count == 1 }
+        wakeWaiter()
+    }
+
+    private func wakeWaiter() {
         if case .active = state { waiter?.partitionDidChange() }
     }
 
@@ -103,10 +110,8 @@ final class PartitionWait {
     }
 
     private func unregister(_ registrations: [Registration], at owner: Int) {
-        partitions.on(owner) { (owner, done: @escaping (Bool) -> Void) in
+        partitions.post(to: owner) { owner in
             for registration in registrations { owner.engine.cancelWait(registration.id, in: registration.group) }
-            done(true)
-        } done: { _ in
         }
     }
 }
