@@ -39,14 +39,28 @@ final class ReplicaSteering: CoreService {
             return nil
         }
         let isPresenceNew = steeredPresence != context.replication.presenceVersion
-        guard isPresenceNew || next <= now, !isResigning else { return max(next, now + Self.interval) }
-        steerGroups(image, at: now)
+        guard isPresenceNew || next <= now, !isResigning else {
+            if !isResigning, hasTakenOverDegradedGroup { steerGroups(image, onlyReports: true, at: now) }
+            return max(next, now + Self.interval)
+        }
+        next = now + Self.interval
+        steeredPresence = context.replication.presenceVersion
+        steerGroups(image, onlyReports: false, at: now)
         return next
     }
 
-    private func steerGroups(_ image: MetadataImage, at now: Instant) {
-        next = now + Self.interval
-        steeredPresence = context.replication.presenceVersion
+    /// A Raft group counts as fully replicated until its leader reports otherwise, so this report cannot wait for the next round.
+    private var hasTakenOverDegradedGroup: Bool {
+        guard !context.replication.newlyLed.isEmpty else { return false }
+        let reported = context.node.gateway.sync.view
+        return context.replication.newlyLed.contains { group in
+            // An unclean election leaves one voter.
+            reported.mentions(group) || context.replication.replica(group)?.configuration.voters.count == 1
+        }
+    }
+
+    /// - Parameter onlyReports: whether to report the lagging replicas and change nothing.
+    private func steerGroups(_ image: MetadataImage, onlyReports: Bool, at now: Instant) {
         context.replication.forgetLacking()
         let renewed = Set(context.node.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
         var handOvers = 0
@@ -54,7 +68,7 @@ final class ReplicaSteering: CoreService {
         func steer(_ group: RaftGroupID, toward wanted: @autoclosure () -> WantedMembers?) {
             guard context.replication.isLed(group), let wanted = wanted() else { return }
             context.replication.look(for: wanted.voters, of: group, renewed: renewed)
-            guard handOvers < Self.handOversMax else { return }
+            guard !onlyReports, handOvers < Self.handOversMax else { return }
             switch context.replication.steer(group, toward: wanted, renewed: renewed) {
             case .onTheWay: break
             case .handingOver: handOvers += 1
@@ -89,6 +103,7 @@ final class ReplicaSteering: CoreService {
         }
         if !arrived.isEmpty { reportArrivals(arrived) }
         laggingReplicas.announce(context.replication.lacking, context, at: now)
+        guard !onlyReports else { return }
         if context.isHome { carryOutPlan(image) }
         movedReplicas.removeUnneeded(image)
         for (partition, topic) in own.missing { partitions.openMissing(partition, of: topic, image) }
