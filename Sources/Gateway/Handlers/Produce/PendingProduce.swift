@@ -206,6 +206,8 @@ final class PendingProduce {
             case .notLeader: nameLeader(of: group, at: place)
             case .outOfOrderSequence where transactionalID == nil, .staleProducerEpoch where transactionalID == nil:
                 addLogStart(of: group, at: place)
+            // With a log start offset, the Java client could take UNKNOWN_PRODUCER_ID for retention, and restart its sequence at 0.
+            case .sequenceReused: break
             default: break
             }
         }

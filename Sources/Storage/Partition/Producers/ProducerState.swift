@@ -66,8 +66,9 @@ package struct ProducerState: Hashable, Sendable {
 
     /// Whether the sequence number is in one of the remembered batches that precede the producer's last transaction marker.
     ///
-    /// No producer waits for the retry of such a batch, because it ends a transaction only when it has no request in flight. But an abort makes
-    /// librdkafka use the numbers of its unacknowledged batches again. To acknowledge the new batch as a duplicate would lose its records.
+    /// A producer ends a transaction only when it has no request in flight, so it does not wait for the retry of such a batch. If an
+    /// operator aborted the transaction, the retry may as well fail. But an abort makes librdkafka use the numbers of its unacknowledged
+    /// batches again, and to acknowledge the new batch as a duplicate would lose its records.
     func finishedTransactionUsed(sequence: Int32, epoch batchEpoch: Int16) -> Bool {
         guard batchEpoch == epoch else { return false }
         return batches.contains { $0.firstOffset < markerOffset && $0.contains(sequence) }
