@@ -26,7 +26,12 @@ final class HandshakeWatch: ChannelInboundHandler {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if !isDone, !hasFailed, case .handshakeCompleted? = event as? TLSUserEvent {
             do {
-                try secured(peer)
+                let details = peer
+                // Such a client would otherwise count as one without a certificate.
+                guard details != nil || handler.peerCertificate == nil else {
+                    throw TLSProblem("its certificate cannot be decoded: issue it again, with names of the type UTF8String")
+                }
+                try secured(details)
                 isDone = true
             } catch {
                 fail(error)
