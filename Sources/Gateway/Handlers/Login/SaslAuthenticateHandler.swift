@@ -29,7 +29,7 @@ struct SaslAuthenticateHandler: RequestHandler {
         case .begun, .asked:
             return connection.close(
                 authenticator.noteFailedLogin(of: connection, "the client sent SaslAuthenticate without choosing a SASL mechanism"))
-        case .verifying: violated("no request may start while a token is verified")
+        case .verifying: return refuse(.illegalSaslState, "SaslAuthenticate request received while a token is being verified")
         case .proving: break
         }
         authenticator.authenticate(connection, message.authBytes) { result in
