@@ -32,6 +32,11 @@ struct StoreXMLTests {
         #expect(try page(text).names == ["a"])
     }
 
+    @Test func aKeyMayHaveControlCharacters() throws {
+        let text = "<ListBucketResult><Contents><Key>a&#x19;&#1;&#10;&amp;&#65;</Key></Contents></ListBucketResult>"
+        #expect(try page(text).names == ["a\u{19}\u{1}\n&A"])
+    }
+
     @Test func whitespaceAroundMarkupIsIgnored() throws {
         let text = """
 
