@@ -14,6 +14,7 @@ let settings: [SwiftSetting] =
 // The second flag keeps the compiler from type-checking each of these modules twice: once for its interface and once for its code.
 let settingsUnoptimised = settings + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"])]
 
+let algorithms: Target.Dependency = .product(name: "Algorithms", package: "swift-algorithms")
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let bytes: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
@@ -60,6 +61,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-algorithms", from: "1.2.1"),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
@@ -84,14 +86,14 @@ let package = Package(
         module("KafkaRecords", ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd", bytes]),
 
         module("Authentication", ["Environment", "COpenSSL"]),
-        module("Authorization", ["KafkaProtocol", hashTrees]),
+        module("Authorization", ["KafkaProtocol", hashTrees, algorithms]),
         module("Quotas", ["Environment", "KafkaProtocol", hashTrees]),
         module("ClusterHealth", ["Environment"]),
 
         // Replication
-        module("Raft", ["Environment", bytes]),
+        module("Raft", ["Environment", bytes, algorithms]),
         module("Journal", ["Environment", "Raft", "CChecksums", bytes]),
-        module("RecordLog", ["Environment", "KafkaRecords", "CChecksums", bytes]),
+        module("RecordLog", ["Environment", "KafkaRecords", "CChecksums", bytes, algorithms]),
         module("Replication", ["Environment", "Raft", "Journal", bytes, deque]),
         module("PeerProtocol", ["Environment", "KafkaProtocol", "Raft", "Replication", bytes]),
         module("Coordination", ["Environment", "KafkaProtocol", "Raft", "Replication", "CChecksums", bytes, deque]),
@@ -101,9 +103,9 @@ let package = Package(
                 "Environment", "KafkaProtocol", "Authentication", "Authorization", "Quotas", "Raft", "Replication", "Coordination",
                 "CChecksums", bytes, hashTrees, deque,
             ]),
-        module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque]),
+        module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque, algorithms]),
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
-        module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque]),
+        module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque, algorithms]),
         module(
             "PeerCalls",
             [

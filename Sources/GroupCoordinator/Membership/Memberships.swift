@@ -5,7 +5,7 @@ import KafkaProtocol
 /// `Group` interface.
 ///
 /// The answers include what only the leader knows. A group that is not in the image counts as classic, because a classic group has
-/// members before its first generation is logged.
+/// members before its first generation is logged. Another protocol may therefore take a group over only if ``isEmpty(_:)`` says so.
 struct Memberships {
     private let state: GroupShardState
     private let classic: ClassicGroupTable
