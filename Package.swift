@@ -103,7 +103,8 @@ let package = Package(
                 "Environment", "KafkaProtocol", "Authentication", "Authorization", "Quotas", "Raft", "Replication", "Coordination",
                 "CChecksums", bytes, hashTrees, deque,
             ]),
-        module("GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque, algorithms]),
+        module(
+            "GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque, algorithms]),
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
         module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque, algorithms]),
         module(
@@ -296,7 +297,8 @@ let documented = [
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 
-// The scripts choose parts of this package through the environment (docs/development.md). Without these variables it is an ordinary package.
+// The scripts choose parts of this package through the environment (docs/development.md). Without these variables it is an ordinary
+// package.
 
 /// The name of a dependency that is a product of another package.
 func productName(_ dependency: Target.Dependency) -> String? {

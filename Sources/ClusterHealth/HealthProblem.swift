@@ -2,7 +2,8 @@ package import Environment
 
 /// One thing that is wrong with a cluster, and what to do about it.
 package struct HealthProblem: Sendable, Equatable {
-    /// The name of a problem in JSON and metrics. It is not an enum, because a node of a newer release may report kinds that this one does not know.
+    /// The name of a problem in JSON and metrics. It is not an enum, because a node of a newer release may report kinds that this one does
+    /// not know.
     package struct Kind: Sendable, Hashable, CustomStringConvertible {
         package let name: String
 

@@ -4,8 +4,8 @@ import Foundation
 import KafkaProtocol
 import Testing
 
-/// Times, not laws: `MARTLET_MEASURE=<rounds> swift test -c release --filter DecisionMeasurementTests` prints them. Without the variable a few rounds run,
-/// so that this keeps working.
+/// Times, not laws: `MARTLET_MEASURE=<rounds> swift test -c release --filter DecisionMeasurementTests` prints them. Without the variable a
+/// few rounds run, so that this keeps working.
 @Suite(.serialized) struct DecisionMeasurementTests {
     private static let rounds = ProcessInfo.processInfo.environment["MARTLET_MEASURE"].flatMap { Int($0) } ?? 100
 

@@ -7,10 +7,11 @@ import Testing
 
 @testable import Gateway
 
-/// Kafka's Java client has a list of codes for each API. At any other its consumer or producer throws "Unexpected error" at the application, also at
-/// codes that are retriable elsewhere.
+/// Kafka's Java client has a list of codes for each API. At any other its consumer or producer throws "Unexpected error" at the
+/// application, also at codes that are retriable elsewhere.
 @Suite struct ErrorCodeTests {
-    /// What an API can meet below the gateway, and the codes that all releases of the client from 2.8 to 3.9 know for it, as their sources tell.
+    /// What an API can meet below the gateway, and the codes that all releases of the client from 2.8 to 3.9 know for it, as their sources
+    /// tell.
     struct Row: Sendable, CustomTestStringConvertible {
         var api: ApiKey
         var met: [Met]
@@ -79,8 +80,8 @@ import Testing
         Row(api: .offsetDelete, met: coordinating, known: ofCoordinators),
     ]
 
-    /// What producers and consumers ask by themselves and have such lists for, served or not yet. What administrators ask has none: a code that is
-    /// retriable is tried again, any other told.
+    /// What producers and consumers ask by themselves and have such lists for, served or not yet. What administrators ask has none: a code
+    /// that is retriable is tried again, any other told.
     static let ofClients: [ApiKey] =
         rows.map(\.api) + [.consumerGroupHeartbeat, .shareGroupHeartbeat]
 
@@ -91,7 +92,8 @@ import Testing
         }
     }
 
-    /// What the coordinator of a transaction may say to its records and offsets, and what a producer has a word for. Most answers end it for good.
+    /// What the coordinator of a transaction may say to its records and offsets, and what a producer has a word for. Most answers end it
+    /// for good.
     @Test func aProducerGoesOnWhereItCan() {
         for error in [ErrorCode.concurrentTransactions, .coordinatorNotAvailable] {
             #expect(ErrorCode(transaction: error, toProduce: 9) == .notEnoughReplicas)
@@ -103,7 +105,8 @@ import Testing
         #expect(ErrorCode.producerFenced.told(in: 2, fencedSince: 2) == .producerFenced)
     }
 
-    /// What administrators ask. Kafka's admin client tries again after every code that is retriable, and tells the others: what passes by itself must be of the first kind.
+    /// What administrators ask. Kafka's admin client tries again after every code that is retriable, and tells the others: what passes by
+    /// itself must be of the first kind.
     static let ofAdministrators: [(apis: [ApiKey], met: [Met])] = [
         (
             [

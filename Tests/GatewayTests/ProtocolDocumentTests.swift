@@ -5,8 +5,8 @@ import Testing
 
 @testable import Gateway
 
-/// docs/protocol.md has every API, with the versions that are served. `MARTLET_RECORD=1` writes it anew, and keeps what is written by hand: Kafka's
-/// versions, and what differs.
+/// docs/protocol.md has every API, with the versions that are served. `MARTLET_RECORD=1` writes it anew, and keeps what is written by hand:
+/// Kafka's versions, and what differs.
 struct ProtocolDocumentTests {
     private static let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().appendingPathComponent("docs/protocol.md")

@@ -44,7 +44,8 @@ struct FramingTests {
         #expect(try stored.records(limit: decompressedMax) == Golden.framed)
     }
 
-    /// Linked blocks may refer to 64 KiB before them: noise that comes again costs nothing there, and all of its bytes in blocks of their own.
+    /// Linked blocks may refer to 64 KiB before them: noise that comes again costs nothing there, and all of its bytes in blocks of their
+    /// own.
     @Test("A batch that grows many times over when it is packed anew is MESSAGE_TOO_LARGE")
     func growth() throws {
         let (blockBytes, further) = (65_536, 20)

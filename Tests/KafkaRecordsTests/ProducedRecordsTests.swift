@@ -331,8 +331,8 @@ struct ProducedRecordsTests {
         return header
     }
 
-    /// Kafka stores them as they are if they are not compressed. Its Java client then passes over each record whose offset is below one that it has
-    /// read.
+    /// Kafka stores them as they are if they are not compressed. Its Java client then passes over each record whose offset is below one
+    /// that it has read.
     @Test("Records in another order than their offsets are numbered anew", arguments: [CompressionCodec.none, .gzip])
     func order(codec: CompressionCodec) throws {
         let stored = try accept(descending(codec))

@@ -2,7 +2,8 @@ import KafkaMessages
 package import KafkaProtocol
 import NIOCore
 
-/// A request of so many elements, for each API that takes lists. Half of the names are known, and stand there again and again; the others exist nowhere.
+/// A request of so many elements, for each API that takes lists. Half of the names are known, and stand there again and again; the others
+/// exist nowhere.
 package enum RequestSamples {
     package typealias Make = @Sendable (Int) -> any RequestMessage
 

@@ -130,7 +130,8 @@ import Testing
         #expect(new.machine.numbers.count >= 200 && new.machine.numbers.count <= Int(next))
     }
 
-    /// The source keeps a head for as long as it is requested. A follower that requested it again after its records were deleted would never get further.
+    /// The source keeps a head for as long as it is requested. A follower that requested it again after its records were deleted would
+    /// never get further.
     @Test(arguments: [nil, Mutant.staleHeadRequestedAgain])
     func aHeadWhoseRecordsAreGoneIsNotAskedForAgain(mutant: Mutant?) throws {
         let (leader, new) = try pair(100, mutant: mutant)
@@ -154,7 +155,8 @@ import Testing
         #expect(zip(given, asked.dropFirst()).allSatisfy { $0 < $1 } == (mutant == nil))
     }
 
-    /// After a power loss the source may lack records that its own head listed, and may be unable to commit them again without this follower.
+    /// After a power loss the source may lack records that its own head listed, and may be unable to commit them again without this
+    /// follower.
     @Test(arguments: [nil, Mutant.lostSnapshotRecordsAwaited])
     func aFollowerStartsOverWhenItsSourceHasLostTheRecords(mutant: Mutant?) throws {
         let (leader, new) = try pair(10, mutant: mutant)

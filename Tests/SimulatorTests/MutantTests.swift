@@ -4,8 +4,9 @@ import Testing
 
 /// A checker that cannot fail proves nothing: whole nodes with a known fault are caught. (`martlet simulate --mutants` runs the rest.)
 ///
-/// Any change to the nodes changes which seeds catch a mutant, so each budget follows from the share of seeds that catch it. A mutant that exceeds its budget
-/// has probably become much harder to find: improve its profile in `Simulation+Mutants.swift` before you move it to a larger budget.
+/// Any change to the nodes changes which seeds catch a mutant, so each budget follows from the share of seeds that catch it. A mutant that
+/// exceeds its budget has probably become much harder to find: improve its profile in `Simulation+Mutants.swift` before you move it to a
+/// larger budget.
 @Suite struct WholeNodeMutantTests {
     /// Nearly every seed catches these.
     @Test(arguments: [

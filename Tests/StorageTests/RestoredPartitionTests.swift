@@ -76,7 +76,8 @@ import Testing
         #expect(transactions.aborted.filter { $0.producerID == 2 }.map(\.firstOffset) == Array(stride(from: 3, to: 40, by: 4)))
     }
 
-    /// The store's response for offsets 5 to 11 was lost, so the leader never logged that object. Records below 10 were deleted before its next upload.
+    /// The store's response for offsets 5 to 11 was lost, so the leader never logged that object. Records below 10 were deleted before its
+    /// next upload.
     @Test(arguments: [nil, Mutant.leftoversRestored])
     func anObjectThatWasNeverLoggedCostsNoRecords(mutant: Mutant?) throws {
         let store = MemoryStore()

@@ -4,7 +4,8 @@ import Testing
 
 @testable import TransactionCoordinator
 
-/// Epoch 32767 is reserved for the marker of a producer at epoch 32766, so the producer id rotates whoever ends that transaction (KAFKA-20090).
+/// Epoch 32767 is reserved for the marker of a producer at epoch 32766, so the producer id rotates whoever ends that transaction
+/// (KAFKA-20090).
 @Suite struct EpochExhaustionTests {
     private let host = TestTransactions()
     private let exhausted = ProducerIdentity(id: 7, epoch: .max - 1)

@@ -7,8 +7,8 @@ import Testing
 
 @testable import TransactionCoordinator
 
-/// Hosts the logic of one shard as a node does, without Raft: what is decided is committed at once, written and read, replayed on a second image, and must leave both
-/// equal.
+/// Hosts the logic of one shard as a node does, without Raft: what is decided is committed at once, written and read, replayed on a second
+/// image, and must leave both equal.
 final class TestTransactions {
     private(set) var logic: Transactions
     private(set) var committed = TransactionsImage()

@@ -7,8 +7,9 @@ import Testing
 
 /// A new coordinator does not know whether a transaction has begun with the partitions of the previous one.
 @Suite struct TransactionInDoubtTests {
-    /// The coordinator verifies a write, and the batch is delayed. The partition has no records yet, but the transaction must still get a marker there.
-    /// The mutant puts the bug back: the coordinator forgets the transaction, and a later transaction's marker would end those records.
+    /// The coordinator verifies a write, and the batch is delayed. The partition has no records yet, but the transaction must still get a
+    /// marker there. The mutant puts the bug back: the coordinator forgets the transaction, and a later transaction's marker would end
+    /// those records.
     @Test(arguments: [nil, Mutant.transactionStaysInDoubt])
     func aTransactionIsOpenOnceTheCoordinatorHasVerifiedAWrite(mutant: Mutant?) throws {
         let host = TestTransactions(mutant: mutant)

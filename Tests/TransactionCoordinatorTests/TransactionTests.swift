@@ -72,7 +72,8 @@ import Testing
         #expect(host.phase() == .committed)
     }
 
-    /// The next transaction of a newer client need not wait until a record of it is committed, nor until everybody has written the last outcome.
+    /// The next transaction of a newer client need not wait until a record of it is committed, nor until everybody has written the last
+    /// outcome.
     @Test func whoTookPartInTheLastTransactionTakesPartInTheNext() {
         _ = host.initialize()
         #expect(host.join(producer(0), [5000, 7]) == .none)

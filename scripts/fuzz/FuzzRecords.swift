@@ -3,8 +3,8 @@ import NIOCore
 
 /// libFuzzer's entry: what a node does with records that it did not make. Built and run by `scripts/fuzz-records`.
 ///
-/// The first byte of the input is a choice: which codec or format the rest is, and whether a batch's checksum is made to fit (a fuzzer does not
-/// find one).
+/// The first byte of the input is a choice: which codec or format the rest is, and whether a batch's checksum is made to fit (a fuzzer does
+/// not find one).
 @_cdecl("LLVMFuzzerTestOneInput")
 public func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> Int32 {
     guard let start, count > 0 else { return 0 }

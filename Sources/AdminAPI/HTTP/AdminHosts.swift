@@ -2,8 +2,8 @@ import Glibc
 
 /// The host names that requests may use when neither a token nor TLS protects the admin port.
 ///
-/// Any web site can point its own name at the node, and a browser then lets the site read the node's pages (DNS rebinding). Such a request names
-/// the site in its Host header. A site cannot use an IP address for this, or a name that public DNS does not resolve.
+/// Any web site can point its own name at the node, and a browser then lets the site read the node's pages (DNS rebinding). Such a request
+/// names the site in its Host header. A site cannot use an IP address for this, or a name that public DNS does not resolve.
 package struct AdminHosts: Sendable {
     /// Top-level names that are reserved for private networks, and the one that Kubernetes resolves through its search path.
     private static let privateSuffixes = [".localhost", ".local", ".internal", ".home.arpa", ".svc"]

@@ -9,8 +9,8 @@ public struct Limits: Sendable {
     public var connections = ConnectionLimits()
     /// Bytes of records in one Fetch answer (Kafka: `fetch.max.bytes`). The first batch goes whole even if it is larger.
     public var fetchBytesMax = 55 << 20
-    /// Incremental fetch sessions kept (Kafka: `max.incremental.fetch.session.cache.slots`). At the limit one that was idle for two minutes gives way;
-    /// else the client is served without a session, which costs it nothing but bytes.
+    /// Incremental fetch sessions kept (Kafka: `max.incremental.fetch.session.cache.slots`). At the limit one that was idle for two minutes
+    /// gives way; else the client is served without a session, which costs it nothing but bytes.
     public var fetchSessionsMax = 1000
     public var metadata = MetadataLimits()
     public var snapshots = SnapshotLimits()

@@ -10,8 +10,8 @@ public struct MemoryLimits: Sendable {
 
     /// Requests of clients that are not answered yet. At the limit the node reads only from clients that hold little of it.
     public var requests: Int { bytesMax / 8 * 3 }
-    /// Entries of partitions' logs. At the limit applied ones go: a replica that lacks them gets them from the disk. If those that are not applied
-    /// yet are as many, producers are refused with a retriable error, and other nodes are told to send again later.
+    /// Entries of partitions' logs. At the limit applied ones go: a replica that lacks them gets them from the disk. If those that are not
+    /// applied yet are as many, producers are refused with a retriable error, and other nodes are told to send again later.
     public var entries: Int { bytesMax / 4 }
     /// Answers that clients have not taken yet. At the limit records are sent from the disk.
     public var answers: Int { bytesMax / 8 }

@@ -7,8 +7,8 @@ public struct MetadataLimits: Sendable {
     /// The longest that a request waits for the partitions that it created to have leaders, regardless of its own timeout. Then it returns
     /// without them.
     public var leaderWaitMax: Duration = .seconds(5)
-    /// The longest that Metadata waits for leaders of partitions that have none, so that an election costs clients less than their back-off.
-    /// Then it tells that there is none.
+    /// The longest that Metadata waits for leaders of partitions that have none, so that an election costs clients less than their
+    /// back-off. Then it tells that there is none.
     public var electionWaitMax: Duration = .milliseconds(300)
     /// How long a node may be down before it is no longer advertised to clients (Kafka: `broker.session.timeout.ms`).
     public var absenceMax: Duration = .seconds(9)

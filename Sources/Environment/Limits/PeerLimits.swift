@@ -22,8 +22,8 @@ public struct PeerLimits: Sendable {
     public var retryMin: Duration = .milliseconds(20)
     /// The longest pause between attempts.
     public var retryMax: Duration = .seconds(1)
-    /// How long sent bytes may go without the other system's receipt. Then the connection is closed and a new one tried: one over a network that was
-    /// cut could otherwise sleep on for minutes after it is mended.
+    /// How long sent bytes may go without the other system's receipt. Then the connection is closed and a new one tried: one over a network
+    /// that was cut could otherwise sleep on for minutes after it is mended.
     public var receiptMax: Duration = .seconds(3)
 
     public init() {}

@@ -9,12 +9,12 @@ public struct RecordLogLimits: Sendable {
     /// Idempotent producers whose last batches a partition remembers in order to detect duplicates. At the limit it forgets the eighth of
     /// them that wrote least recently.
     public var producersMax = 10_000
-    /// Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older ones in an index
-    /// next to each segment.
+    /// Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older ones in an
+    /// index next to each segment.
     public var abortedPerSegment = 10_000
 
-    /// Time between two looks for segments that retention takes (Kafka: `log.retention.check.interval.ms`). On a disk below its reserve they are looked
-    /// for every ten seconds.
+    /// Time between two looks for segments that retention takes (Kafka: `log.retention.check.interval.ms`). On a disk below its reserve
+    /// they are looked for every ten seconds.
     public var retentionInterval: Duration = .seconds(300)
 
     public init() {}

@@ -18,7 +18,8 @@ public struct SnapshotLimits: Sendable {
     public var answerMax: Duration = .milliseconds(500)
     /// Questions without an answer after which the leader is asked to name a source again.
     public var attemptsMax = 6
-    /// Bytes received after which they are made durable, so that a restart goes on from there. Whoever else writes to that disk waits meanwhile.
+    /// Bytes received after which they are made durable, so that a restart goes on from there. Whoever else writes to that disk waits
+    /// meanwhile.
     public var saveBytes: Int64 = 16 << 20
 
     public init() {}

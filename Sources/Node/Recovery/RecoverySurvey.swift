@@ -7,7 +7,8 @@ import Synchronization
 
 /// Finds the leaderless Raft groups that only `martlet cluster recover` can bring back, and names that command in the log.
 ///
-/// Each ``step()`` evaluates the responses to the previous step's requests and sends new ones. Nothing is sent while every group has a leader.
+/// Each ``step()`` evaluates the responses to the previous step's requests and sends new ones. Nothing is sent while every group has a
+/// leader.
 package struct RecoverySurvey: Sendable {
     private let node: Node
     private var round: MemberPoll?

@@ -3,8 +3,8 @@ import KafkaRecords
 
 /// Verifies successive batches of a segment file.
 ///
-/// A batch's checksum does not cover its base offset or its leader epoch. The verifier checks the former against the neighbouring batches, and the
-/// latter against the log's table of epochs.
+/// A batch's checksum does not cover its base offset or its leader epoch. The verifier checks the former against the neighbouring batches,
+/// and the latter against the log's table of epochs.
 struct BatchVerifier {
     private var scanner: BatchScanner
     private let path: String

@@ -13,8 +13,8 @@ extension [MemberReport] {
         return candidates.max { !$0.last.isAtLeastAsUpToDate(as: $1.last) }
     }
 
-    /// Whether these reports of one Raft group prove that it no longer needs a node's vote: the leader's voters exclude the node, and a majority
-    /// of those voters has the same configuration and entries of the same term.
+    /// Whether these reports of one Raft group prove that it no longer needs a node's vote: the leader's voters exclude the node, and a
+    /// majority of those voters has the same configuration and entries of the same term.
     public func provesNoVote(of node: NodeID, leader: NodeID) -> Bool {
         guard let newest = first(where: { $0.member.node == leader }), newest.isLed, !newest.voters.contains(where: { $0.node == node })
         else { return false }

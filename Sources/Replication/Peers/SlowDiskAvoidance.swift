@@ -61,7 +61,8 @@ public struct SlowDiskAvoidance {
     private func replaceLeader(of replica: Replica) {
         let configuration = replica.raft.configuration
         guard let leader = replica.raft.leader else {
-            // The transfer from the slow node can overtake its report. A campaign now would depose the member that this one has just voted for.
+            // The transfer from the slow node can overtake its report. A campaign now would depose the member that this one has just voted
+            // for.
             if hasVotedForHealthyPeer(replica), core.mutant != .slowDiskDelaysElection { return }
             // The slow node may be a candidate whose vote never reaches its disk.
             if configuration.voters.contains(where: { core.slowDisks.slow.contains($0.node) }) { core.elect(replica) }

@@ -35,7 +35,8 @@ public struct SlowDisks: Equatable, Sendable {
         let isStalled = stalled.contains(replica.node)
         switch kind {
         case .snapshotOffer: return isStalled
-        // Its vote could not follow. A candidate that cannot win would raise the term again and again, and restart the others' election timers.
+        // Its vote could not follow. A candidate that cannot win would raise the term again and again, and restart the others' election
+        // timers.
         case .preVote: return isStalled && replica.raft.role != .leader && replica.core.mutant != .slowDiskDelaysElection
         case .append(let append) where replica.group == .metadata:
             let end = append.entries.last.map(\.position) ?? append.previous

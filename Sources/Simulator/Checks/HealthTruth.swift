@@ -5,8 +5,8 @@ import Gateway
 import Node
 import Replication
 
-/// What is really wrong with a simulated cluster. It reads the processes, the disks and the Raft groups themselves, and none of the tables from which
-/// a node forms its verdict.
+/// What is really wrong with a simulated cluster. It reads the processes, the disks and the Raft groups themselves, and none of the tables
+/// from which a node forms its verdict.
 struct HealthTruth {
     enum Fault: Hashable {
         /// A problem of one node, by the name of its kind.

@@ -57,7 +57,8 @@ struct RegisterHistory: Sendable {
             // Forward zones do not overlap, so only the last one that begins before this zone can contain it.
             guard let holder = forward.last(where: { $0.value.firstAnswer < cluster.lastRequestNumber }) else { continue }
             if cluster.firstAnswer < holder.value.lastRequestNumber {
-                return "\(value) was written and read between \(cluster.lastRequestNumber) and \(cluster.firstAnswer), while \(holder.key) held"
+                return
+                    "\(value) was written and read between \(cluster.lastRequestNumber) and \(cluster.firstAnswer), while \(holder.key) held"
             }
         }
         return nil

@@ -7,8 +7,8 @@ import Replication
 
 /// Takes a batch from a produce request to the log.
 ///
-/// The leader validates the batch against its pending state, assigns the offsets, and proposes the batch itself as the entry. Every replica appends
-/// the batch when it is committed, and the leader responds then.
+/// The leader validates the batch against its pending state, assigns the offsets, and proposes the batch itself as the entry. Every replica
+/// appends the batch when it is committed, and the leader responds then.
 struct PartitionAppender {
     typealias Completion = (Result<AppendOutcome, StorageError>) -> Void
 

@@ -2,8 +2,8 @@ import NIOCore
 
 /// The content of an entry in a partition's Raft log: a record batch, or a command of one of the partition's parts.
 ///
-/// A batch is the entry itself, with its final base offset, so its bytes are never copied. Its first byte is zero, because offsets stay below 2^56.
-/// Every other entry is a ``CommandFrame``.
+/// A batch is the entry itself, with its final base offset, so its bytes are never copied. Its first byte is zero, because offsets stay
+/// below 2^56. Every other entry is a ``CommandFrame``.
 enum PartitionEntry: Equatable, Sendable {
     case batch(ByteBuffer)
     case marker(MarkerCommand)

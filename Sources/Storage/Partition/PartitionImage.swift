@@ -3,7 +3,8 @@ import KafkaRecords
 package import NIOCore
 import Replication
 
-/// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the epochs.
+/// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the
+/// epochs.
 ///
 /// A restarted replica reads the image from its checkpoint, and replays the entries after it.
 package struct PartitionImage: Hashable, Sendable {
@@ -13,8 +14,8 @@ package struct PartitionImage: Hashable, Sendable {
     var compaction = CompactionProgress()
     var publishing = PublishingProgress()
     var arrivals = ArrivalTimes()
-    /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the cluster's
-    /// level, because that would lose content.
+    /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the
+    /// cluster's level, because that would lose content.
     private(set) var featureLevel = FeatureLevel.first
 
     package init() {}

@@ -1,7 +1,7 @@
 import COpenSSL
 
-/// A certificate's subject or issuer as text, letter by letter as Java writes it (RFC 2253, `X500Principal.getName()`): `CN=alice,OU=users,C=US`.
-/// Kafka's principals, and so its ACLs and mapping rules, are made of this text.
+/// A certificate's subject or issuer as text, letter by letter as Java writes it (RFC 2253, `X500Principal.getName()`):
+/// `CN=alice,OU=users,C=US`. Kafka's principals, and so its ACLs and mapping rules, are made of this text.
 enum DistinguishedName {
     private static let keywords = [
         "2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.10": "O", "2.5.4.11": "OU", "2.5.4.9": "STREET",

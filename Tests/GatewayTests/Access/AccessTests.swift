@@ -13,7 +13,8 @@ import Testing
     private static let refusals: Set<ErrorCode> = [
         .topicAuthorizationFailed, .groupAuthorizationFailed, .clusterAuthorizationFailed, .transactionalIdAuthorizationFailed,
     ]
-    /// Answered to everybody: before a login, where the nodes are, and lists, in which the client finds what it may describe. Tokens are for who has logged in.
+    /// Answered to everybody: before a login, where the nodes are, and lists, in which the client finds what it may describe. Tokens are
+    /// for who has logged in.
     private static let open: Set<ApiKey> = [
         .apiVersions, .saslHandshake, .saslAuthenticate, .describeCluster, .listGroups, .listTransactions,
         .createDelegationToken, .renewDelegationToken, .expireDelegationToken, .describeDelegationToken,

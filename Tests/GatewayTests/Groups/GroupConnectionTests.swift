@@ -41,7 +41,8 @@ import Testing
         #expect(commits.flatMap(\.topics).flatMap(\.partitions).map(\.errorCode) == [.none])
     }
 
-    /// The coordinator is being elected when both come: they are asked again until it is there, and the heartbeat must not be held open then.
+    /// The coordinator is being elected when both come: they are asked again until it is there, and the heartbeat must not be held open
+    /// then.
     @Test func nothingWaitsBehindAHeartbeatThatIsAskedAgain() throws {
         let fixture = try NodeFixture()
         let member = try member(fixture)

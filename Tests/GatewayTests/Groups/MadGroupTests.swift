@@ -6,8 +6,8 @@ import NIOCore
 import NodeFixtures
 import Testing
 
-/// A group that rebalances without pause takes nothing from its neighbours in the same shard and on the same core but the time of its own requests:
-/// counted in turns, whatever the machine.
+/// A group that rebalances without pause takes nothing from its neighbours in the same shard and on the same core but the time of its own
+/// requests: counted in turns, whatever the machine.
 @Suite struct MadGroupTests {
     @Test func neighboursAreAnsweredInAsManyTurnsAsAlone() throws {
         var limits = Limits()

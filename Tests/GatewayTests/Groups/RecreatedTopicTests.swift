@@ -5,7 +5,8 @@ import KafkaProtocol
 import NodeFixtures
 import Testing
 
-/// A coordinator can hear late that a topic was deleted: consumers of a new topic of the name, whose leaders know it, have committed to it by then.
+/// A coordinator can hear late that a topic was deleted: consumers of a new topic of the name, whose leaders know it, have committed to it
+/// by then.
 @Suite struct RecreatedTopicTests {
     private func commit(_ offset: Int64, by group: String, _ fixture: NodeFixture) throws {
         let member = SimulatedMember(fixture, group: group)

@@ -7,8 +7,8 @@ import RecordLog
 import Simulator
 import Testing
 
-/// A node that was killed while it installed a snapshot finds the checkpoint at its next start, although the file's directory entry may not be durable yet. It
-/// must sync that entry before it truncates the journal. The mutant does not, and cannot start after a power loss.
+/// A node that was killed while it installed a snapshot finds the checkpoint at its next start, although the file's directory entry may not
+/// be durable yet. It must sync that entry before it truncates the journal. The mutant does not, and cannot start after a power loss.
 @Suite struct CheckpointNameTests {
     private static let ahead = AppliedPosition(index: 1000, term: 7)
 

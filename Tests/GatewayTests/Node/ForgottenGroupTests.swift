@@ -2,8 +2,8 @@ import KafkaMessages
 import NodeFixtures
 import Testing
 
-/// A node that starts again begins with metadata of an earlier time: groups that it has there, and of which nothing is on disk any more, are not opened. (The
-/// simulator's seed 30300: the node had forgotten what it had acknowledged, and another one still counted on it.)
+/// A node that starts again begins with metadata of an earlier time: groups that it has there, and of which nothing is on disk any more,
+/// are not opened. (The simulator's seed 30300: the node had forgotten what it had acknowledged, and another one still counted on it.)
 @Suite struct ForgottenGroupTests {
     @Test func aDeletedPartitionIsNotOpenedBecauseOldMetadataHasIt() throws {
         let fixture = try NodeFixture()

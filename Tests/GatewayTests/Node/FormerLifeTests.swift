@@ -4,8 +4,9 @@ import Raft
 import Replication
 import Testing
 
-/// A node that has lost its disk comes back as another member. What it said in its earlier life may still be under way, and must find nobody who believes it. (The
-/// simulator's seed 41146: two nodes followed a leader again that was gone with its disk, and waited for it for ever.)
+/// A node that has lost its disk comes back as another member. What it said in its earlier life may still be under way, and must find
+/// nobody who believes it. (The simulator's seed 41146: two nodes followed a leader again that was gone with its disk, and waited for it
+/// for ever.)
 @Suite struct FormerLifeTests {
     @Test func whatAMemberSaidThatHasGoneWithItsDiskIsNotHeard() throws {
         let fixture = try NodeFixture()

@@ -13,8 +13,8 @@ import Testing
 
 @testable import Storage
 
-/// Whoever runs a released version can go on with this one. What stands on its disks is read for ever, and written the same as long as a node of the release
-/// may come to read it.
+/// Whoever runs a released version can go on with this one. What stands on its disks is read for ever, and written the same as long as a
+/// node of the release may come to read it.
 @Suite struct ReleasedDataTests {
     @Test(arguments: try ReleasedData.all()) func theDataOfAReleaseOpensWhole(data: ReleasedData) throws {
         let fixture = try NodeFixture(on: try data.disk())

@@ -101,8 +101,8 @@ import Testing
         fixture.settle()
         for _ in 0..<100 where client.connection.requestsInFlight > 0 { fixture.advance(by: .milliseconds(5)) }
         #expect(client.connection.isOpen && client.connection.requestsInFlight == 0)
-        // Bounded by other limits: what a group keeps of its members, how long a setting may be. ListOffsets tells first that a partition was named twice,
-        // DescribeTransactions that there is none of the name.
+        // Bounded by other limits: what a group keeps of its members, how long a setting may be. ListOffsets tells first that a partition
+        // was named twice, DescribeTransactions that there is none of the name.
         let others: Set<ApiKey> = [
             .joinGroup, .syncGroup, .leaveGroup, .listGroups, .listConfigResources, .incrementalAlterConfigs, .listOffsets,
             .listTransactions, .describeTransactions,

@@ -41,7 +41,8 @@ import Testing
         #expect(all[0].beat() == .rebalanceInProgress)
     }
 
-    /// Its client may wait for the silent node until a request has timed out: with many libraries' defaults that takes longer than a session of 10 s.
+    /// Its client may wait for the silent node until a request has timed out: with many libraries' defaults that takes longer than a
+    /// session of 10 s.
     @Test func whoWaitsForASilentCoordinatorKeepsItsPlace() {
         let all = members(3)
         coordinator.stable(all)

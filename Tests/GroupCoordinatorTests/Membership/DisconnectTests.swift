@@ -6,7 +6,8 @@ import Testing
 
 @testable import GroupCoordinator
 
-/// Members whose connections are closed without LeaveGroup: who speaks again at its next heartbeat keeps its place, who has died is replaced soon.
+/// Members whose connections are closed without LeaveGroup: who speaks again at its next heartbeat keeps its place, who has died is
+/// replaced soon.
 @Suite struct DisconnectTests {
     let coordinator = TestCoordinator()
 
@@ -22,8 +23,8 @@ import Testing
 
     private func connectAnew(_ member: TestMember) { member.client.connection = ConnectionID(core: 0, serial: 99) }
 
-    /// Neither removed nor made to join anew, whenever between two heartbeats its connection is dropped, however long they are apart, and whether others
-    /// hear of a rebalance at once or late.
+    /// Neither removed nor made to join anew, whenever between two heartbeats its connection is dropped, however long they are apart, and
+    /// whether others hear of a rebalance at once or late.
     @Test(arguments: [500, 3000, 10_000, 20_000], [0.01, 0.5, 0.99]) func whoSpeaksAtItsNextHeartbeatKeepsItsPlace(
         interval: Int, phase: Double
     ) {

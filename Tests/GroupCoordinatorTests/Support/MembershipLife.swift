@@ -7,8 +7,8 @@ import Testing
 
 @testable import GroupCoordinator
 
-/// Consumers of one group that do anything in any order: join, sync, beat, leave, die, come back, with the coordinator moving at any moment. What they
-/// are told is held against what a group promises.
+/// Consumers of one group that do anything in any order: join, sync, beat, leave, die, come back, with the coordinator moving at any
+/// moment. What they are told is held against what a group promises.
 final class MembershipLife {
     /// A client process. It is never started again: another takes over its instance id.
     final class Consumer {

@@ -7,8 +7,8 @@ import Testing
 
 @testable import GroupCoordinator
 
-/// Hosts a shard's logic without a log: what is decided is written, read, replayed and only then answered. After every step the pending image must be
-/// what the records made of the committed one.
+/// Hosts a shard's logic without a log: what is decided is written, read, replayed and only then answered. After every step the pending
+/// image must be what the records made of the committed one.
 final class OffsetsHost {
     private(set) var groups: ConsumerGroups
     /// What a follower has: every record went through its bytes.

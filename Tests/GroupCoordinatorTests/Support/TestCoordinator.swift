@@ -7,8 +7,8 @@ import Testing
 
 @testable import GroupCoordinator
 
-/// Hosts the logic of one shard as a node does, without Raft: what is decided is committed at once, replayed on a second image, and must leave both
-/// equal.
+/// Hosts the logic of one shard as a node does, without Raft: what is decided is committed at once, replayed on a second image, and must
+/// leave both equal.
 final class TestCoordinator {
     private(set) var logic: ConsumerGroups
     /// What the log says.

@@ -4,8 +4,8 @@ import PeerProtocol
 import Replication
 import Testing
 
-/// `MARTLET_MEASURE=<frames> swift test -c release --filter PeerMeasurementTests` prints how many frames a second go from one node to another on
-/// this machine. Without the variable few go, so that this keeps working.
+/// `MARTLET_MEASURE=<frames> swift test -c release --filter PeerMeasurementTests` prints how many frames a second go from one node to
+/// another on this machine. Without the variable few go, so that this keeps working.
 @Suite(.serialized) struct PeerMeasurementTests {
     private static let frames = ProcessInfo.processInfo.environment["MARTLET_MEASURE"].flatMap { UInt64($0) } ?? 1000
 

@@ -3,8 +3,8 @@ import NIOCore
 import Raft
 import Testing
 
-/// Hosts answer for an entry by its index alone: they may, since nothing that replaces it is given out as committed before they have heard that they do
-/// not lead any more.
+/// Hosts answer for an entry by its index alone: they may, since nothing that replaces it is given out as committed before they have heard
+/// that they do not lead any more.
 @Suite struct DeposedTests {
     private static let voters = (1...3 as ClosedRange<Int32>).map { VoterID(node: NodeID($0), directory: 1) }
 

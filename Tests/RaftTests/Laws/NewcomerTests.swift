@@ -3,7 +3,8 @@ import NIOCore
 import Raft
 import Testing
 
-/// Who left a group and comes again has forgotten whom it voted for and what it has acknowledged. It has no say before it has the group's log.
+/// Who left a group and comes again has forgotten whom it voted for and what it has acknowledged. It has no say before it has the group's
+/// log.
 @Suite struct NewcomerTests {
     private static let founders = (1...3 as ClosedRange<Int32>).map { VoterID(node: NodeID($0), directory: 1) }
     private static let leader = VoterID(node: NodeID(4), directory: 1)

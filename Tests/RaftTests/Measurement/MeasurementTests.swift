@@ -4,8 +4,8 @@ import NIOCore
 import Raft
 import Testing
 
-/// Times, not laws: `MARTLET_MEASURE=<rounds> swift test -c release --filter MeasurementTests` prints them. Without the variable a few rounds run, so
-/// that this keeps working.
+/// Times, not laws: `MARTLET_MEASURE=<rounds> swift test -c release --filter MeasurementTests` prints them. Without the variable a few
+/// rounds run, so that this keeps working.
 @Suite(.serialized) struct MeasurementTests {
     private static let rounds = ProcessInfo.processInfo.environment["MARTLET_MEASURE"].flatMap { Int($0) } ?? 100
     private static let payload = ByteBuffer(repeating: 7, count: 1000)

@@ -4,8 +4,8 @@ import Raft
 
 /// Carries out a transcript's commands on a group's members, one small step at a time, and writes down what they do.
 ///
-/// Messages wait in the receiver's mailbox until `deliver` (or `drop`); journal writes wait until `sync`. `settle` does all of it until nothing is
-/// left, in the order of the members' numbers (`only=` some of them).
+/// Messages wait in the receiver's mailbox until `deliver` (or `drop`); journal writes wait until `sync`. `settle` does all of it until
+/// nothing is left, in the order of the members' numbers (`only=` some of them).
 struct TranscriptRunner {
     struct Member {
         var group: RaftGroup?

@@ -1,8 +1,8 @@
 import Foundation
 import Testing
 
-/// Every file of `Transcripts` is a scenario: lines that begin with `#` tell its law, lines that begin with `> ` are commands, the lines below a
-/// command are what happened. `MARTLET_RECORD=1` writes what happens now into the files; read the difference before you keep it.
+/// Every file of `Transcripts` is a scenario: lines that begin with `#` tell its law, lines that begin with `> ` are commands, the lines
+/// below a command are what happened. `MARTLET_RECORD=1` writes what happens now into the files; read the difference before you keep it.
 @Suite struct TranscriptTests {
     private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .appendingPathComponent("Transcripts")

@@ -4,7 +4,8 @@ import NIOCore
 import RecordLog
 import Simulator
 
-/// One random life of a compacted partition's log: records of few keys, cleanings that run while the log goes on, crashes at any step. The seed decides everything.
+/// One random life of a compacted partition's log: records of few keys, cleanings that run while the log goes on, crashes at any step. The
+/// seed decides everything.
 final class CleaningRun {
     struct Entry {
         var batch: LogBatch?

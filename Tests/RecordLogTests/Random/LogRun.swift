@@ -10,8 +10,8 @@ struct Violation: Error, CustomStringConvertible {
     init(_ description: String) { self.description = description }
 }
 
-/// One random life of a partition's log: appends, log-start moves, checkpoints, reads, a full disk, crashes and what follows them, held against
-/// a model. The seed decides everything.
+/// One random life of a partition's log: appends, log-start moves, checkpoints, reads, a full disk, crashes and what follows them, held
+/// against a model. The seed decides everything.
 final class LogRun {
     var random: SeededRandom
     let mutant: Mutant?

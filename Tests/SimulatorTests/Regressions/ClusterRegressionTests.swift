@@ -12,8 +12,8 @@ import Testing
 
 /// Bugs in bootstrap, restarts and reassignments that the simulator once found. See ``ScriptedCluster`` for the role of the mutants.
 @Suite struct ClusterRegressionTests {
-    /// After a restart the node learns from one metadata snapshot that the partition was created and that it is being reassigned to other nodes. Its replica is
-    /// still a voter, and the partition needs it for a majority.
+    /// After a restart the node learns from one metadata snapshot that the partition was created and that it is being reassigned to other
+    /// nodes. Its replica is still a voter, and the partition needs it for a majority.
     @Test(arguments: [nil, Mutant.reassignedReplicaNotOpened])
     func aRestartedNodeOpensAReplicaThatIsBeingReassigned(mutant: Mutant?) throws {
         let cluster = try ScriptedCluster(nodes: 5, mutant: mutant) { $0.limits.raft.appliedEntriesKept = 0 }
@@ -42,8 +42,8 @@ import Testing
         #expect((try cluster.append(.record(), on: leader) == .success(1)) == (mutant == nil))
     }
 
-    /// A reassignment can be reverted until the metadata records its end. A node that had deleted its replica by then would come back as a voter that has
-    /// forgotten its vote, and two nodes could lead in one term.
+    /// A reassignment can be reverted until the metadata records its end. A node that had deleted its replica by then would come back as a
+    /// voter that has forgotten its vote, and two nodes could lead in one term.
     @Test(arguments: [nil, Mutant.replicaDeletedDuringReassignment])
     func aNodeKeepsItsReplicaUntilTheReassignmentIsComplete(mutant: Mutant?) throws {
         let cluster = try ScriptedCluster(nodes: 5, mutant: mutant)
@@ -65,7 +65,8 @@ import Testing
         try cluster.run(until: "the Raft group has removed the old replica") {
             cluster.core(target)?.replication.replica(cluster.partition)?.configuration.voters.count == 1
         }
-        // The old replica concludes that it was removed when it hears of a leader in a later term. It must not adopt that term from a rejected pre-vote.
+        // The old replica concludes that it was removed when it hears of a leader in a later term. It must not adopt that term from a
+        // rejected pre-vote.
         cluster.world.network.cut(from: source - 1, to: target - 1)
         cluster.node(target)?.checkpointAll {}
         try cluster.run(for: .seconds(1))

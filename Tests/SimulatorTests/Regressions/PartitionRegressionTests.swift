@@ -10,8 +10,8 @@ import TransactionCoordinator
 
 /// Bugs in partitions that the simulator once found. See ``ScriptedCluster`` for the role of the mutants.
 @Suite struct PartitionRegressionTests {
-    /// A producer's first batch stays with an isolated leader, and its second batch reaches the new leader first. If the new leader stored it, the retry of the
-    /// first batch would be rejected for good.
+    /// A producer's first batch stays with an isolated leader, and its second batch reaches the new leader first. If the new leader stored
+    /// it, the retry of the first batch would be rejected for good.
     @Test(
         arguments: [
             (1, nil), (1, .beginningAtFormerLeaderForgotten), (0, nil), (0, .emptyPartitionAcceptsAnySequence),
@@ -47,8 +47,8 @@ import TransactionCoordinator
         #expect(try cluster.append(.record(sequence: 1), on: leader) == .success(1))
     }
 
-    /// A follower applies committed records before the leader does if the leader's own sync is the slowest. A consumer that read them there and returns to the
-    /// leader must not get OFFSET_OUT_OF_RANGE, which would reset its position.
+    /// A follower applies committed records before the leader does if the leader's own sync is the slowest. A consumer that read them there
+    /// and returns to the leader must not get OFFSET_OUT_OF_RANGE, which would reset its position.
     @Test(arguments: [nil, Mutant.leaderRefusesAhead])
     func theLeaderAcceptsAFetchOffsetThatAFollowerHasAlreadyServed(mutant: Mutant?) throws {
         let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) { $0.syncMax = .milliseconds(50) }
@@ -66,8 +66,8 @@ import TransactionCoordinator
         #expect(result.map(\.highWatermark) == (mutant == nil ? .success(end) : .failure(.offsetOutOfRange(logStart: 0, logEnd: end))))
     }
 
-    /// Transaction 1 (epoch 0) wrote nothing to the partition. A record of transaction 2 (epoch 1) arrives before the marker of transaction 1, which carries
-    /// epoch 1 too (KIP-890).
+    /// Transaction 1 (epoch 0) wrote nothing to the partition. A record of transaction 2 (epoch 1) arrives before the marker of transaction
+    /// 1, which carries epoch 1 too (KIP-890).
     @Test(arguments: [nil, Mutant.markerEndsNextTransaction])
     func aLateMarkerDoesNotEndTheNextTransaction(mutant: Mutant?) throws {
         let cluster = try ScriptedCluster(nodes: 1, mutant: mutant)

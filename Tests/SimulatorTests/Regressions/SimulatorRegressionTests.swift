@@ -30,7 +30,8 @@ import Testing
         #expect((budget.bytesUsed == 0) == (mutant == nil))
     }
 
-    /// A node that starts with old metadata may recreate a deleted partition empty until it replays the deletion. That replica has a history of its own.
+    /// A node that starts with old metadata may recreate a deleted partition empty until it replays the deletion. That replica has a
+    /// history of its own.
     @Test(arguments: [nil, Mutant.deletedPartitionChecked])
     func theCheckersIgnoreADeletedPartition(mutant: Mutant?) throws {
         let cluster = try ScriptedCluster(nodes: 1, mutant: mutant)

@@ -187,7 +187,8 @@ import Testing
         #expect(cluster.replica(on: 1)?.highWatermark == offset + 1)
     }
 
-    /// One core of the slow node handles nothing any more, as if it were blocked in a write. Its group is asleep, so no heartbeat is missed.
+    /// One core of the slow node handles nothing any more, as if it were blocked in a write. Its group is asleep, so no heartbeat is
+    /// missed.
     @Test func followersReplaceASlowLeaderThatCannotTransfer() throws {
         let cluster = try ScriptedCluster(nodes: 3, mutant: nil) { $0.cores = 2 }
         try cluster.createPartition(on: everybody)

@@ -6,8 +6,8 @@ import TransactionCoordinator
 /// Sends unusual batches to a compacted partition, in rounds:
 ///
 /// - A non-transactional batch with the next epoch, inside an open transaction. The leader must reject it.
-/// - A batch with an ancient timestamp, then batches of new producers with future timestamps, then a retry of the first. The partition has too many
-///   producers, but must not evict the one that keeps writing.
+/// - A batch with an ancient timestamp, then batches of new producers with future timestamps, then a retry of the first. The partition has
+///   too many producers, but must not evict the one that keeps writing.
 /// - A tombstone with a negative timestamp, under the largest `delete.retention.ms`. Compaction must go on.
 final class OddInputProducer: SimulatedClient {
     private enum Request {

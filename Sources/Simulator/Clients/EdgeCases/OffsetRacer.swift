@@ -5,7 +5,8 @@ import TransactionCoordinator
 
 /// Two transactional ids write offsets for the same group and partition in overlapping transactions, and end them in any order.
 ///
-/// The group must keep the offset that was written last among those that were committed. The client sends one request at a time, so it knows that order.
+/// The group must keep the offset that was written last among those that were committed. The client sends one request at a time, so it
+/// knows that order.
 final class OffsetRacer: SimulatedClient {
     private enum Step {
         case initialize(Int)

@@ -5,9 +5,11 @@ import KafkaProtocol
 import Node
 import Storage
 
-/// Stops a node, reassigns a compacted partition away from it while the other replicas compact, restarts the node, and moves the partition back.
+/// Stops a node, reassigns a compacted partition away from it while the other replicas compact, restarts the node, and moves the partition
+/// back.
 ///
-/// If the partition does not return at once, the node must first delete its replica. ``KeyedState`` checks the records of the replica that returns.
+/// If the partition does not return at once, the node must first delete its replica. ``KeyedState`` checks the records of the replica that
+/// returns.
 final class ReturningReplica: SimulatedClient {
     private enum Stage {
         case writing

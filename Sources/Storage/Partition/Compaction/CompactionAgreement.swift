@@ -6,8 +6,8 @@ import Replication
 
 /// Lets the replicas of a partition agree on the offset below which tombstones may be removed.
 ///
-/// Each replica compacts on its own and reports its progress to the leader, which logs the lowest offset. An offline member holds that offset back:
-/// it may still have an old value of a key, which would come back if the others removed the key's tombstone.
+/// Each replica compacts on its own and reports its progress to the leader, which logs the lowest offset. An offline member holds that
+/// offset back: it may still have an old value of a key, which would come back if the others removed the key's tombstone.
 package struct CompactionAgreement {
     /// What the leader knows about the members' compaction.
     struct Reports {
@@ -81,7 +81,8 @@ enum CompactionCommand: PartitionCommand {
 
     var frame: CommandFrame { CommandFrame(kind: Self.kind, value: offset) }
 
-    /// - Returns: whether the entry drops aborted transactions. It is then valid only for the current members: see ``Partition/snapshotOnlyThrough``.
+    /// - Returns: whether the entry drops aborted transactions. It is then valid only for the current members: see
+    ///   ``Partition/snapshotOnlyThrough``.
     func replay(on image: inout PartitionImage) -> Bool {
         let cleanedUpTo = max(image.compaction.cleanedUpTo, offset)
         let dropsIndexed = image.compaction.cleanedUpTo < min(offset, image.transactions.indexedBelow)
@@ -95,7 +96,8 @@ enum CompactionCommand: PartitionCommand {
 
 /// The section of a partition's image that says how far all its copies are compacted.
 struct CompactionProgress: Hashable, Sendable {
-    /// No member, and not the archive either, has two records with the same key below this offset. Tombstones below it delete nothing any more.
+    /// No member, and not the archive either, has two records with the same key below this offset. Tombstones below it delete nothing any
+    /// more.
     fileprivate(set) var cleanedUpTo: Int64 = 0
 
     init() {}

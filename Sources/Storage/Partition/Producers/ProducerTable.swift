@@ -71,7 +71,8 @@ package struct ProducerTable: Hashable, Sendable {
 // MARK: - Encoding
 
 extension ProducerTable {
-    /// The arrival times are stored as the batches of a producer with this id, which nodes of the first release preserve. Clients' ids begin at 0.
+    /// The arrival times are stored as the batches of a producer with this id, which nodes of the first release preserve. Clients' ids
+    /// begin at 0.
     private static let arrivalsID: Int64 = -2
 
     func encode(into buffer: inout ByteBuffer, at level: Int16, with arrivals: ArrivalTimes) {

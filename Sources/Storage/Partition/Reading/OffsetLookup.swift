@@ -13,8 +13,8 @@ struct OffsetLookup {
 
     /// See ``StorageEngine/offset(_:in:done:)``.
     ///
-    /// The leader first confirms its leadership with a quorum. The result includes every batch that was proposed before, so a producer with acks=0
-    /// finds its own records.
+    /// The leader first confirms its leadership with a quorum. The result includes every batch that was proposed before, so a producer with
+    /// acks=0 finds its own records.
     func find(_ query: OffsetQuery, done: @escaping Completion) {
         if case .readOnly(let lastTerm) = partition.role { return findAsReadOnly(query, lastTerm: lastTerm, done) }
         let leadership: PartitionLeadership
@@ -81,7 +81,8 @@ struct OffsetLookup {
     }
 
     /// Validates the result of a search, because the partition may have changed since it began.
-    /// - Parameter localStart: the local log start when the search began. If it has moved, the search may have missed the records in between.
+    /// - Parameter localStart: the local log start when the search began. If it has moved, the search may have missed the records in
+    ///   between.
     private func respond(
         to query: OffsetQuery, with found: Result<FoundRecord?, StorageError>, localStart: Int64, _ done: @escaping Completion
     ) {

@@ -1,7 +1,7 @@
 import Environment
 
-/// Knows which records were appended in the last minute. Consumers at the end of the log read those without verification: they have not been
-/// on the disk long enough to be damaged there.
+/// Knows which records were appended in the last minute. Consumers at the end of the log read those without verification: they have not
+/// been on the disk long enough to be damaged there.
 struct RecentAppends {
     /// The records from this offset on were appended at this time or later.
     private typealias Mark = (offset: Int64, time: Instant)

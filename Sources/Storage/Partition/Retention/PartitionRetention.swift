@@ -6,14 +6,16 @@ import Replication
 enum RetentionCommand: PartitionCommand {
     /// Retention or DeleteRecords deletes the records below the offset.
     case advanceLogStart(Int64)
-    /// All earlier records had been written at this time, in milliseconds since the epoch. Retention uses it for records without timestamps.
+    /// All earlier records had been written at this time, in milliseconds since the epoch. Retention uses it for records without
+    /// timestamps.
     case noteArrival(time: Int64)
     /// The next batch starts a new segment: see ``SharedRolls``. Since `FeatureLevel.sharedRolls`.
     case rollSegment
 
     private static let logStartKind: UInt8 = 1
     private static let rollKind: UInt8 = 13
-    /// Nodes of the first release know no kind for an arrival time. It is therefore encoded as a producer expiry so long ago that it expires none.
+    /// Nodes of the first release know no kind for an arrival time. It is therefore encoded as a producer expiry so long ago that it
+    /// expires none.
     private static let arrivalEpoch = 2 * ProducerCommand.expiryMin
 
     init?(_ frame: CommandFrame) {
@@ -157,7 +159,8 @@ package struct PartitionRetention {
 
     /// The deleted records in the first segment; nil if it has none. A cluster at the first feature level cannot store a rewritten segment.
     ///
-    /// DeleteRecords can move the log start offset into a segment. So can retention, on a replica whose segments end elsewhere than the leader's.
+    /// DeleteRecords can move the log start offset into a segment. So can retention, on a replica whose segments end elsewhere than the
+    /// leader's.
     package var deletedPrefix: DeletedPrefix? {
         partition.replica.featureLevel >= FeatureLevel.compaction ? log.deletedPrefix(below: partition.logStart) : nil
     }

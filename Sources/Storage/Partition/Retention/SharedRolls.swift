@@ -3,9 +3,9 @@ import RecordLog
 
 /// Lets the replicas of a partition end their segments at the same offsets. Part of the leader's state.
 ///
-/// A replica that got a snapshot starts a segment where the others do not, and would roll at other offsets from then on. Retention would always move
-/// the log start offset into one of its segments, which it must then rewrite to erase the deleted records. So the leader logs a roll shortly before its
-/// own segment is full.
+/// A replica that got a snapshot starts a segment where the others do not, and would roll at other offsets from then on. Retention would
+/// always move the log start offset into one of its segments, which it must then rewrite to erase the deleted records. So the leader logs a
+/// roll shortly before its own segment is full.
 struct SharedRolls {
     /// The base offset of the last segment for which a roll was proposed.
     private var proposedFor: Int64?

@@ -4,8 +4,8 @@ import Replication
 
 /// Looks up aborted transactions in the index files that ``AbortIndexer`` writes, and rebuilds an index that is missing or outdated.
 ///
-/// The image lists every aborted transaction whose marker is at or after ``PartitionTransactions/indexedBelow``. A complete answer is that list together
-/// with the indexes.
+/// The image lists every aborted transaction whose marker is at or after ``PartitionTransactions/indexedBelow``. A complete answer is that
+/// list together with the indexes.
 final class AbortIndexLookup {
     typealias Lookup = Result<AbortIndex, RecordLogError>
 

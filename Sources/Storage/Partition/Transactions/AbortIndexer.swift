@@ -18,7 +18,8 @@ enum AbortIndexCommand: PartitionCommand {
     var frame: CommandFrame { CommandFrame(kind: Self.kind) }
 }
 
-/// Moves a partition's older aborted transactions from its image to index files next to its segments. ``AbortIndexLookup`` reads those files.
+/// Moves a partition's older aborted transactions from its image to index files next to its segments. ``AbortIndexLookup`` reads those
+/// files.
 final class AbortIndexer {
     private let partition: PartitionState
     private let lookup: AbortIndexLookup
@@ -38,7 +39,8 @@ final class AbortIndexer {
         partition.proposeQuietly(AbortIndexCommand.indexAborted) { [self] in holds -= 1 }
     }
 
-    /// Finds the aborted transactions that have records in an uploaded object and their markers after it. The object alone does not reveal them.
+    /// Finds the aborted transactions that have records in an uploaded object and their markers after it. The object alone does not reveal
+    /// them.
     /// - Parameter done: must propose them at once. Until then, nothing more leaves the image.
     func collect(crossingEndOf object: ArchivedSegment, done: @escaping (Result<[AbortedSpan], RecordLogError>) -> Void) {
         guard partition.image.transactions.usesIndexes, partition.mutant != .archivedAbortsForgotten else { return done(.success([])) }

@@ -1,0 +1,38 @@
+"""scripts/check-types measures a type across its extensions."""
+
+import pathlib
+import shutil
+import subprocess
+
+import pytest
+
+from harness.node import ROOT
+
+pytestmark = pytest.mark.computes
+
+
+def declaration(header: str, lines: int) -> str:
+    return f"{header} {{\n" + "    // A line.\n" * (lines - 2) + "}\n"
+
+
+def check(directory: pathlib.Path, files: dict[str, str], ceilings: str = "") -> tuple[int, str]:
+    for name, text in {**files, "Tests/type-ceilings.txt": ceilings}.items():
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / name).write_text(text)
+    (directory / "scripts").mkdir(exist_ok=True)
+    done = subprocess.run([shutil.copy(ROOT / "scripts/check-types", directory / "scripts")], capture_output=True, text=True, timeout=60)
+    return done.returncode, done.stdout
+
+
+def test_extensions_in_other_modules_count_and_a_ceiling_only_falls(tmp_path: pathlib.Path) -> None:
+    files = {"Sources/A/Core.swift": declaration("package final class Core", 350), "Sources/B/Core+More.swift": declaration("extension Core", 300)}
+    assert check(tmp_path, files) == (1, "Core has 650 lines in 2 files, and may have 600: move a job to a new type\n")
+    assert check(tmp_path, files, "Core 650\n") == (0, "")
+    assert check(tmp_path, files, "Core 700\n") == (1, "Core has 650 lines: lower its ceiling from 700\n")
+
+
+def test_two_types_may_share_a_name_only_if_one_is_private(tmp_path: pathlib.Path) -> None:
+    first = {"Sources/A/Place.swift": "struct Place {}\n"}
+    assert check(tmp_path, first | {"Sources/B/Other.swift": "private struct Place {}\n"}) == (0, "")
+    status, output = check(tmp_path, first | {"Sources/B/Other.swift": "enum Place {}\n"})
+    assert status == 1 and "two types are named Place" in output
