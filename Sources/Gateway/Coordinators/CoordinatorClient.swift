@@ -105,7 +105,7 @@ package final class CoordinatorClient: CorePart {
 
     /// Runs an operation that may give a transactional producer a new id. It is retried while the coordinator waits for the controller to
     /// allocate producer ids.
-    func onProducer(
+    func onTransactionWithProducerID(
         of name: String, for request: Request, onFullDisk: Bool, until deadline: Instant? = nil,
         _ operation: @escaping CoordinatorOperation<Transactions, ProducerAnswer>,
         done: @escaping (Result<ProducerAnswer, CoordinatorError>) -> Void
@@ -116,7 +116,7 @@ package final class CoordinatorClient: CorePart {
                 return done(result)
             }
             _ = runtime.setTimer(at: runtime.now + Self.electionRetry) { [weak self] in
-                self?.onProducer(of: name, for: request, onFullDisk: onFullDisk, until: deadline, operation, done: done)
+                self?.onTransactionWithProducerID(of: name, for: request, onFullDisk: onFullDisk, until: deadline, operation, done: done)
             }
         }
     }

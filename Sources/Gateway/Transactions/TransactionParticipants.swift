@@ -34,7 +34,7 @@ package final class TransactionParticipants: CorePart {
             { owner, done in
                 guard !participant.isPartition else {
                     owner.engine.endTransaction(end, in: participant) { if case .success = $0 { done(true) } else { done(false) } }
-                    return owner.transactionalAppends.markerWritten(of: end.producerID, in: participant)
+                    return owner.transactionalAppends.releaseBatchesAfterMarker(of: end.producerID, in: participant)
                 }
                 guard let shard = owner.groupShards[participant] else { return done(false) }
                 let transaction = GroupTransaction(producerID: end.producerID, number: end.serial)

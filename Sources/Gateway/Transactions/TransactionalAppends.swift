@@ -142,8 +142,8 @@ final class TransactionalAppends: CorePart {
         }
     }
 
-    /// A producer's marker is in the partition's log: appends the batches that have waited for it.
-    func markerWritten(of producer: Int64, in partition: RaftGroupID) {
+    /// Appends the batches that waited for a producer's marker, which has just been proposed. They are validated again.
+    func releaseBatchesAfterMarker(of producer: Int64, in partition: RaftGroupID) {
         let place = Place(producer: producer, partition: partition)
         guard let number = early.removeValue(forKey: place),
             let all = waiting.removeValue(forKey: place), let first = all.first

@@ -217,12 +217,12 @@ final class PendingFetch {
 
     /// Records that are sent from files must be in the page cache, or the core would block on the disk while it sends them.
     private func loadAndRespond(expiredWait: PartitionWait?) {
-        let indices = partitions.targets.indices.filter { partitions.records(at: $0).isOnDisk }
+        let indices = partitions.targets.indices.filter { partitions.records(at: $0).isOutsidePageCache }
         guard !indices.isEmpty else { return respond() }
         let records = indices.map { partitions.records(at: $0) }
         state = .loading(expiredWait: expiredWait)
         handler.runtime.runOnLane { environment in
-            records.map { $0.isLoaded(environment) }
+            records.map { $0.loadIntoPageCache(environment) }
         } done: { [self] loaded in
             guard case .loading = state else { return }
             for (index, isLoaded) in zip(indices, loaded) where !isLoaded { partitions.fail(at: index, with: .kafkaStorageError) }

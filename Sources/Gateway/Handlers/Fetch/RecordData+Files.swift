@@ -13,11 +13,11 @@ extension RecordData {
     }
 
     /// Whether sending the records would block on the disk.
-    var isOnDisk: Bool { regions.contains { !$0.file.isInMemory(from: $0.offset, count: $0.count) } }
+    var isOutsidePageCache: Bool { regions.contains { !$0.file.isInMemory(from: $0.offset, count: $0.count) } }
 
     /// Loads the file regions into the page cache. Blocks.
     /// - Returns: false if a read fails. The error is logged.
-    func isLoaded(_ environment: any NodeEnvironment) -> Bool {
+    func loadIntoPageCache(_ environment: any NodeEnvironment) -> Bool {
         do throws(DiskError) {
             for region in regions { try region.load() }
             return true

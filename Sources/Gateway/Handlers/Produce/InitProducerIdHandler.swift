@@ -47,7 +47,7 @@ struct InitProducerIdHandler: RequestHandler {
         if let refusal = cluster.metadata.transactionRefusal(shared.mutant) { return Self.fail(request, refusal) }
         let expected = message.producerId == -1 ? nil : ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
         let user = request.memoryOwner
-        coordinatorClient.onProducer(of: name, for: request, onFullDisk: false) { transactions, reply, decision in
+        coordinatorClient.onTransactionWithProducerID(of: name, for: request, onFullDisk: false) { transactions, reply, decision in
             transactions.initialize(
                 name, timeoutMilliseconds: message.transactionTimeoutMs, as: expected, by: user, reply: reply, &decision)
         } done: { result in

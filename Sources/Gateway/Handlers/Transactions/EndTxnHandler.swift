@@ -17,7 +17,8 @@ struct EndTxnHandler: RequestHandler {
 
     func handle(_ message: EndTxnRequest, _ request: Request) {
         let raisesEpoch = request.version >= 5
-        coordinatorClient.onProducer(of: message.transactionalId, for: request, onFullDisk: true) { transactions, reply, decision in
+        coordinatorClient.onTransactionWithProducerID(of: message.transactionalId, for: request, onFullDisk: true) {
+            transactions, reply, decision in
             let producer = ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
             transactions.end(
                 message.transactionalId, producer, commits: message.committed, raisesEpoch: raisesEpoch, reply: reply, &decision)

@@ -110,6 +110,7 @@ struct MarkerWriter {
         state.endTransaction(serial: end.serial, epoch: end.producerEpoch, markerAt: offset, timestamp: now)
         leadership.producers[end.producerID] = state
         leadership.nextOffset = offset + 1
+        // `PartitionAppender.apply` calls `done` when the entry is committed.
         leadership.inFlight.append(PartitionLeadership.InFlight(index: index, baseOffset: offset, done: [{ done($0.map { _ in }) }]))
     }
 
