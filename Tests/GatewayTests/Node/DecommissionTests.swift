@@ -91,7 +91,9 @@ import Testing
         let cluster = try ClusterFixture(nodes: 4)
         let creation = CreateTopicsRequest.with {
             $0.topics = [
-                .with { ($0.name, $0.numPartitions, $0.replicationFactor, $0.assignments) = ("orders", -1, -1, [.with { $0.brokerIds = [1] }]) }
+                .with {
+                    ($0.name, $0.numPartitions, $0.replicationFactor, $0.assignments) = ("orders", -1, -1, [.with { $0.brokerIds = [1] }])
+                }
             ]
         }
         let created: CreateTopicsResponse = try cluster.send(creation, version: 5)
