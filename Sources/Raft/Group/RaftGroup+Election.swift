@@ -40,16 +40,15 @@ extension RaftGroup {
         if membership.current.isSingleVoter(id) { becomeCandidate() } else { becomePreCandidate() }
     }
 
-    /// The leader was heard from within the minimum election timeout, so a candidate is probably partitioned (Raft §6, thesis §4.2.3).
-    private var hasLeaderLease: Bool { leader != nil && electionElapsed < Int32(clamping: limits.electionTicks) }
+    /// Another member led within the minimum election timeout, so the candidate is probably partitioned (Raft §6, thesis §4.2.3).
+    private func hasLease(against member: VoterID) -> Bool { leader != nil && leader != member && electionElapsed < limits.electionTicks }
 
     mutating func receivePreVote(_ message: RaftMessage, last: LogPosition) {
         // The sender has lost contact with the leader. A removed member may keep sending pre-votes, and must not wake the group.
         if isQuiescent && membership.current.isMember(message.from) { wake() }
-        let grant = message.term > term && !hasLeaderLease && last.isAtLeastAsUpToDate(as: votingPosition)
-        belated =
-            !grant && message.term > term && hasLeaderLease
-            ? Rare(Belated(candidate: message.from, term: message.term, last: last)) : .missing
+        let isLeased = hasLease(against: message.from)
+        let grant = message.term > term && !isLeased && last.isAtLeastAsUpToDate(as: votingPosition)
+        belated = message.term > term && isLeased ? Rare(Belated(candidate: message.from, term: message.term, last: last)) : .missing
         // A rejection carries our term, so that a stale candidate learns it.
         send(to: message.from, term: grant ? message.term : term, .preVoteResponse(granted: grant))
         guard !defersToOthers else { return }
@@ -74,7 +73,7 @@ extension RaftGroup {
     /// - Returns: whether to ignore the message, including its term.
     func leaseRefuses(_ message: RaftMessage) -> Bool {
         guard case .vote(_, let transfer) = message.kind, message.term > term else { return false }
-        return hasLeaderLease && !transfer
+        return !transfer && hasLease(against: message.from)
     }
 
     /// The caller has already adopted the message's term.
