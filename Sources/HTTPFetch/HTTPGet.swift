@@ -75,12 +75,12 @@ package struct HTTPGet: Sendable {
         }
         let deadline = NIODeadline.now() + .nanoseconds(timeout.nanosecondsSaturating)
         let client = HTTPClient(eventLoopGroupProvider: .shared(loop), configuration: configuration)
-        let accumulator = ResponseAccumulator(request: request, maxBodySize: bytesMax)
-        let response = client.execute(request: request, delegate: accumulator, deadline: deadline).futureResult.hop(to: loop)
+        let collector = ResponseCollector(bytesMax: bytesMax)
+        let response = client.execute(request: request, delegate: collector, deadline: deadline).futureResult.hop(to: loop)
+            .flatMapErrorThrowing { try collector.response(endedBy: $0) }
         // The caller does not wait for the shutdown, which lasts until an attempt to connect has ended.
         response.whenComplete { _ in _ = client.shutdown() }
-        return response.map { .success(Response(status: Int($0.status.code), body: $0.body ?? ByteBuffer())) }
-            .flatMapError { error in explain(error, until: deadline, on: loop).map { .failure($0) } }
+        return response.map { .success($0) }.flatMapError { error in explain(error, until: deadline, on: loop).map { .failure($0) } }
     }
 
     private var configuration: HTTPClient.Configuration {
@@ -126,7 +126,7 @@ package struct HTTPGet: Sendable {
             case .remoteConnectionClosed: return .closed
             default: return .other(error.shortDescription)
             }
-        case is ResponseAccumulator.ResponseTooBigError: return .tooLarge(bytesMax: bytesMax)
+        case let failure as Failure: return failure
         case let error as NIOSSLExtraError where error == .failedToValidateHostname: return .tls(.otherName(dialled: host, nil))
         case is NIOSSLError, ChannelError.ioOnClosedChannel, HTTPParserError.invalidEOFState: return .closed
         case is NIOConnectionError, is IOError: return .cannotConnect(NetworkErrorText.cause(error))

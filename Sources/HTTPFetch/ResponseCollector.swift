@@ -1,0 +1,44 @@
+import AsyncHTTPClient
+import NIOCore
+import NIOHTTP1
+import NIOSSL
+import Synchronization
+
+/// Collects one response. Unlike the HTTP client's own accumulator, it keeps what it has received when the request fails.
+final class ResponseCollector: HTTPClientResponseDelegate, Sendable {
+    private let bytesMax: Int
+    private let received = Mutex<HTTPGet.Response?>(nil)
+
+    init(bytesMax: Int) { self.bytesMax = bytesMax }
+
+    func didReceiveHead(task: HTTPClient.Task<HTTPGet.Response>, _ head: HTTPResponseHead) -> EventLoopFuture<Void> {
+        received.withLock { $0 = HTTPGet.Response(status: Int(head.status.code), body: ByteBuffer()) }
+        return admit(bytes: head.headers.first(name: "Content-Length").flatMap { Int($0) } ?? 0, on: task.eventLoop)
+    }
+
+    func didReceiveBodyPart(task: HTTPClient.Task<HTTPGet.Response>, _ part: ByteBuffer) -> EventLoopFuture<Void> {
+        let bytes: Int = received.withLock { response in
+            response?.body.writeImmutableBuffer(part)
+            return response?.body.readableBytes ?? 0
+        }
+        return admit(bytes: bytes, on: task.eventLoop)
+    }
+
+    func didFinishRequest(task: HTTPClient.Task<HTTPGet.Response>) throws -> HTTPGet.Response {
+        guard let response = received.withLock({ $0 }) else { throw HTTPGet.Failure.closed }
+        return response
+    }
+
+    /// The HTTP client reports an unclean TLS shutdown only for a body that has no length, and so ends with the connection. Many small
+    /// servers close without `close_notify`, so such a body counts as complete.
+    /// - Throws: `error`, if it is any other.
+    func response(endedBy error: any Error) throws -> HTTPGet.Response {
+        guard case NIOSSLError.uncleanShutdown = error, let response = received.withLock({ $0 }), response.body.readableBytes <= bytesMax
+        else { throw error }
+        return response
+    }
+
+    private func admit(bytes: Int, on loop: any EventLoop) -> EventLoopFuture<Void> {
+        bytes <= bytesMax ? loop.makeSucceededVoidFuture() : loop.makeFailedFuture(HTTPGet.Failure.tooLarge(bytesMax: bytesMax))
+    }
+}
