@@ -1,6 +1,7 @@
 """Health, metrics and the like on a node's admin HTTP: what they tell is what clients know."""
 
 import os
+import pathlib
 import socket
 import ssl
 import struct
@@ -328,3 +329,18 @@ def test_raft_groups_that_are_not_well_are_named(new_cluster):
     assert metrics.sum("martlet_raft_term_max", kind="partition") >= 1
     assert metrics.sum("martlet_raft_commit_duration_seconds_count", kind="partition") >= 1
     assert metrics.lint() == ""
+
+
+def test_an_https_body_may_end_with_the_connection(tmp_path: pathlib.Path) -> None:
+    """Python's TLS sockets close without close_notify, as many small servers do. Key sets are fetched by the same code."""
+    certificates, context = Certificates(tmp_path), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certificates.certificate("node-1"), certificates.key("node-1"))
+    settings = {"MARTLET_TLS_CERTIFICATE": certificates.certificate("node-1"), "MARTLET_TLS_KEY": certificates.key("node-1")}
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        server.settimeout(DEADLINE)
+        command = [binary(), "health", "--admin", f"SSL://127.0.0.1:{server.getsockname()[1]}", "--timeout", str(DEADLINE)]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=os.environ | settings) as health:
+            with context.wrap_socket(server.accept()[0], server_side=True) as connection:
+                connection.recv(4096)
+                connection.sendall(b"HTTP/1.0 200 OK\r\n\r\nready")
+            assert (health.communicate()[0].strip(), health.returncode) == ("ready", 0)
