@@ -10,11 +10,11 @@ package struct NodeRecord: Hashable, Sendable {
     /// The node's advertised addresses, sorted by listener name.
     package var endpoints: [Endpoint]
     /// The feature levels that the node's release supports.
-    package var features: ClosedRange<Int16>
+    package var features: ClosedRange<FeatureLevel>
 
     package init(
         id: NodeID, directory: UInt64, rack: String?, endpoints: [Endpoint],
-        features: ClosedRange<Int16> = FeatureLevel.first...FeatureLevel.first
+        features: ClosedRange<FeatureLevel> = FeatureLevel.first...FeatureLevel.first
     ) {
         self.features = features
         self.id = id

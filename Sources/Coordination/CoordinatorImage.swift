@@ -8,7 +8,7 @@ public protocol CoordinatorImage: Sendable {
     /// The highest feature level that anything in the image requires. The image is never encoded in an older version, or a node that has
     /// not learned the cluster's level yet would lose the newer fields. The level is not replicated state: the host maintains it, and the
     /// image's encoder and decoder use it.
-    var featureLevel: Int16 { get set }
+    var featureLevel: FeatureLevel { get set }
 
     /// Applies a committed (or, on a leader's pending image, a proposed) record. Reads nothing but the record and the image.
     mutating func replay(_ record: Record)

@@ -159,7 +159,10 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     }
 
     /// The feature level of a decision made now.
-    @inlinable var featureLevel: Int16 { mutant == .openTransactionHidden ? min(9, replica.featureLevel) : replica.featureLevel }
+    @inlinable var featureLevel: FeatureLevel {
+        mutant == .openTransactionHidden
+            ? min(FeatureLevel.carriedParticipants.upperBound.previous, replica.featureLevel) : replica.featureLevel
+    }
 
     /// The newest entry that a decision made now depends on.
     @inlinable var seen: LogIndex { leadership?.lastProposed ?? .zero }

@@ -7,7 +7,7 @@ public struct Decision<Record, Effect> {
     /// The wall-clock time, for timestamps in records.
     public let wallTime: WallTime
     /// The cluster's feature level. Records that require a higher level must not be logged yet.
-    public let featureLevel: Int16
+    public let featureLevel: FeatureLevel
     /// To be replicated, in order, as one entry.
     @inlinable public var records: [Record] { logged }
     @usableFromInline var logged: [Record] = []
@@ -27,7 +27,7 @@ public struct Decision<Record, Effect> {
     @usableFromInline var needsCurrentState = false
 
     @inlinable
-    public init(now: Instant, wallTime: WallTime, featureLevel: Int16 = 1) {
+    public init(now: Instant, wallTime: WallTime, featureLevel: FeatureLevel = .first) {
         self.now = now
         self.wallTime = wallTime
         self.featureLevel = featureLevel

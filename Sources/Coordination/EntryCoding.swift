@@ -13,10 +13,10 @@ public struct EntryCodingError: Error, Sendable, CustomStringConvertible {
 public struct EntryWriter {
     public var buffer: ByteBuffer
     /// The cluster's feature level, which selects the version in which records and images are written (``FormatVersions``).
-    public let featureLevel: Int16
+    public let featureLevel: FeatureLevel
 
     @inlinable
-    public init(capacity: Int = 0, featureLevel: Int16 = 1) {
+    public init(capacity: Int = 0, featureLevel: FeatureLevel = .first) {
         self.featureLevel = featureLevel
         buffer = ByteBuffer()
         if capacity > 0 { buffer.reserveCapacity(capacity) }
@@ -63,7 +63,7 @@ public struct EntryWriter {
 public struct EntryReader {
     public var buffer: ByteBuffer
     /// The highest feature level required by anything read so far. The cluster has reached it, even if this node has not learned that yet.
-    public private(set) var featureLevel: Int16 = 1
+    public private(set) var featureLevel: FeatureLevel = .first
 
     @inlinable public init(_ buffer: ByteBuffer) { self.buffer = buffer }
 
@@ -113,7 +113,7 @@ public struct EntryReader {
     }
 
     /// Records that data requiring this feature level was read.
-    public mutating func note(featureLevel: Int16) { self.featureLevel = max(self.featureLevel, featureLevel) }
+    public mutating func note(featureLevel: FeatureLevel) { self.featureLevel = max(self.featureLevel, featureLevel) }
 
     @usableFromInline static let short = EntryCodingError(description: "a record is truncated")
 }

@@ -1,6 +1,6 @@
 /// Explains why a node that supports feature levels `oldest` to `newest` cannot join a cluster at `level`. Returns nil if it can. The peer
 /// handshake and the metadata check share this message.
-public func featureObjection(to node: NodeID, knowing oldest: Int16, _ newest: Int16, at level: Int16) -> String? {
+public func featureObjection(to node: NodeID, knowing oldest: FeatureLevel, _ newest: FeatureLevel, at level: FeatureLevel) -> String? {
     if oldest <= level, level <= newest { return nil }
     let known = oldest == newest ? "level \(newest)" : "levels \(oldest) to \(newest)"
     return "the cluster has feature level \(level), but node \(node) supports \(known): "

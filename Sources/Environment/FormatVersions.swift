@@ -5,23 +5,23 @@
 ///
 /// To add a version:
 /// 1. Add the next number to `FeatureLevel.known`, with a line that describes it. A release has one level for all of its new features.
-/// 2. Append that level to the format's list: `FormatVersions(since: 1, 2)`. Its position in the list is the version number.
+/// 2. Append that level to the format's list: `FormatVersions(since: .first, .compaction)`. Its position in the list is the version number.
 /// 3. Write and read the new fields only `if version >= 2`. For older bytes, the reader uses a value that means "unknown".
 /// 4. On the leader (never in `replay`), put new data into a record only if the cluster has the level (`Decision.featureLevel`,
 ///    `Replica.featureLevel`). Followers get only what the written version holds.
 /// 5. Keep the recorded bytes of older versions in the tests, and add those of the new version.
 public struct FormatVersions: Sendable {
-    private let levels: [Int16]
+    private let levels: [FeatureLevel]
 
-    /// - Parameter levels: the feature levels that introduced version 1, version 2 and so on. The first must be 1.
-    public init(since levels: Int16...) {
-        invariant(levels.first == 1 && levels == levels.sorted(), "every feature level must have a format version to write")
+    /// - Parameter levels: the feature levels that introduced version 1, version 2 and so on. The first must be `.first`.
+    public init(since levels: FeatureLevel...) {
+        invariant(levels.first == .first && levels == levels.sorted(), "every feature level must have a format version to write")
         self.levels = levels
     }
 
     /// The newest version that a cluster at this feature level supports.
-    public func written(at level: Int16) -> Int { levels.lastIndex { $0 <= level }.map { $0 + 1 } ?? 1 }
+    public func written(at level: FeatureLevel) -> Int { levels.lastIndex { $0 <= level }.map { $0 + 1 } ?? 1 }
 
     /// The feature level that introduced a version; nil if the version is from a newer release.
-    public func level(of version: Int) -> Int16? { levels.indices.contains(version - 1) ? levels[version - 1] : nil }
+    public func level(of version: Int) -> FeatureLevel? { levels.indices.contains(version - 1) ? levels[version - 1] : nil }
 }

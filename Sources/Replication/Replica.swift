@@ -78,7 +78,7 @@ public final class Replica {
     public var hasCheckpoint: Bool { checkpointed.index > .zero }
     public var configuration: Configuration { raft.configuration }
     /// The cluster's feature level, as far as this node knows. It selects the version of records and images (``FormatVersions``).
-    public var featureLevel: Int16 { core.featureLevel }
+    public var featureLevel: FeatureLevel { core.featureLevel }
     public var members: [ReplicaStatus] { raft.replicas }
     /// The other voters that are in sync and have healthy disks. Empty unless this replica is the leader.
     public var membersInSync: [ReplicaStatus] {

@@ -140,21 +140,22 @@ struct PlanTests {
     func featureLevel() throws {
         var image = Self.cluster(1...3, coordinators: [1, 2, 3])
         let all = Set((1...3).map { NodeID($0) })
-        func upgrade(_ id: Int32, _ features: ClosedRange<Int16>) {
+        func upgrade(_ id: Int32, _ features: ClosedRange<FeatureLevel>) {
             image.replay(.registerNode(NodeRecord(id: NodeID(id), directory: UInt64(id), rack: nil, endpoints: [], features: features)))
             Self.settle(&image, living: all)
         }
-        upgrade(1, 1...2)
-        upgrade(2, 1...3)
-        #expect(image.featureLevel == 1 && image.objection(to: NodeID(4), knowing: 1...1) == nil)
-        upgrade(3, 1...2)
-        #expect(image.featureLevel == 2)
+        upgrade(1, .first...FeatureLevel(2))
+        upgrade(2, .first...FeatureLevel(3))
+        #expect(image.featureLevel == FeatureLevel(1) && image.objection(to: NodeID(4), knowing: FeatureLevel(1)...FeatureLevel(1)) == nil)
+        upgrade(3, .first...FeatureLevel(2))
+        #expect(image.featureLevel == FeatureLevel(2))
         #expect(
-            image.objection(to: NodeID(4), knowing: 1...1) == "the cluster has feature level 2, but node 4 supports level 1: upgrade it")
-        #expect(image.objection(to: NodeID(4), knowing: 2...5) == nil)
+            image.objection(to: NodeID(4), knowing: FeatureLevel(1)...FeatureLevel(1))
+                == "the cluster has feature level 2, but node 4 supports level 1: upgrade it")
+        #expect(image.objection(to: NodeID(4), knowing: FeatureLevel(2)...FeatureLevel(5)) == nil)
         let copy = try MetadataImage(decoding: image.encoded)
-        #expect(copy.featureLevel == 2 && copy.nodes == image.nodes)
-        image.replay(.raiseFeatureLevel(1))
-        #expect(image.featureLevel == 2)
+        #expect(copy.featureLevel == FeatureLevel(2) && copy.nodes == image.nodes)
+        image.replay(.raiseFeatureLevel(FeatureLevel(1)))
+        #expect(image.featureLevel == FeatureLevel(2))
     }
 }

@@ -45,7 +45,7 @@ struct SecurityTests {
     @Test func nothingIsRegisteredBelowTheFeatureLevel() {
         var image = MetadataImage()
         image.replay(.registerNode(NodeRecord(id: NodeID(1), directory: 1, rack: nil, endpoints: [])))
-        image.replay(.raiseFeatureLevel(9))
+        image.replay(.raiseFeatureLevel(FeatureLevel(9)))
         #expect(image.registration(of: closed, on: NodeID(1)) == nil)
         #expect(image.encoded.getInteger(at: 0, as: Int16.self) == 8, "the checkpoint format of release 0.2.0")
     }

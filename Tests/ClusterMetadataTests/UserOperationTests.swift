@@ -8,7 +8,7 @@ import Testing
 
 /// Rules, quotas and tokens: what can be made of them.
 struct UserOperationTests {
-    private static func image(at level: Int16 = FeatureLevel.known.upperBound) -> MetadataImage {
+    private static func image(at level: FeatureLevel = FeatureLevel.known.upperBound) -> MetadataImage {
         var image = MetadataImage()
         image.replay(.raiseFeatureLevel(level))
         return image
@@ -121,7 +121,7 @@ struct UserOperationTests {
 
     /// Nodes of an earlier release could not read them.
     @Test func nothingIsStoredBeforeEveryNodeKnowsIt() {
-        let image = Self.image(at: FeatureLevel.rules - 1)
+        let image = Self.image(at: FeatureLevel.rules.previous)
         #expect(image.createRules([Self.rule()]).value.map { $0?.kind } == [.tooEarly])
         #expect(image.createToken(Self.token("a")).value?.kind == .tooEarly)
         let quotas = image.alterQuotas([QuotaChange(QuotaEntity(user: .default), ["producer_byte_rate": 5])], validateOnly: false)

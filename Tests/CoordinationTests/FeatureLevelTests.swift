@@ -26,7 +26,7 @@ struct FeatureLevelTests {
             #expect(node.shard.image.values == ["a": 1] && node.shard.image.times.isEmpty)
             #expect(snapshotVersion(of: node) == 1)
         }
-        leader.core.featureLevel = 2
+        leader.core.featureLevel = FeatureLevel(2)
         add(1, at: leader)
         cluster.advance(by: .seconds(1))
         #expect(snapshotVersion(of: leader) == 2)
@@ -37,11 +37,11 @@ struct FeatureLevelTests {
     @Test func aNodeThatHasNotHeardOfTheLevelKeepsWhatItWasGiven() throws {
         let cluster = try ShardCluster(3)
         let leader = try #require(cluster.elect())
-        leader.core.featureLevel = 2
+        leader.core.featureLevel = FeatureLevel(2)
         add(1, at: leader)
         cluster.advance(by: .seconds(1))
         let late = try #require(cluster.nodes.firstIndex { $0 !== leader })
-        #expect(cluster.nodes[late].core.featureLevel == 1)
+        #expect(cluster.nodes[late].core.featureLevel == FeatureLevel(1))
         #expect(snapshotVersion(of: cluster.nodes[late]) == 2)
         cluster.nodes[late].core.checkpoint([ShardCluster.group])
         cluster.settle()

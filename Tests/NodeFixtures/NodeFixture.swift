@@ -19,13 +19,13 @@ package final class NodeFixture {
     package private(set) var cores: [NodeCore] = []
     private let limits: Limits
     private let partitions: Int32
-    private let features: ClosedRange<Int16>
+    private let features: ClosedRange<FeatureLevel>
     /// A known fault to switch on at the next restart.
     package var mutant: Mutant?
 
     /// - Parameter features: the feature levels that the node knows.
     package init(
-        partitions: Int32 = 3, limits: Limits = Limits(), features: ClosedRange<Int16> = FeatureLevel.known,
+        partitions: Int32 = 3, limits: Limits = Limits(), features: ClosedRange<FeatureLevel> = FeatureLevel.known,
         disk: SimulatedDisk = SimulatedDisk(seed: 3)
     ) throws {
         self.limits = limits
@@ -55,7 +55,7 @@ package final class NodeFixture {
         try begin()
     }
 
-    private static func configuration(_ limits: Limits, _ features: ClosedRange<Int16>) -> NodeConfiguration {
+    private static func configuration(_ limits: Limits, _ features: ClosedRange<FeatureLevel>) -> NodeConfiguration {
         var configuration = NodeConfiguration()
         configuration.features = features
         configuration.limits = limits

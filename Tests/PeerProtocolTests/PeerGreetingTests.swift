@@ -42,7 +42,7 @@ import Testing
             introduction: PeerIntroduction(
                 voter: VoterID(node: NodeID(5), directory: 6), cluster: 7, founders: [VoterID(node: NodeID(8), directory: 9)]),
             refusal: "x",
-            levels: PeerFeatures(level: 3, known: 2...4))
+            levels: PeerFeatures(level: FeatureLevel(3), known: FeatureLevel(2)...FeatureLevel(4)))
         let expected =
             "4d4152544c455431" + "0001" + "0002" + "01" + "0000000000000003" + "00000004" + "00000005" + "0000000000000006"
             + "0000000000000007" + "02" + "00000008" + "0000000000000009" + "0278" + "0003" + "0002" + "0004"
@@ -74,16 +74,27 @@ import Testing
             greeting.levels = theirs
             return greeting.objection(of: own, features: ours)
         }
-        #expect(objection(PeerFeatures(known: 1...2), PeerFeatures(level: 2, known: 1...2)) == nil)
-        #expect(objection(PeerFeatures(known: 1...1), PeerFeatures(known: 3...4)) == nil, "neither knows of a cluster")
         #expect(
-            objection(PeerFeatures(known: 1...1), PeerFeatures(level: 2, known: 1...2))
+            objection(
+                PeerFeatures(known: FeatureLevel(1)...FeatureLevel(2)),
+                PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2))) == nil)
+        #expect(
+            objection(PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1)), PeerFeatures(known: FeatureLevel(3)...FeatureLevel(4)))
+                == nil, "neither knows of a cluster")
+        #expect(
+            objection(
+                PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1)),
+                PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2)))
                 == "the cluster has feature level 2, but node 2 supports level 1: upgrade it")
         #expect(
-            objection(PeerFeatures(level: 2, known: 1...2), PeerFeatures(known: 1...1))
+            objection(
+                PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2)),
+                PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1)))
                 == "the cluster has feature level 2, but node 1 supports level 1: upgrade it")
         #expect(
-            objection(PeerFeatures(known: 3...4), PeerFeatures(level: 1, known: 1...2))
+            objection(
+                PeerFeatures(known: FeatureLevel(3)...FeatureLevel(4)),
+                PeerFeatures(level: FeatureLevel(1), known: FeatureLevel(1)...FeatureLevel(2)))
                 == "the cluster has feature level 1, but node 2 supports levels 3 to 4: upgrade the cluster to the previous release first")
     }
 

@@ -32,7 +32,7 @@ import Testing
         image.arrivals.note(1_700_000_000_000, at: 7)
         let batch = ProducerState.Batch(firstSequence: 0, lastSequence: 0, firstOffset: 0, lastOffset: 0, timestamp: 5)
         image.producers.note(batch, producer: 3, epoch: 1)
-        #expect(PartitionImage(decoding: image.encoded(at: 1)) == image)
+        #expect(PartitionImage(decoding: image.encoded(at: FeatureLevel(1))) == image)
         image.producers.replay(.expireProducers(before: .max))
         #expect(image.arrivals.time(below: 7) == 1_700_000_000_000)
     }

@@ -53,7 +53,9 @@ import Testing
             let told = image.transactions.aborted(in: range).map { [$0.producerID, $0.firstOffset] }.sorted { $0[1] < $1[1] }
             #expect(told == expected.map { [$0.producer, $0.first] }.sorted { $0[1] < $1[1] }, "seed \(seed), \(range)")
         }
-        #expect(PartitionImage(decoding: image.encoded(at: 1)) == image, "what is new is kept also where the level is not known yet")
+        #expect(
+            PartitionImage(decoding: image.encoded(at: FeatureLevel(1))) == image,
+            "what is new is kept also where the level is not known yet")
         image.producers.replay(.expireProducers(before: .max))
         #expect(Set(image.producers.byID.keys) == Set(all.filter { $0.end == nil }.map(\.producer)), "who has a transaction open stays")
     }
@@ -67,7 +69,7 @@ import Testing
     @Test func bytesThatAreNoImageAreRefused() throws {
         var image = PartitionImage()
         image.endTransaction(of: try marker(false, 3, 9), serial: 4, commits: false)
-        let bytes = image.encoded(at: 3)
+        let bytes = image.encoded(at: FeatureLevel(3))
         for length in 0..<bytes.readableBytes {
             #expect(PartitionImage(decoding: bytes.getSlice(at: 0, length: length) ?? ByteBuffer()) == nil)
         }

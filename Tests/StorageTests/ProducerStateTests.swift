@@ -43,7 +43,7 @@ import Testing
     }
 
     @Test func anImageIsTheSameBytesAgainAfterDecoding() throws {
-        var buffer = PartitionImage().encoded(at: 1)
+        var buffer = PartitionImage().encoded(at: FeatureLevel(1))
         #expect(PartitionImage(decoding: buffer) == PartitionImage())
         buffer.writeInteger(UInt8(0))
         #expect(PartitionImage(decoding: buffer) == nil)

@@ -7,7 +7,7 @@ import Testing
 
 /// From feature level 10 on, the log has every participant of an open transaction, so a new coordinator knows as much as the previous one.
 @Suite struct CoordinatorChangeTests {
-    private let host = TestTransactions(level: 10)
+    private let host = TestTransactions(level: FeatureLevel(10))
 
     private func producer(_ epoch: Int16) -> ProducerIdentity { ProducerIdentity(id: 1001, epoch: epoch) }
 
@@ -61,10 +61,10 @@ import Testing
     }
 
     @Test(arguments: [true, false]) func participantsCarriedOverBeforeTheUpgradeGetTheirMarkers(changesLeader: Bool) {
-        host.level = 9
+        host.level = FeatureLevel(9)
         commitFirst()
         #expect(host.join(producer(1), [5000, 5001]) == .none && host.phase() == .committed, "nothing is logged")
-        host.level = 10
+        host.level = FeatureLevel(10)
         if changesLeader { host.changeLeader() }
         #expect(host.end(producer(1), commits: true, raisesEpoch: true) == .success(producer(2)))
         #expect(host.told.last?.participants == [RaftGroupID(5000), RaftGroupID(5001)] && host.told.last?.serial == 2)
@@ -72,9 +72,9 @@ import Testing
     }
 
     @Test func theFirstTransactionAfterTheUpgradeIsLogged() {
-        host.level = 9
+        host.level = FeatureLevel(9)
         commitFirst()
-        host.level = 10
+        host.level = FeatureLevel(10)
         #expect(host.join(producer(1), [5000]) == .none && host.phase() == .ongoing)
     }
 }

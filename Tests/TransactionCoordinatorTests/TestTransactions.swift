@@ -25,12 +25,12 @@ final class TestTransactions {
     /// Whether a participant has records of one; nil: it does not answer.
     var hasRecords: (DoubtfulTransaction, RaftGroupID) -> Bool? = { _, _ in false }
     /// The cluster's feature level.
-    var level: Int16
+    var level: FeatureLevel
     /// The wall clock at the origin of ``now``, in milliseconds.
     var wallOrigin: Int64 = 1_700_000_000_000
 
     /// - Parameter level: the cluster's.
-    init(level: Int16 = FeatureLevel.carriedParticipants.lowerBound, mutant: Mutant? = nil, bytesMax: Int = .max) {
+    init(level: FeatureLevel = FeatureLevel.carriedParticipants.lowerBound, mutant: Mutant? = nil, bytesMax: Int = .max) {
         logic = Transactions(
             settings: TransactionSettings(), producerIDs: producerIDs, mutant: mutant, memory: ShardMemory(bytesMax: bytesMax))
         self.level = level

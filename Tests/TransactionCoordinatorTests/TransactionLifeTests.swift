@@ -9,7 +9,7 @@ import Testing
 @Suite struct TransactionLifeTests {
     @Test(arguments: 1...90 as ClosedRange<UInt64>) func everyParticipantHearsOneOutcome(seed: UInt64) {
         var random = SeededRandom(seed: seed)
-        let host = TestTransactions(level: seed.isMultiple(of: 3) ? 3 : FeatureLevel.carriedParticipants.lowerBound)
+        let host = TestTransactions(level: seed.isMultiple(of: 3) ? .transactions : FeatureLevel.carriedParticipants.lowerBound)
         let names = ["a", "b"]
         var clients = (0..<4).map { (name: names[$0 % 2], producer: ProducerIdentity?.none, joined: Set<UInt64>(), raisesEpoch: $0 < 2) }
         host.hasRecords = { doubtful, participant in

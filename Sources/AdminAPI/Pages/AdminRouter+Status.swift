@@ -51,7 +51,7 @@ struct StatusPage: Encodable {
         let living = Set(node.nodes.living + [node.configuration.id])
         self.node = node.configuration.id.rawValue
         self.version = version
-        featureLevel = image.featureLevel
+        featureLevel = image.featureLevel.rawValue
         self.obstacle = obstacle
         ready = obstacle == nil
         cluster = "\(image.clusterID)"
@@ -59,7 +59,7 @@ struct StatusPage: Encodable {
             Peer(
                 id: peer.id.rawValue, lives: living.contains(peer.id), state: image.state(of: peer.id).rawValue, rack: peer.rack,
                 addresses: Dictionary(peer.endpoints.map { ($0.listener, "\($0.host):\($0.port)") }, uniquingKeysWith: { $1 }),
-                leads: leads[peer.id] ?? [:], featureLevels: [peer.features.lowerBound, peer.features.upperBound])
+                leads: leads[peer.id] ?? [:], featureLevels: [peer.features.lowerBound.rawValue, peer.features.upperBound.rawValue])
         }
         let states = GroupFigures.all(cores).map(\.state)
         groups = Dictionary(uniqueKeysWithValues: GroupState.allCases.map { state in (state.rawValue, states.count { $0 == state }) })

@@ -9,7 +9,8 @@ extension TopicConfigs {
     ///   - level: the cluster's feature level.
     ///   - fallback: returns the value of a setting that the topic does not set.
     static func archiveProblem(
-        _ configs: [String: String], after former: [String: String]? = nil, hasArchive: Bool, level: Int16, fallback: (String) -> String?
+        _ configs: [String: String], after former: [String: String]? = nil, hasArchive: Bool, level: FeatureLevel,
+        fallback: (String) -> String?
     ) -> ConfigProblem? {
         func value<Value>(_ key: TopicKey<Value>) -> Value { key.value(of: configs[key.name] ?? fallback(key.name)) }
         let (origin, isEnabled) = (archiveOrigin.value(in: configs), remoteStorageEnable.value(in: configs))

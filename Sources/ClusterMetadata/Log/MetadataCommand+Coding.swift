@@ -4,9 +4,9 @@ import Environment
 package import NIOCore
 
 extension MetadataCommand {
-    private static let versions = FormatVersions(since: 1)
+    private static let versions = FormatVersions(since: .first)
     /// The versions of `registerNode`. Version 2 added the feature levels.
-    private static let nodeVersions = FormatVersions(since: 1, 1)
+    private static let nodeVersions = FormatVersions(since: .first, .first)
 
     private enum Kind: UInt8 {
         case formCluster = 1
@@ -18,7 +18,7 @@ extension MetadataCommand {
 
     /// Encodes the kind, the version and then the fields.
     /// - Parameter level: the cluster's feature level, which selects the version.
-    package func encoded(at level: Int16) -> ByteBuffer {
+    package func encoded(at level: FeatureLevel) -> ByteBuffer {
         var writer = EntryWriter()
         func begin(_ kind: Kind, _ versions: FormatVersions = Self.versions) {
             writer.int(kind.rawValue)
@@ -37,7 +37,7 @@ extension MetadataCommand {
             writer.nodeSecurity(security)
         case .raiseFeatureLevel(let level):
             begin(.raiseFeatureLevel)
-            writer.int(level)
+            writer.int(level.rawValue)
         case .unregisterNode(let id):
             begin(.unregisterNode)
             writer.int(id.rawValue)
@@ -127,7 +127,7 @@ extension MetadataCommand {
         case .formCluster: self = .formCluster(id: try reader.uuid())
         case .registerNode: self = .registerNode(try reader.node(hasFeatures: version >= 2))
         case .registerSecurity: self = .registerSecurity(NodeID(try reader.int()), try reader.nodeSecurity())
-        case .raiseFeatureLevel: self = .raiseFeatureLevel(try reader.int())
+        case .raiseFeatureLevel: self = .raiseFeatureLevel(FeatureLevel(try reader.int()))
         case .unregisterNode: self = .unregisterNode(NodeID(try reader.int()))
         case .moveReplicas:
             self = .moveReplicas(

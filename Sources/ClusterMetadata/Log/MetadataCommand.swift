@@ -12,7 +12,7 @@ package enum MetadataCommand: Sendable {
     /// Since `FeatureLevel.nodeSecurity`.
     case registerSecurity(NodeID, NodeSecurity)
     /// All nodes support this feature level.
-    case raiseFeatureLevel(Int16)
+    case raiseFeatureLevel(FeatureLevel)
     /// The node is decommissioned.
     case unregisterNode(NodeID)
     /// Places the group coordinator's shards. Their number is fixed, but their replicas can change.

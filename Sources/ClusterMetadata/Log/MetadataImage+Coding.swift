@@ -10,7 +10,7 @@ extension MetadataImage {
     /// coordinator's shards; 6 users and the former replicas of shards; 7 ACLs; 8 quotas and delegation tokens; 9 the nodes' security
     /// settings.
     private static let versions = FormatVersions(
-        since: 1, 1, 1, 1, FeatureLevel.transactions, FeatureLevel.users, FeatureLevel.rules, FeatureLevel.quotas,
+        since: .first, .first, .first, .first, FeatureLevel.transactions, FeatureLevel.users, FeatureLevel.rules, FeatureLevel.quotas,
         FeatureLevel.nodeSecurity)
 
     /// The image as a checkpoint stores it, in the format version of its feature level. Collections are sorted, so equal images give equal
@@ -52,7 +52,7 @@ extension MetadataImage {
             $0.int($1.key.rawValue)
             $0.nodes($1.value)
         }
-        writer.int(featureLevel)
+        writer.int(featureLevel.rawValue)
         if format >= 5 {
             writer.flag(transactionShards != nil)
             if let transactionShards { writer.foundedPlacement(transactionShards) }
@@ -124,7 +124,7 @@ extension MetadataImage {
         for (node, list) in records { directories[node] = list }
         for (group, replicas) in try reader.replicas() { firstReplicas[group] = replicas }
         for (group, replicas) in try reader.replicas() { moves[group] = replicas }
-        if format >= 4 { featureLevel = try reader.int() }
+        if format >= 4 { featureLevel = FeatureLevel(try reader.int()) }
         if format >= 5, try reader.flag() { transactionShards = try reader.foundedPlacement(first: .firstOfTransactions) }
         guard format >= 6 else { return }
         for (group, nodes) in try reader.replicas() { coordinatorsLeft[group] = Set(nodes) }

@@ -17,8 +17,8 @@ extension EntryWriter {
             $0.text($1.host)
             $0.int($1.port)
         }
-        int(node.features.lowerBound)
-        int(node.features.upperBound)
+        int(node.features.lowerBound.rawValue)
+        int(node.features.upperBound.rawValue)
     }
 
     mutating func topic(_ topic: TopicRecord) {
@@ -99,7 +99,7 @@ extension EntryReader {
             Endpoint(listener: try reader.text(), host: try reader.text(), port: try reader.int())
         }
         guard hasFeatures else { return NodeRecord(id: id, directory: directory, rack: rack, endpoints: endpoints) }
-        let (oldest, newest): (Int16, Int16) = (try int(), try int())
+        let (oldest, newest) = (FeatureLevel(try int()), FeatureLevel(try int()))
         guard oldest <= newest else {
             throw EntryCodingError(description: "a node has the invalid feature level range \(oldest) to \(newest)")
         }

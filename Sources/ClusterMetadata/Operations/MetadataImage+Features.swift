@@ -13,7 +13,7 @@ extension FeatureLevel {
 
 extension MetadataImage {
     /// The highest level that all nodes support, if it is above the cluster's.
-    package var nextFeatureLevel: Int16? {
+    package var nextFeatureLevel: FeatureLevel? {
         guard let newest = nodes.values.map(\.features.upperBound).min(), newest > featureLevel,
             nodes.values.allSatisfy({ $0.features.contains(newest) })
         else { return nil }
@@ -21,24 +21,25 @@ extension MetadataImage {
     }
 
     /// Why a node that supports these levels cannot join the cluster; nil if it can.
-    package func objection(to node: NodeID, knowing features: ClosedRange<Int16>) -> String? {
+    package func objection(to node: NodeID, knowing features: ClosedRange<FeatureLevel>) -> String? {
         featureObjection(to: node, knowing: features.lowerBound, features.upperBound, at: featureLevel)
     }
 
     /// Decides an UpdateFeatures request. The controller raises the level automatically, so there is rarely anything to do.
     /// - Returns: an error, or nil if the cluster has the level or will have it.
-    package func updateFeature(_ name: String, to level: Int16) -> MetadataDecision<OperationError?> {
+    package func updateFeature(_ name: String, to version: Int16) -> MetadataDecision<OperationError?> {
         func refuse(_ message: String) -> MetadataDecision<OperationError?> {
             MetadataDecision([], OperationError(.invalidFeatureLevel, message))
         }
         guard name != FeatureLevel.transactionName else {
             let current = transactionShards == nil ? 0 : FeatureLevel.transactionVersion
-            return level == current
+            return version == current
                 ? MetadataDecision([], nil) : refuse("\(name) is \(current), which follows from \(FeatureLevel.name) \(featureLevel)")
         }
         guard name == FeatureLevel.name else {
             return refuse("there is no feature '\(name)'; the features are \(FeatureLevel.name) and \(FeatureLevel.transactionName)")
         }
+        let level = FeatureLevel(version)
         guard level != featureLevel else { return MetadataDecision([], nil) }
         guard level > featureLevel else {
             return refuse("\(name) is \(featureLevel) and cannot be downgraded: stored data may depend on it")

@@ -9,9 +9,9 @@ import Replication
 
 /// The validated, complete configuration of `martlet serve`.
 package struct ServeOptions {
-    package var dataDirectory = "./martlet-data"
+    package var dataDirectory = NodeDefaults.dataDirectory
     /// Where clients connect; at least one.
-    package var listeners = [ListenerOptions(name: "PLAINTEXT", address: HostPort(host: "127.0.0.1", port: 9092))]
+    package var listeners = [ListenerOptions.standard]
     package var admin = AdminOptions()
     /// Nil if the console is disabled.
     package var console: ConsoleOptions?
@@ -118,7 +118,9 @@ package struct ServeOptions {
             cores = count
         case .featureLevelMax:
             let known = FeatureLevel.known
-            guard let level = Int16(value), level >= known.lowerBound else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard let level = Int16(value).map(FeatureLevel.init), level >= known.lowerBound else {
+                throw ConfigurationError(setting, allowed: key.about.allowed)
+            }
             guard level < known.upperBound else { break }
             node.features = known.lowerBound...level
             warnings.append(

@@ -45,11 +45,22 @@ extension PeerIntroduction: PeerCoded {
     }
 }
 
+extension FeatureLevel: PeerCoded {
+    init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+        let rawValue = try Int16(from: &reader, version: version)
+        self.init(rawValue)
+    }
+
+    func write(to writer: inout WireWriter, version: Int16) {
+        self.rawValue.write(to: &writer, version: version)
+    }
+}
+
 extension PeerFeatures: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
-        let level = try Int16(from: &reader, version: version)
-        let oldest = try Int16(from: &reader, version: version)
-        let newest = try Int16(from: &reader, version: version)
+        let level = try FeatureLevel(from: &reader, version: version)
+        let oldest = try FeatureLevel(from: &reader, version: version)
+        let newest = try FeatureLevel(from: &reader, version: version)
         self.init(level: level, oldest: oldest, newest: newest)
     }
 

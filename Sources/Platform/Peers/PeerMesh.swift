@@ -100,7 +100,7 @@ package final class PeerMesh: PeerLinks {
     /// Updates this node's introduction, and sends it to all current and future peers.
     package func introduce(_ own: PeerIntroduction) { post { $0.introduce(own) } }
 
-    package func agreed(featureLevel: Int16) { post { $0.features.level = featureLevel } }
+    package func agreed(featureLevel: FeatureLevel) { post { $0.features.level = featureLevel } }
 
     /// Adds a peer or updates its address, and keeps a connection to it.
     package func connect(to peer: PeerAddress) { post { $0.connect(to: peer) } }

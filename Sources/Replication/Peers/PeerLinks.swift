@@ -9,7 +9,7 @@ public protocol PeerLinks: Sendable {
     func learn(_ node: NodeID, host: String, port: Int)
 
     /// Sets the cluster's feature level. Nodes that do not support it are rejected.
-    func agreed(featureLevel: Int16)
+    func agreed(featureLevel: FeatureLevel)
 
     /// The bytes waiting to be sent, summed over all nodes. May be read from any thread.
     var bytesQueued: Int { get }
@@ -23,7 +23,7 @@ extension PeerLinks {
     public func learn(_ node: NodeID, host: String, port: Int) {}
 
     /// The default for transports that accept no new nodes.
-    public func agreed(featureLevel: Int16) {}
+    public func agreed(featureLevel: FeatureLevel) {}
 }
 
 /// A node without peers.

@@ -108,7 +108,7 @@ final class CommittedLog {
     var metadata: MetadataImage { image }
 
     /// Metadata group only: the cluster's current and target feature levels.
-    var featureLevels: (now: Int16, next: Int16) { (image.featureLevel, image.nextFeatureLevel ?? image.featureLevel) }
+    var featureLevels: (now: FeatureLevel, next: FeatureLevel) { (image.featureLevel, image.nextFeatureLevel ?? image.featureLevel) }
 
     private func extend<Image: CoordinatorImage>(_ image: inout Image, by entry: LogEntry) throws(SimulationFailure) {
         do throws(EntryCodingError) {
@@ -150,7 +150,7 @@ final class CommittedLog {
 extension CoordinatorImage {
     /// The image with all fields encoded, regardless of the cluster's feature level.
     var encoded: ByteBuffer {
-        var writer = EntryWriter(featureLevel: .max)
+        var writer = EntryWriter(featureLevel: FeatureLevel.known.upperBound)
         encode(into: &writer)
         return writer.buffer
     }

@@ -85,7 +85,7 @@ final class SimulatedNode {
     }
 
     /// Makes the next incarnation run a newer release.
-    func upgrade(to features: ClosedRange<Int16>) { configuration.features = features }
+    func upgrade(to features: ClosedRange<FeatureLevel>) { configuration.features = features }
 
     /// Starts a new incarnation from the current disk contents.
     func start(in world: SimulatedWorld) throws(StartError) {

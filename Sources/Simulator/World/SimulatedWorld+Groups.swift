@@ -19,7 +19,7 @@ extension GroupImage {
 extension GroupsImage {
     /// The image with all fields encoded, regardless of the cluster's feature level.
     var encoded: ByteBuffer {
-        var writer = EntryWriter(featureLevel: .max)
+        var writer = EntryWriter(featureLevel: FeatureLevel.known.upperBound)
         encode(into: &writer)
         return writer.buffer
     }

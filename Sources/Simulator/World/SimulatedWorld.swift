@@ -103,7 +103,7 @@ final class SimulatedWorld {
         published = profile.traffic.isArchived ? PublishedHistory(queue: queue, random: SeededRandom(seed: seed ^ 0x5055_4253)) : nil
         self.profile = profile
         // In half of the seeds, the old release does not support compaction.
-        let former: ClosedRange<Int16> = chance.chance(0.5) ? 1...1 : 1...2
+        let former = FeatureLevel.first...(chance.chance(0.5) ? .first : .compaction)
         let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
         let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
         let features = isRecent || !profile.edgeCases.isEmpty ? recent : former

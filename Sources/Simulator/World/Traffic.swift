@@ -50,7 +50,7 @@ struct Traffic: Sendable {
         case never, untilUpgrade, always
 
         /// The feature levels that the last release with carried participants supports.
-        static let levels: ClosedRange<Int16> = FeatureLevel.first...FeatureLevel.carriedParticipants.upperBound - 1
+        static let levels = FeatureLevel.first...FeatureLevel.carriedParticipants.upperBound.previous
     }
 
     /// The smallest `max.message.bytes` of any topic.

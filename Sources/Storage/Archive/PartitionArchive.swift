@@ -86,7 +86,7 @@ package struct PartitionArchive: Hashable, Sendable {
 extension PartitionArchive {
     private static let segmentBytes = 36
 
-    func encode(into buffer: inout ByteBuffer, at level: Int16) {
+    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
         guard level >= FeatureLevel.archive else { return }
         let compacted = level >= FeatureLevel.compactedArchive
         if compacted { buffer.writeInteger(cleanedUpTo) }
@@ -96,7 +96,7 @@ extension PartitionArchive {
         for segment in segments { segment.encode(into: &buffer, compacted: compacted) }
     }
 
-    init?(reading buffer: inout ByteBuffer, at level: Int16) {
+    init?(reading buffer: inout ByteBuffer, at level: FeatureLevel) {
         guard level >= FeatureLevel.archive else { return }
         let compacted = level >= FeatureLevel.compactedArchive
         guard let cleaned = compacted ? buffer.readInteger(as: Int64.self) : 0, let flag = buffer.readInteger(as: UInt8.self),
@@ -115,7 +115,7 @@ extension PartitionArchive {
 
 extension ArchivedSegment {
     /// The feature level that the cluster needs before this segment can be logged.
-    var featureLevel: Int16 { generation > 0 ? FeatureLevel.compactedArchive : FeatureLevel.archive }
+    var featureLevel: FeatureLevel { generation > 0 ? FeatureLevel.compactedArchive : FeatureLevel.archive }
 
     /// Whether compaction has left only one batch, which has no records.
     var isEmpty: Bool { size == RecordBatchHeader.byteCount }

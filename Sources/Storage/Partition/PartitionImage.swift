@@ -20,7 +20,7 @@ package struct PartitionImage: Hashable, Sendable {
 
     package init() {}
 
-    mutating func requireFeatureLevel(_ level: Int16) { featureLevel = max(featureLevel, level) }
+    mutating func requireFeatureLevel(_ level: FeatureLevel) { featureLevel = max(featureLevel, level) }
 
     /// The first offset that can be read.
     /// - Parameter localStart: the first offset on the nodes' own disks.
@@ -61,7 +61,7 @@ extension PartitionImage {
 
     /// Writes the format version, and then each section. The same image always gives the same bytes.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
-    package func encoded(at level: Int16) -> ByteBuffer {
+    package func encoded(at level: FeatureLevel) -> ByteBuffer {
         let level = max(level, featureLevel)
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))

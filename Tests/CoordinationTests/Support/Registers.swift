@@ -4,7 +4,7 @@ import Environment
 /// The smallest thing that can be coordinated: numbers under names, and requests that wait for a number.
 final class Registers: CoordinatorLogic {
     /// Version 2 added when a register was set.
-    static let versions = FormatVersions(since: 1, 2)
+    static let versions = FormatVersions(since: FeatureLevel(1), FeatureLevel(2))
 
     typealias Effect = String
 
@@ -12,7 +12,7 @@ final class Registers: CoordinatorLogic {
         var values: [String: Int64] = [:]
         /// Milliseconds; only of what was set since there is version 2.
         var times: [String: Int64] = [:]
-        var featureLevel: Int16 = 1
+        var featureLevel = FeatureLevel.first
 
         init() {}
 
@@ -121,7 +121,7 @@ final class Registers: CoordinatorLogic {
     func park(_ reply: @escaping Reply<Int64>) { parked.append(reply) }
 
     private func set(_ name: String, _ value: Int64, _ decision: inout Decision<Record, Effect>) {
-        let time = decision.featureLevel >= 2 ? decision.wallTime.milliseconds : nil
+        let time = decision.featureLevel >= FeatureLevel(2) ? decision.wallTime.milliseconds : nil
         let record = Record(name: name, value: value, time: time)
         image.replay(record)
         decision.log(record)

@@ -34,8 +34,8 @@ import Testing
         #expect(answer.coordinators.allSatisfy { $0.errorCode == .none && $0.nodeId == 1 && $0.host == "node.example" && $0.port == 9092 })
     }
 
-    @Test(arguments: [(FeatureLevel.known, ErrorCode.none), (1...2, .transactionalIdAuthorizationFailed)])
-    func aTransactionalIDHasACoordinatorOnceEveryNodeKnowsOfThem(features: ClosedRange<Int16>, code: ErrorCode) throws {
+    @Test(arguments: [(FeatureLevel.known, ErrorCode.none), (FeatureLevel.first...FeatureLevel.compaction, .transactionalIdAuthorizationFailed)])
+    func aTransactionalIDHasACoordinatorOnceEveryNodeKnowsOfThem(features: ClosedRange<FeatureLevel>, code: ErrorCode) throws {
         let fixture = try NodeFixture(features: features)
         let request = FindCoordinatorRequest.with {
             $0.keyType = 1

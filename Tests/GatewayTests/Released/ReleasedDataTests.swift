@@ -87,9 +87,9 @@ import Testing
                 case .metadata:
                     let command = try MetadataCommand(decoding: entry.payload)
                     kinds.insert("metadata \(Self.kind(entry.payload))")
-                    again = command.encoded(at: 1)
+                    again = command.encoded(at: FeatureLevel(1))
                 case ..<RaftGroupID.firstPartition:
-                    var writer = EntryWriter(featureLevel: 1)
+                    var writer = EntryWriter(featureLevel: FeatureLevel(1))
                     writer.int(UInt8(1))
                     for record in try CoordinatorEntry.read(entry.payload, as: GroupRecord.self) {
                         let start = writer.buffer.writerIndex
@@ -125,7 +125,7 @@ import Testing
             var reader = EntryReader(checkpoint.image)
             let image = try GroupsImage(from: &reader)
             #expect(!image.groups.isEmpty)
-            var writer = EntryWriter(featureLevel: 1)
+            var writer = EntryWriter(featureLevel: FeatureLevel(1))
             image.encode(into: &writer)
             checkpoint.image = writer.buffer
             try checkpoint.write(to: disk, directory: directory, magic: magic)
@@ -140,7 +140,7 @@ import Testing
                 producers += image.producers.count
                 var again = ByteBuffer()
                 configuration.encode(into: &again)
-                again.writeImmutableBuffer(image.encoded(at: 1))
+                again.writeImmutableBuffer(image.encoded(at: FeatureLevel(1)))
                 #expect(again == opened.ownerState)
                 try expectSame("\(directory)/manifest", on: disk) {
                     let log = opened.log

@@ -94,7 +94,7 @@ import Testing
     }
 
     @Test(arguments: [true, false]) func theOffsetWrittenLastWinsWhicheverMarkerComesFirst(changesLeader: Bool) throws {
-        host.featureLevel = 10
+        host.featureLevel = FeatureLevel(10)
         _ = try commit(5, in: 1, by: 8)
         _ = try commit(10, in: 1, by: 7)
         if changesLeader { try host.changeLeader() }
@@ -106,7 +106,7 @@ import Testing
 
     /// The model is Kafka's rule: a commit applies an offset only if it was written after the one that the group has.
     @Test(arguments: 1...20 as ClosedRange<UInt64>) func overlappingTransactionsFollowTheOrderOfWrites(seed: UInt64) throws {
-        host.featureLevel = 10
+        host.featureLevel = FeatureLevel(10)
         var random = SeededRandom(seed: seed)
         var (pending, numbers, expected): ([Int64: Int64], [Int64: UInt64], Int64) = ([:], [:], -1)
         // Each write uses its step as the offset, so the largest offset is the latest write.
@@ -132,7 +132,7 @@ import Testing
     }
 
     @Test func olderNodesGetNoRecordThatTheyCannotRead() throws {
-        host.featureLevel = 9
+        host.featureLevel = FeatureLevel(9)
         _ = try commit(5, in: 1, by: 8)
         _ = try commit(10, in: 1, by: 7)
         #expect(host.log.count == 2 && host.committed.featureLevel == FeatureLevel.transactions)

@@ -20,7 +20,7 @@ final class OffsetsHost {
     private(set) var immediateEffects: [GroupEffect] = []
     var cluster = TestCluster()
     /// The cluster's feature level.
-    var featureLevel: Int16 = 1
+    var featureLevel = FeatureLevel.first
     private var checksMemory: Bool { mutant == nil && log.count < 200 }
     private var wallOrigin: Int64 = 1_790_000_000_000
     /// Steps after which the images differed: a fault that tests look for.

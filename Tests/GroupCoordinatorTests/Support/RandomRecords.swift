@@ -106,7 +106,7 @@ struct RandomRecords {
 
 extension CoordinatorRecord {
     var encoded: ByteBuffer {
-        var writer = EntryWriter(featureLevel: .max)
+        var writer = EntryWriter(featureLevel: FeatureLevel.known.upperBound)
         encode(into: &writer)
         return writer.buffer
     }

@@ -34,8 +34,8 @@ import Testing
     }
 
     @Test func aFeatureLevelThatIsNotKnownIsRefused() async throws {
-        let first = try await TestPeer(1) { $0.features = PeerFeatures(level: 2, known: 1...2) }
-        let second = try await TestPeer(2, peers: [first.address]) { $0.features = PeerFeatures(known: 1...1) }
+        let first = try await TestPeer(1) { $0.features = PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2)) }
+        let second = try await TestPeer(2, peers: [first.address]) { $0.features = PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1)) }
         for peer in [first, second] {
             try await peer.wait(for: "the refusal") { heard in
                 heard.logs.contains { $0.contains("the cluster has feature level 2, but node 2 supports level 1: upgrade it") }

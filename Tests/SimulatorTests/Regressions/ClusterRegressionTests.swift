@@ -133,7 +133,7 @@ import Testing
     @Test(arguments: [nil, Mutant.formerCoordinatorsTrackedEarly])
     func metadataImagesAreEqualAfterAnUpgrade(mutant: Mutant?) throws {
         var replayed = MetadataImage()
-        replayed.replay(.raiseFeatureLevel(FeatureLevel.users - 1))
+        replayed.replay(.raiseFeatureLevel(FeatureLevel.users.previous))
         for nodes in [[1, 2, 3], [2, 3, 4]] as [[Int32]] {
             replayed.replay(.placeShards(ShardPlacement(count: 4, replicas: nodes.map { NodeID($0) })), mutant: mutant)
         }

@@ -50,9 +50,9 @@ struct ApiVersionsHandler: RequestHandler {
     /// Reports the cluster's feature level as a Kafka feature (KIP-584), and the transaction version, from which clients choose their
     /// protocol.
     private static func addFeatures(to response: inout ApiVersionsResponse, _ image: MetadataImage) {
-        let (known, level) = (FeatureLevel.known, image.featureLevel)
+        let (known, level) = (FeatureLevel.known, image.featureLevel.rawValue)
         response.supportedFeatures = [
-            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.name, known.lowerBound, known.upperBound) },
+            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.name, known.lowerBound.rawValue, known.upperBound.rawValue) },
             .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.transactionName, 0, FeatureLevel.transactionVersion) },
         ]
         response.finalizedFeaturesEpoch = Int64(clamping: image.version)

@@ -102,13 +102,13 @@ struct CompactionProgress: Hashable, Sendable {
 
     init() {}
 
-    init?(reading bytes: inout ByteBuffer, at level: Int16) {
+    init?(reading bytes: inout ByteBuffer, at level: FeatureLevel) {
         guard level >= FeatureLevel.compaction else { return }
         guard let offset = bytes.readInteger(as: Int64.self) else { return nil }
         cleanedUpTo = offset
     }
 
-    func encode(into buffer: inout ByteBuffer, at level: Int16) {
+    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
         if level >= FeatureLevel.compaction { buffer.writeInteger(cleanedUpTo) }
     }
 }

@@ -75,7 +75,7 @@ extension ProducerTable {
     /// begin at 0.
     private static let arrivalsID: Int64 = -2
 
-    func encode(into buffer: inout ByteBuffer, at level: Int16, with arrivals: ArrivalTimes) {
+    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel, with arrivals: ArrivalTimes) {
         var table = self
         if !arrivals.entries.isEmpty { table.byID[Self.arrivalsID] = arrivals.asProducer }
         buffer.writeInteger(Int32(table.count))
@@ -91,7 +91,7 @@ extension ProducerTable {
     }
 
     /// - Returns: nil if the bytes are invalid.
-    static func read(_ bytes: inout ByteBuffer, at level: Int16) -> (ProducerTable, ArrivalTimes)? {
+    static func read(_ bytes: inout ByteBuffer, at level: FeatureLevel) -> (ProducerTable, ArrivalTimes)? {
         guard let count = bytes.readInteger(as: Int32.self), count >= 0 else { return nil }
         var table = ProducerTable()
         for _ in 0..<count {
@@ -102,7 +102,7 @@ extension ProducerTable {
         return ArrivalTimes(producer: state).map { (table, $0) }
     }
 
-    private static func readProducer(_ bytes: inout ByteBuffer, at level: Int16) -> ProducerState? {
+    private static func readProducer(_ bytes: inout ByteBuffer, at level: FeatureLevel) -> ProducerState? {
         guard let epoch = bytes.readInteger(as: Int16.self), let last = bytes.readInteger(as: Int64.self),
             let count = bytes.readInteger(as: UInt8.self)
         else { return nil }

@@ -56,13 +56,13 @@ struct PublishingProgress: Hashable, Sendable {
 
     init() {}
 
-    init?(reading bytes: inout ByteBuffer, at level: Int16) {
+    init?(reading bytes: inout ByteBuffer, at level: FeatureLevel) {
         guard level >= FeatureLevel.archive else { return }
         guard let offset = bytes.readInteger(as: Int64.self) else { return nil }
         publishedTo = offset
     }
 
-    func encode(into buffer: inout ByteBuffer, at level: Int16) {
+    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
         if level >= FeatureLevel.archive { buffer.writeInteger(publishedTo) }
     }
 }

@@ -20,7 +20,7 @@ struct PartitionSnapshot: Hashable, Sendable {
 
     /// Layout, with sizes in bytes: version (2), start (8), end (8), epoch count (4), each epoch (4) and its start (8), then the image.
     /// - Parameter level: the cluster's feature level.
-    func encoded(at level: Int16) -> ByteBuffer {
+    func encoded(at level: FeatureLevel) -> ByteBuffer {
         var buffer = ByteBuffer()
         buffer.writeInteger(Self.formatVersion)
         buffer.writeInteger(startOffset)

@@ -116,7 +116,7 @@ package struct PartitionTransactions: Hashable, Sendable {
 
 extension PartitionTransactions {
     /// Writes only the aborted transactions. An open transaction is stored with its producer.
-    func encode(into buffer: inout ByteBuffer, at level: Int16) {
+    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
         guard level >= FeatureLevel.transactions else { return }
         if level >= FeatureLevel.abortIndex { buffer.writeMultipleIntegers(indexedBelow, nextIndexedBelow) }
         buffer.writeInteger(UInt32(aborted.count))
@@ -127,7 +127,7 @@ extension PartitionTransactions {
     }
 
     /// nil if the bytes are invalid.
-    init?(reading bytes: inout ByteBuffer, at level: Int16, open: some Sequence<Int64>) {
+    init?(reading bytes: inout ByteBuffer, at level: FeatureLevel, open: some Sequence<Int64>) {
         guard level >= FeatureLevel.transactions else { return }
         let indexed = level >= FeatureLevel.abortIndex
         guard let limits = indexed ? bytes.readMultipleIntegers(as: (Int64, Int64).self) : (0, 0), limits.0 <= limits.1 else { return nil }

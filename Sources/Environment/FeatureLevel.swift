@@ -1,0 +1,59 @@
+/// A feature level, which says which records, formats and messages all nodes of a cluster understand.
+///
+/// A release supports a range of levels, and the cluster has one. The controller raises it when every registered node supports a later
+/// level, and never lowers it. A release that adds something an older release would not understand adds a level, and uses the addition only
+/// when the cluster has reached that level. This allows a rolling upgrade, and a rollback until the last node is upgraded.
+///
+/// Level numbers appear only in this file. All other code compares with the name of the feature that it needs.
+public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvertible {
+    public var rawValue: Int16
+    public init(_ rawValue: Int16) { self.rawValue = rawValue }
+    @inlinable public static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.rawValue < b.rawValue }
+    public var description: String { "\(rawValue)" }
+
+    /// The level before this one, at which a cluster does not have this level's features yet.
+    public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
+
+    /// The levels that this release supports.
+    public static let known = first...FeatureLevel(10)
+
+    /// The level at which a new cluster starts.
+    public static let first = FeatureLevel(1)
+    /// Logs are compacted.
+    public static let compaction = FeatureLevel(2)
+    /// Transactions and their coordinator shards exist.
+    public static let transactions = FeatureLevel(3)
+    /// The metadata stores users and their SCRAM credentials.
+    public static let users = FeatureLevel(4)
+    /// The metadata stores ACLs.
+    public static let rules = FeatureLevel(5)
+    /// The metadata stores client quotas.
+    public static let quotas = FeatureLevel(6)
+    /// The metadata stores delegation tokens.
+    public static let tokens = FeatureLevel(6)
+    /// The levels at which the participants of a transaction are carried over to the producer's next one. A new coordinator cannot tell
+    /// whether such a transaction has begun, so later levels log every participant again.
+    public static let carriedParticipants = FeatureLevel(7)..<FeatureLevel(10)
+    /// Partitions use tiered storage, and are published to other systems.
+    public static let archive = FeatureLevel(8)
+    /// Archived segments are compacted.
+    public static let compactedArchive = FeatureLevel(9)
+    /// Nodes register their listeners and security settings.
+    public static let nodeSecurity = FeatureLevel(10)
+    /// Pending transactional offsets keep the order in which they were written.
+    public static let offsetOrder = FeatureLevel(10)
+    /// Partitions evict producers by offset.
+    public static let evictionByOffset = FeatureLevel(10)
+    /// Partitions keep older aborted transactions in the indexes of their segments.
+    public static let abortIndex = FeatureLevel(10)
+    /// The leader logs segment rolls, so that all replicas roll at the same offsets.
+    public static let sharedRolls = FeatureLevel(10)
+    /// Nodes report the latency of their disks to each other. An older node would log a warning for each report.
+    public static let diskReports = FeatureLevel(10)
+    /// The archive has a manifest and an owner.
+    public static let archiveManifest = FeatureLevel(10)
+    /// Consumer groups can use server-side assignment (KIP-848).
+    public static let consumerProtocol = FeatureLevel(10)
+    /// The group coordinator keeps a history of committed offsets.
+    public static let offsetHistory = FeatureLevel(10)
+}
