@@ -7,7 +7,7 @@ import Replication
 /// A node's startup configuration.
 package struct NodeConfiguration: Sendable {
     /// `node.id`
-    package var id = NodeID(1)
+    package var id = NodeID(Int32(BrokerConfigs.nodeID.defaultValue))
     /// `broker.rack`
     package var rack: String?
     /// The advertised address of each listener.

@@ -16,7 +16,6 @@ import Testing
         #expect(policy(["compression.gzip.level": "9"]).compression == .producer)
     }
 
-    /// KafkaRecords and RecordLog cannot import the keys, so their own defaults, which only tests and tools use, are compared here.
     @Test func lowerModulesHaveTheDefaultsOfTheKeys() {
         #expect("\(policy([:]))" == "\(TopicRecordPolicy())")
         let (log, topic) = (LogConfiguration(), TopicSettings { _ in nil })

@@ -1,6 +1,7 @@
 import Authentication
 package import Authorization
 import Environment
+import KafkaProtocol
 
 // The broker settings that have an effect. A new key also needs a place in `sections`.
 
@@ -16,7 +17,7 @@ extension BrokerConfigs {
         "Which replica consumers fetch from. With RackAwareReplicaSelector, a consumer that sets client.rack fetches from a replica in that rack. Otherwise all consumers fetch from leaders."
     )
     package static let listeners = start(
-        "listeners", .list, "PLAINTEXT://127.0.0.1:9092", .notEmpty,
+        "listeners", .list, "\(NodeDefaults.listenerName)://\(NodeDefaults.clientAddress)", .notEmpty,
         "The addresses on which this node listens for clients, as NAME://HOST:PORT.")
     package static let advertisedListeners = start(
         "advertised.listeners", .list, nil,
@@ -164,12 +165,13 @@ extension BrokerConfigs {
     // MARK: Topic defaults in coarser units
 
     package static let logRetentionHours = start(
-        "log.retention.hours", .int, "168",
+        "log.retention.hours", .int, "\(TopicDefaults.retentionHours)",
         "Hours after which a segment is deleted. Applies if neither log.retention.ms nor log.retention.minutes is set.")
     package static let logRetentionMinutes = start(
         "log.retention.minutes", .optionalInt, nil, "Minutes after which a segment is deleted. Applies if log.retention.ms is not set.")
     package static let logRollHours = start(
-        "log.roll.hours", .int, "168", .atLeast(1), "Hours after which a new segment is rolled. Applies if log.roll.ms is not set.")
+        "log.roll.hours", .int, "\(TopicDefaults.segmentHours)", .atLeast(1),
+        "Hours after which a new segment is rolled. Applies if log.roll.ms is not set.")
 
     // MARK: Connections and requests
 

@@ -1,3 +1,5 @@
+import KafkaProtocol
+
 // The table of topic settings: keys for those that have an effect, and plain definitions for those that are only stored.
 
 extension TopicConfigs {
@@ -27,7 +29,7 @@ extension TopicConfigs {
         "How long compaction keeps a tombstone (a record without a value, which deletes its key). A consumer must read the topic within this time to see every deletion."
     )
     package static let indexIntervalBytes = key(
-        "index.interval.bytes", .int, "4096", .atLeast(0), broker: "log.index.interval.bytes",
+        "index.interval.bytes", .int, "\(TopicDefaults.indexIntervalBytes)", .atLeast(0), broker: "log.index.interval.bytes",
         "Bytes of records between two entries of a segment's offset index.")
     package static let localRetentionBytes = key(
         "local.retention.bytes", .long, "-2", .atLeast(-2), broker: "log.local.retention.bytes",
@@ -39,18 +41,21 @@ extension TopicConfigs {
         "max.compaction.lag.ms", .long, longest, .atLeast(1), broker: "log.cleaner.max.compaction.lag.ms",
         "The maximum time that a record may wait for compaction.")
     package static let maxDecompressedMessageBytes = key(
-        "max.decompressed.message.bytes", .int, "2147483639", .within(0, 2_147_483_639), broker: "max.decompressed.message.bytes",
+        "max.decompressed.message.bytes", .int, "\(TopicDefaults.maxDecompressedMessageBytes)",
+        .within(0, Int64(TopicDefaults.maxDecompressedMessageBytes)), broker: "max.decompressed.message.bytes",
         isToldOnlyWhenSet: true,
         "The maximum size of a record in a compressed batch after decompression, in bytes. A batch with a larger record is rejected (INVALID_RECORD)."
     )
     package static let maxMessageBytes = key(
-        "max.message.bytes", .int, "1048588", .atLeast(0), broker: "message.max.bytes",
+        "max.message.bytes", .int, "\(TopicDefaults.maxMessageBytes)", .atLeast(0), broker: "message.max.bytes",
         "The maximum size of a produced record batch, in bytes.")
     package static let messageTimestampAfterMaxMilliseconds = key(
-        "message.timestamp.after.max.ms", .long, "3600000", .atLeast(0), broker: "log.message.timestamp.after.max.ms",
+        "message.timestamp.after.max.ms", .long, "\(TopicDefaults.timestampAfterMaxMilliseconds)", .atLeast(0),
+        broker: "log.message.timestamp.after.max.ms",
         "How much later than the node's clock a record's timestamp may be.")
     package static let messageTimestampBeforeMaxMilliseconds = key(
-        "message.timestamp.before.max.ms", .long, longest, .atLeast(0), broker: "log.message.timestamp.before.max.ms",
+        "message.timestamp.before.max.ms", .long, "\(TopicDefaults.timestampBeforeMaxMilliseconds)", .atLeast(0),
+        broker: "log.message.timestamp.before.max.ms",
         "How much earlier than the node's clock a record's timestamp may be.")
     package static let messageTimestampType = key(
         "message.timestamp.type", .string, "CreateTime", .oneOf(["CreateTime", "LogAppendTime"]), broker: "log.message.timestamp.type",
@@ -74,17 +79,18 @@ extension TopicConfigs {
         "retention.bytes", .long, "-1", .atLeast(-1), broker: "log.retention.bytes",
         "The size of a partition, in bytes, above which its oldest segments are deleted. -1: no limit.")
     package static let retentionMilliseconds = key(
-        "retention.ms", .long, "604800000", .atLeast(-1), broker: "log.retention.ms",
+        "retention.ms", .long, "\(TopicDefaults.retentionHours * hour)", .atLeast(-1), broker: "log.retention.ms",
         coarser: [(BrokerConfigs.logRetentionMinutes.name, 60000), (BrokerConfigs.logRetentionHours.name, hour)],
         "The time after which a segment is deleted, counted from its newest record. -1: never.")
     package static let seaweedmqTopic = key(
         "seaweedmq.topic", .string, "", .namespacedName, broker: nil, isToldOnlyWhenSet: true,
         "The SeaweedMQ topic to which records are also published, as NAMESPACE/NAME.")
     package static let segmentBytes = key(
-        "segment.bytes", .int, "1073741824", .atLeast(1 << 20), broker: "log.segment.bytes",
+        "segment.bytes", .int, "\(TopicDefaults.segmentBytes)", .atLeast(1 << 20), broker: "log.segment.bytes",
         "The size of a segment file, in bytes. Retention deletes whole segments.")
     package static let segmentMilliseconds = key(
-        "segment.ms", .long, "604800000", .atLeast(1), broker: "log.roll.ms", coarser: [(BrokerConfigs.logRollHours.name, hour)],
+        "segment.ms", .long, "\(TopicDefaults.segmentHours * hour)", .atLeast(1), broker: "log.roll.ms",
+        coarser: [(BrokerConfigs.logRollHours.name, hour)],
         "The time after which a new segment is rolled even if the current one is not full.")
 
     static let honoured: [Definition] = [

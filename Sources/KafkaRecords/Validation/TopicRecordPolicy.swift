@@ -1,15 +1,17 @@
+import KafkaProtocol
+
 /// The topic settings that apply to produced records.
 public struct TopicRecordPolicy: Hashable, Sendable {
     /// The maximum size of a batch as it is stored (`max.message.bytes`).
-    public var batchBytesMax = 1_048_588
+    public var batchBytesMax = TopicDefaults.maxMessageBytes
     /// The maximum size of one record in a compressed batch, without its length prefix (`max.decompressed.message.bytes`).
-    public var decompressedRecordBytesMax = Int(Int32.max) - 8
+    public var decompressedRecordBytesMax = TopicDefaults.maxDecompressedMessageBytes
     /// `message.timestamp.type`
     public var timestampType = TimestampType.createTime
     /// How far before the present a record's timestamp may lie, in milliseconds (`message.timestamp.before.max.ms`).
-    public var timestampBeforeMax = Int64.max
+    public var timestampBeforeMax = TopicDefaults.timestampBeforeMaxMilliseconds
     /// How far ahead of the present a record's timestamp may lie, in milliseconds (`message.timestamp.after.max.ms`).
-    public var timestampAfterMax: Int64 = 3_600_000
+    public var timestampAfterMax = TopicDefaults.timestampAfterMaxMilliseconds
     /// `compression.type`
     public var compression = TopicCompression.producer
     /// Whether every record must have a key (`cleanup.policy` has `compact`).

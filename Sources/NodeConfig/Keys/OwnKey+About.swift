@@ -1,3 +1,5 @@
+import Environment
+
 extension OwnKey {
     /// The documentation of a setting. The help, error messages and docs/configuration.md are generated from it.
     package struct About {
@@ -19,10 +21,12 @@ extension OwnKey {
     package var about: About {
         switch self {
         case .dataDir:
-            About("dir", "./martlet-data", allowed: "the path of a directory", "The directory for records, the journal and metadata.")
+            About(
+                "dir", NodeDefaults.dataDirectory, allowed: "the path of a directory",
+                "The directory for records, the journal and metadata.")
         case .listen:
             About(
-                "host:port", "127.0.0.1:9092",
+                "host:port", NodeDefaults.clientAddress,
                 allowed: "HOST:PORT, for instance 0.0.0.0:9092, or NAME://HOST:PORT for each of several listeners",
                 "The listeners for clients. If there are several, each needs a name. SSL://HOST:PORT uses TLS.")
         case .advertised:
@@ -32,7 +36,7 @@ extension OwnKey {
                 "The address that the node advertises to clients.")
         case .adminListen:
             About(
-                "host:port", "127.0.0.1:9095", allowed: "HOST:PORT, for instance 127.0.0.1:9095, or SSL://HOST:PORT for TLS",
+                "host:port", NodeDefaults.adminAddress, allowed: "HOST:PORT, for instance 127.0.0.1:9095, or SSL://HOST:PORT for TLS",
                 "The admin HTTP port: health, metrics, status, and the web console, which shows records. An address that other machines can reach needs admin.token."
             )
         case .adminToken:

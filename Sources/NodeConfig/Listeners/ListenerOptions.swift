@@ -1,3 +1,4 @@
+import Environment
 package import Gateway
 package import TransportSecurity
 
@@ -6,6 +7,11 @@ package struct ListenerOptions {
     package enum Security: Hashable {
         case plaintext
         case tls(TLSOptions)
+    }
+
+    /// The listener of a node whose settings name none.
+    static var standard: ListenerOptions {
+        ListenerOptions(name: NodeDefaults.listenerName, address: HostPort(host: NodeDefaults.host, port: NodeDefaults.clientPort))
     }
 
     /// In upper case, and unique within a node. A client is given the addresses of other nodes' listeners of the same name.

@@ -101,13 +101,12 @@ extension ListenerSettings {
 
     private func policy(of listener: String) throws(ConfigurationError) -> TLSPolicy {
         var policy = TLSPolicy()
-        if let (versions, setting) = try value(BrokerConfigs.sslEnabledProtocols.name, of: listener) {
-            switch Set(ConfigKind.list(versions)) {
-            case ["TLSv1.2"]: policy.versions = .tls12 ... .tls12
-            case ["TLSv1.3"]: policy.versions = .tls13 ... .tls13
-            case []: throw ConfigurationError(setting, allowed: "TLSv1.2, TLSv1.3 or both")
-            default: break
-            }
+        let known: [String: TLSPolicy.Version] = ["TLSv1.2": .tls12, "TLSv1.3": .tls13]
+        let versions = try read(BrokerConfigs.sslEnabledProtocols, of: listener).compactMap { known[$0] }
+        if let oldest = versions.min(), let newest = versions.max() {
+            policy.versions = oldest...newest
+        } else if let (_, setting) = try value(BrokerConfigs.sslEnabledProtocols.name, of: listener) {
+            throw ConfigurationError(setting, allowed: "TLSv1.2, TLSv1.3 or both")
         }
         if let (suites, setting) = try value(BrokerConfigs.sslCipherSuites.name, of: listener), !suites.isEmpty {
             try choose(ConfigKind.list(suites), setting, &policy)

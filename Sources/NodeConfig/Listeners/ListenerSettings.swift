@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Environment
 
 /// Builds the listeners from `listen`, `advertised`, `listener.security.protocol.map` and the TLS settings. A listener can override the TLS
 /// settings, as in `listener.name.NAME.ssl.client.auth`.
@@ -55,7 +56,7 @@ package struct ListenerSettings {
     // MARK: Listeners
 
     mutating func listeners() throws(ConfigurationError) -> [ListenerOptions] {
-        var listeners = [ListenerOptions(name: "PLAINTEXT", address: HostPort(host: "127.0.0.1", port: 9092))]
+        var listeners = [ListenerOptions.standard]
         if let listen = settings[OwnKey.listen.rawValue] {
             listeners = try addresses(listen)
             for index in listeners.indices {
@@ -84,7 +85,7 @@ package struct ListenerSettings {
                 throw ConfigurationError(
                     listen, allowed: "one address, or several with names, for instance PLAINTEXT://127.0.0.1:9092,SSL://0.0.0.0:9093")
             }
-            let name = entry.name ?? "PLAINTEXT"
+            let name = entry.name ?? NodeDefaults.listenerName
             if listeners.contains(where: { $0.name == name }) {
                 throw ConfigurationError(listen, "\(listen.key) has two listeners named \(name)")
             }
@@ -105,7 +106,8 @@ package struct ListenerSettings {
     private func spoken(
         by name: String, _ listen: Setting
     ) throws(ConfigurationError) -> (speaksTLS: Bool, asksForLogin: Bool) {
-        var spoken = Dictionary(uniqueKeysWithValues: ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"].map { ($0, $0) })
+        let defaults = ConfigKind.list(BrokerConfigs.listenerSecurityProtocolMap.defaultValue).map { $0.split(separator: ":") }
+        var spoken = Dictionary(uniqueKeysWithValues: defaults.map { (String($0[0]), String($0[1])) })
         if let map = settings[BrokerConfigs.listenerSecurityProtocolMap.name] {
             for entry in ConfigKind.list(map.value) {
                 let parts = entry.split(separator: ":", omittingEmptySubsequences: false)

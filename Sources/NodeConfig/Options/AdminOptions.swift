@@ -1,6 +1,8 @@
+import Environment
+
 /// The admin port's address, and who may access more than its health endpoints.
 package struct AdminOptions {
-    package var listen = HostPort(host: "127.0.0.1", port: 9095)
+    package var listen = HostPort(host: NodeDefaults.host, port: NodeDefaults.adminPort)
     /// Nil: HTTP without TLS.
     package var tls: TLSOptions?
     package var token: String?

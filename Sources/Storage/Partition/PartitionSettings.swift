@@ -1,4 +1,5 @@
 package import Environment
+import KafkaProtocol
 package import RecordLog
 
 /// The topic settings that a partition applies itself.
@@ -24,7 +25,7 @@ package struct PartitionSettings: Hashable, Sendable {
 
     package init(
         retentionMilliseconds: Int64?, retentionBytes: Int64?, segmentBytes: Int64, segmentMilliseconds: Int64,
-        indexIntervalBytes: Int = 4096, compaction: CompactionSettings? = nil, archive: ArchiveSettings? = nil,
+        indexIntervalBytes: Int = TopicDefaults.indexIntervalBytes, compaction: CompactionSettings? = nil, archive: ArchiveSettings? = nil,
         published: PublishedPartition? = nil,
         place: ArchivePlace = ArchivePlace(topic: "", topicID: "", partition: 0)
     ) {

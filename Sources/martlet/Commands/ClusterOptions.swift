@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authentication
+import Environment
 import Foundation
 import KafkaClient
 import NodeConfig
@@ -55,7 +56,7 @@ struct ClusterOptions: ParsableArguments {
     private func nodes(_ environment: [String: String]) throws -> Bootstrap {
         let (text, source) =
             if let bootstrap { (bootstrap, "--bootstrap") } else {
-                (environment["MARTLET_BOOTSTRAP"] ?? "127.0.0.1:9092", "MARTLET_BOOTSTRAP")
+                (environment["MARTLET_BOOTSTRAP"] ?? NodeDefaults.clientAddress, "MARTLET_BOOTSTRAP")
             }
         guard let nodes = Bootstrap(text) else {
             throw ValidationError("\(source) \(text): expected HOST:PORT, for instance 127.0.0.1:9092, or SSL://HOST:PORT for TLS")
