@@ -64,7 +64,9 @@ final class LogCompactor: CoreService {
     private func reportProgress(_ partitions: [Partition]) {
         var progress: [NodeID: [CompactedOffset]] = [:]
         for partition in partitions {
-            guard let end = partition.compactionAgreement.offsetToReport, let leader = partition.leader else { continue }
+            guard let end = partition.compactionAgreement.offsetToReport, let leader = partition.leader, leader != context.nodeID else {
+                continue
+            }
             progress[leader, default: []].append(CompactedOffset(group: partition.group, end: end))
         }
         for (leader, groups) in progress.sorted(by: { $0.key < $1.key }) {
