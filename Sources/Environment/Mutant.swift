@@ -187,6 +187,14 @@ public enum Mutant: String, CaseIterable, Sendable {
     case markerEndsNextTransaction
     /// A new transaction coordinator keeps a transaction in doubt although it has just allowed a write to it.
     case transactionStaysInDoubt
+    /// A batch with the sequence numbers of an aborted transaction is acknowledged as a retry, and is not written.
+    case reusedSequenceAcknowledged
+    /// A new leader reports its lagging replicas only in its next periodic round. Until then, the health verdict is too good.
+    case takeoverHidesLaggingReplicas
+    /// A follower holds a leader's lease against that same leader when it campaigns again.
+    case leaseHeldAgainstLeader
+    /// A leader drops the entries after a snapshot while a member fetches it, so the member needs one snapshot after another.
+    case snapshotOutrun
     /// A node whose disk hangs keeps its leaderships.
     case slowDiskKeepsLeadership
     /// The journal recycles the files that an erasure has emptied, with the deleted records still in them.

@@ -10,15 +10,15 @@ extension ReplicationCore {
 
     /// The index through which applied entries are dropped from memory.
     ///
-    /// Entries that all members have are dropped, so a sleeping group keeps none. A leader keeps the entries that online members lack, up
-    /// to a limit. It keeps only a short tail for offline members. A follower keeps the same short tail, because it may lead next.
+    /// Entries that all members have are dropped, so a sleeping group keeps none. A leader keeps the entries that online members lack
+    /// (README, "Snapshots"), and only a short tail for offline members. A follower keeps the same short tail, because it may lead next.
     func compactionPoint(of replica: Replica) -> LogIndex {
-        let applied = replica.raft.applied
+        let (applied, count) = (replica.raft.applied, limits.raft.appliedEntriesKept)
         guard replica.raft.look().needsTicks else { return applied }
-        let count = limits.raft.appliedEntriesKept
         let little = replica.raft.cut(keepingApplied: count, bytesMax: limits.raft.appliedBytesKept)
         guard let matched = replica.raft.matched({ presence.isHere($0) }) else { return little }
-        let lacked = max(matched.byThoseHere, replica.raft.cut(keepingApplied: 16 * count, bytesMax: .max))
+        let limit = replica.group.isPartition || mutant == .snapshotOutrun ? 16 * count : .max
+        let lacked = max(matched.byThoseHere, replica.raft.cut(keepingApplied: limit, bytesMax: .max))
         return min(applied, max(matched.byAll, min(little, lacked)))
     }
 }

@@ -10,6 +10,8 @@ extension Simulation {
         case .repairRevivesRecords: false
         // `SlowDiskTests` and `ErasureTests` catch these.
         case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
+        // `LeaseTests` and `CatchUpTests` catch these.
+        case .leaseHeldAgainstLeader, .takeoverHidesLaggingReplicas, .snapshotOutrun: false
         // Scripted regression tests catch these.
         case .learnerNeverAsksForLeader, .fetchedHeadEvicted, .staleHeadRequestedAgain, .snapshotsFetchedByGroupID,
             .lostSnapshotRecordsAwaited, .checkpointNameNotSynced, .epochEntryNotCounted, .emptyPartitionAcceptsAnySequence,
@@ -291,7 +293,7 @@ extension Simulation {
             .transactionTimeoutRestarted:
             quiet(&profile, nodes: 3, with: [.transactions])
         case .offsetsAppliedInMarkerOrder: quiet(&profile, nodes: 1, with: [.offsetRaces])
-        case .plainBatchInsideTransaction, .producersEvictedByTimestamp, .tombstoneStopsCompaction:
+        case .plainBatchInsideTransaction, .producersEvictedByTimestamp, .tombstoneStopsCompaction, .reusedSequenceAcknowledged:
             quiet(&profile, nodes: 1, with: [.oddInputs])
         default: break
         }

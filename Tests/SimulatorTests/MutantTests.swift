@@ -25,7 +25,7 @@ import Testing
         (.lastEpochNotRotated, "gets epoch 32767"), (.offsetsAppliedInMarkerOrder, "was written last"),
         (.openTransactionHidden, "is open, but its coordinator describes it"), (.transactionTimeoutRestarted, "after its timeout"),
         (.plainBatchInsideTransaction, "inside an open transaction"), (.producersEvictedByTimestamp, "an active producer was evicted"),
-        (.tombstoneStopsCompaction, "compaction has stopped"),
+        (.tombstoneStopsCompaction, "compaction has stopped"), (.reusedSequenceAcknowledged, "of an aborted transaction"),
     ])
     func anEdgeCaseCatchesItWithinFifteenSeeds(mutant: Mutant, words: String) { expectCaught(mutant, seeds: 15, by: words) }
 

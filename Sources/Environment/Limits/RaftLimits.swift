@@ -7,8 +7,8 @@ public struct RaftLimits: Sendable {
     public var inFlightAppendsMax = 64
     /// Ticks without a leader before a follower campaigns; each election adds up to as many again by chance.
     public var electionTicks = 10
-    /// Applied entries that a group keeps in memory for members that are away or may follow this one next; its leader keeps sixteen times
-    /// as many for members that answer and lag. One that needs more gets a snapshot.
+    /// Applied entries that a group keeps in memory for members that are away or may follow this one next. A partition's leader keeps
+    /// sixteen times as many for members that are online and lag. One that needs more gets a snapshot.
     public var appliedEntriesKept = 256
     /// Bytes of the applied entries kept for members that are away or may follow this one next. The newest is kept whatever its size.
     public var appliedBytesKept = 4 << 20

@@ -51,7 +51,9 @@ final class ReplicaSteering: CoreService {
 
     /// A Raft group counts as fully replicated until its leader reports otherwise, so this report cannot wait for the next round.
     private var hasTakenOverDegradedGroup: Bool {
-        guard !context.replication.newlyLed.isEmpty else { return false }
+        guard !context.replication.newlyLed.isEmpty, context.node.configuration.mutant != .takeoverHidesLaggingReplicas else {
+            return false
+        }
         let reported = context.node.gateway.sync.view
         return context.replication.newlyLed.contains { group in
             // An unclean election leaves one voter.

@@ -34,7 +34,9 @@ import Testing
         #expect(answer.coordinators.allSatisfy { $0.errorCode == .none && $0.nodeId == 1 && $0.host == "node.example" && $0.port == 9092 })
     }
 
-    @Test(arguments: [(FeatureLevel.known, ErrorCode.none), (FeatureLevel.first...FeatureLevel.compaction, .transactionalIdAuthorizationFailed)])
+    @Test(arguments: [
+        (FeatureLevel.known, ErrorCode.none), (FeatureLevel.first...FeatureLevel.compaction, .transactionalIdAuthorizationFailed),
+    ])
     func aTransactionalIDHasACoordinatorOnceEveryNodeKnowsOfThem(features: ClosedRange<FeatureLevel>, code: ErrorCode) throws {
         let fixture = try NodeFixture(features: features)
         let request = FindCoordinatorRequest.with {

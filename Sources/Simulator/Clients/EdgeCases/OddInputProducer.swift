@@ -8,11 +8,13 @@ import TransactionCoordinator
 /// - A non-transactional batch with the next epoch, inside an open transaction. The leader must reject it.
 /// - A batch with an ancient timestamp, then batches of new producers with future timestamps, then a retry of the first. The partition has
 ///   too many producers, but must not evict the one that keeps writing.
+/// - A batch with the sequence number of an aborted transaction, as librdkafka sends it after a lost response. It is not a retry.
 /// - A tombstone with a negative timestamp, under the largest `delete.retention.ms`. Compaction must go on.
 final class OddInputProducer: SimulatedClient {
     private enum Request {
         case append(KeyedBatch)
         case rejected(KeyedBatch)
+        case reused(KeyedBatch)
         /// The batch whose offset the next ``retry(_:)`` must get.
         case original(KeyedBatch)
         case retry(KeyedBatch)
@@ -49,7 +51,7 @@ final class OddInputProducer: SimulatedClient {
         if requests.isEmpty, !finishing, round < Self.roundsMax { beginRound(at: SimulatedClock.epoch + world.queue.now / 1_000_000) }
         guard let request = requests.first, let node = link.target(world, using: &random) else { return }
         switch request {
-        case .append(let batch), .rejected(let batch), .original(let batch), .retry(let batch):
+        case .append(let batch), .rejected(let batch), .reused(let batch), .original(let batch), .retry(let batch):
             link.ask(.append(batch.encoded), of: node, world)
         case .marker(let end): link.ask(.endTransaction(end), of: node, world)
         }
@@ -76,6 +78,13 @@ final class OddInputProducer: SimulatedClient {
         ]
         for id in newcomers..<newcomers + Self.newcomersPerRound { requests.append(.append(batch(of: id, at: 2 * now + id % 1000))) }
         requests.append(.retry(steady))
+        // This abort keeps the producer's epoch, as it does for clients without KIP-890.
+        let id = Self.firstID - 1
+        let abort = TransactionEnd(producerID: id, producerEpoch: epoch, commits: false, serial: 2 * number, coordinatorEpoch: 0)
+        requests += [
+            .append(batch(of: id, epoch: epoch, at: now, in: 2 * number)), .marker(abort),
+            .reused(batch(of: id, epoch: epoch, at: now, in: 2 * number + 1)),
+        ]
     }
 
     func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
@@ -90,6 +99,8 @@ final class OddInputProducer: SimulatedClient {
         case (_, .leader): return false
         case (.rejected, .append(.success)): throw failure("a non-transactional batch is accepted inside an open transaction")
         case (.rejected, .append(.failure(.invalidTransactionState))): world.saw(.plainBatchRejected)
+        case (.reused, .append(.success)): throw failure("a batch with the sequence number of an aborted transaction is acknowledged")
+        case (.reused, .append(.failure(.sequenceReused))): break
         case (.original, .append(.success(let appended))): originalOffset = appended.baseOffset
         case (.retry, .append(.success(let appended))):
             guard appended.baseOffset == originalOffset else {

@@ -36,7 +36,9 @@ package final class PartitionProducers {
     func validate(_ batch: AppendBatch, _ leadership: PartitionLeadership) throws(StorageError) -> Admission {
         let known = batch.producerID >= 0 ? pendingState(of: batch.producerID) : nil
         if let known {
-            if batch.isTransactional, known.finishedTransactionUsed(sequence: batch.baseSequence, epoch: batch.producerEpoch) {
+            if batch.isTransactional, known.finishedTransactionUsed(sequence: batch.baseSequence, epoch: batch.producerEpoch),
+                partition.mutant != .reusedSequenceAcknowledged
+            {
                 throw .sequenceReused
             }
             switch known.judge(epoch: batch.producerEpoch, first: batch.baseSequence, last: batch.lastSequence) {

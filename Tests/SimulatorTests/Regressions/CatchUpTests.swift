@@ -1,0 +1,57 @@
+import ClusterMetadata
+import Environment
+import Raft
+import Testing
+
+@testable import Node
+@testable import Replication
+@testable import Simulator
+
+/// Replicas that are behind their leader. See ``ScriptedCluster`` for the role of the mutants.
+@Suite struct CatchUpTests {
+    /// The snapshot takes many round trips, and the leader commits several entries during each snapshot.
+    @Test(arguments: [nil, Mutant.snapshotOutrun])
+    func aMemberCatchesUpWithOneImageWhileTheLeaderKeepsWriting(mutant: Mutant?) throws {
+        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) {
+            ($0.limits.raft.appliedEntriesKept, $0.limits.snapshots.pieceBytesMax) = (0, 20)
+        }
+        try cluster.createPartition(on: [1, 2])
+        func write(_ times: Int) throws {
+            for number in 0..<times {
+                try cluster.commit(.setBrokerConfigs(node: NodeID(1), [ConfigUpdate(name: "log.retention.bytes", value: "\(number)")]))
+            }
+        }
+        cluster.kill(3)
+        try cluster.run(for: .seconds(1))
+        try write(5)
+        let before = cluster.world.coverage[.metadataCaughtUpBySnapshot] ?? 0
+        cluster.start(3)
+        try write(600)
+        let snapshots = (cluster.world.coverage[.metadataCaughtUpBySnapshot] ?? 0) - before
+        try #require(snapshots > 0)
+        #expect((snapshots <= 2) == (mutant == nil), "\(snapshots) snapshots")
+    }
+
+    /// The health verdict counts a partition as fully replicated until its current leader reports otherwise.
+    @Test(arguments: [nil, Mutant.takeoverHidesLaggingReplicas])
+    func aNewLeaderReportsAMissingReplicaAtOnce(mutant: Mutant?) throws {
+        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant)
+        try cluster.createPartition(on: [1, 2, 3])
+        func missing(accordingTo leader: Int32) -> [NodeID]? {
+            cluster.node(2)?.gateway.sync.view.lacking(cluster.partition, ledBy: NodeID(leader))
+        }
+        cluster.kill(3)
+        try cluster.run(until: "the first leader reports the missing replica") { missing(accordingTo: 1) == [NodeID(3)] }
+        // Every node has just had a round, because a node went down. The next one is a second away.
+        try cluster.run(for: .milliseconds(300))
+
+        let (core, successor) = (try #require(cluster.core(1)), try #require(cluster.node(2)).identity.voter)
+        let replica = try #require(core.replication.replica(cluster.partition))
+        try replica.raft.transferLeadership(to: successor)
+        core.replication.markDirty(replica)
+        cluster.world.nodes[0].alive?.environment.cores.wake(core: 0)
+        try cluster.run(until: "node 2 leads") { cluster.leader(among: [2]) == 2 }
+        try cluster.run(for: .milliseconds(5))
+        #expect((missing(accordingTo: 2) == [NodeID(3)]) == (mutant == nil))
+    }
+}
