@@ -7,6 +7,7 @@ public struct NodeProblem: Sendable, Equatable {
         case slowDisk = "slow_disk"
         case damagedData = "damaged_data"
         case erasureOverdue = "erasure_overdue"
+        case publishingStalled = "publishing_stalled"
     }
 
     public var kind: Kind

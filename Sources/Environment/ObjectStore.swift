@@ -12,6 +12,8 @@ public protocol ObjectStore: Sendable {
     func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError)
     /// All bytes of an object.
     func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer
+    /// The bytes of an object in a range that is not empty. The result is shorter if the object ends within the range.
+    func read(_ name: String, range: Range<Int>) throws(ObjectStoreError) -> ByteBuffer
     /// The last `bytes` bytes of an object, or the entire object if it is shorter.
     func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer
     /// One page of the names with this prefix, in byte order. The store chooses the page size.
@@ -22,10 +24,21 @@ public protocol ObjectStore: Sendable {
 }
 
 extension ObjectStore {
+    /// The default suits stores in memory.
+    public func read(_ name: String, range: Range<Int>) throws(ObjectStoreError) -> ByteBuffer {
+        let content = try read(name)
+        let range = range.clamped(to: 0..<content.readableBytes)
+        return content.getSlice(at: content.readerIndex + range.lowerBound, length: range.count) ?? ByteBuffer()
+    }
+
     /// All names with this prefix, in byte order.
     public func names(_ prefix: String) throws(ObjectStoreError) -> [String] {
         var names: [String] = []
-        while case let page = try list(prefix, after: names.last), !page.isEmpty { names += page }
+        var pageEnds: Set<String> = []
+        while case let page = try list(prefix, after: names.last), let last = page.last {
+            guard pageEnds.insert(last).inserted else { throw .refused("its object listing does not advance past \(last)") }
+            names += page
+        }
         return names
     }
 }

@@ -48,9 +48,7 @@ package struct Server {
         let filesMax = OpenFiles.raiseLimit()
         let disk = try PosixDisk(directory: options.dataDirectory)
         let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
-        let store = options.archive.map {
-            S3Store($0.address, $0.credentials, authorities: $0.authorities, clock: MachineClock())
-        }
+        let store = options.archive?.openStore(clock: MachineClock())
         let environment = MachineEnvironment(disk: disk, cores: cores, logger: logger, archive: store)
         if let store { Self.visit(store, environment) }
         let adminTLS = try options.admin.tls.map {

@@ -17,7 +17,7 @@ from harness.faulty_store import FaultyStore
 from harness.links import Links
 from harness.node import NODES, Node, NodeDied, binary
 from harness.pace import Pace
-from harness.store import Seaweed, make_bucket
+from harness.store import Minio, RealStore, Seaweed, make_bucket
 
 
 def pytest_sessionstart(session):
@@ -156,14 +156,31 @@ def small_disk(tmp_path):
     subprocess.run(["umount", "-l", str(place)], check=True)
 
 
+def _with_bucket(store: RealStore) -> Iterator[RealStore]:
+    try:
+        store.start()
+        make_bucket(store.endpoint, "records")
+        yield store
+    finally:
+        store.end()
+
+
 @pytest.fixture
-def seaweed() -> Iterator[Seaweed]:
+def seaweed() -> Iterator[RealStore]:
     """A SeaweedFS with the bucket `records`."""
-    store = Seaweed()
-    store.start()
-    make_bucket(store.endpoint, "records")
-    yield store
-    store.end()
+    yield from _with_bucket(Seaweed())
+
+
+@pytest.fixture
+def minio() -> Iterator[RealStore]:
+    """A MinIO with the bucket `records`."""
+    yield from _with_bucket(Minio())
+
+
+@pytest.fixture(params=["seaweed", "minio"])
+def real_store(request: pytest.FixtureRequest) -> RealStore:
+    """Runs a test once with each of them."""
+    return request.getfixturevalue(request.param)
 
 
 @pytest.fixture

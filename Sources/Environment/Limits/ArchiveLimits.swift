@@ -8,6 +8,8 @@ public struct ArchiveLimits: Sendable {
     public var uploadsMax = 2
     /// Bytes of archived records that a node caches on its disk for consumers. At the limit the least recently read are evicted.
     public var copiesBytesMax: Int64 = 1 << 30
+    /// Archived objects, or parts of them, that one core caches. They keep no file open. At the limit the least recently read are evicted.
+    public var copiesMax = 2048
 
     public init() {}
 }

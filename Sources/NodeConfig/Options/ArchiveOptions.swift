@@ -1,3 +1,4 @@
+package import Environment
 package import ObjectStorage
 
 /// The object store for tiered storage. Credentials come from the same places as for the AWS tools, never from Martlet's own settings.
@@ -7,6 +8,11 @@ package struct ArchiveOptions: Equatable {
     /// A PEM file with the CAs that may issue the store's certificate; nil for the system's trusted CAs.
     package let authorities: String?
     var warnings: [String] = []
+
+    /// A client of the store. The caller closes it.
+    package func openStore(clock: any Environment.Clock) -> S3Store {
+        S3Store(address, credentials, authorities: authorities, clock: clock)
+    }
 
     /// - Returns: nil if there is no archive.
     package static func read(_ settings: [Setting], environment: [String: String]) throws(ConfigurationError) -> ArchiveOptions? {

@@ -1,5 +1,6 @@
-"""SeaweedFS as a store for archives, and Amazon's own library to look into one."""
+"""SeaweedFS and MinIO as stores for archives, and Amazon's own library to look into one."""
 
+import base64
 import http.client
 import json
 import os
@@ -39,18 +40,15 @@ def weed_server(directory: pathlib.Path, master: int, volume: int, filer: int, v
     return [weed(), "server", *local, *ports, "-volume.max=50", f"-master.volumeSizeLimitMB={volume_megabytes}", "-filer"]
 
 
-class Seaweed:
-    """A SeaweedFS in one process, on loopback. Its ports and its data stay the same over restarts."""
+class RealStore:
+    """An object store's own program, on loopback. Its ports and its data stay the same over restarts."""
 
-    def __init__(self, volume_megabytes: int = 64) -> None:
-        weed()  # skips before anything is made
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="weed-"))
-        identity = {"name": KEY, "credentials": [{"accessKey": KEY, "secretKey": SECRET}], "actions": ["Admin", "Read", "List", "Write"]}
-        (self.directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
-        master, volume, filer, self.port = free_pairs(4)
-        s3 = ["-s3", f"-s3.port={self.port}", "-s3.port.iceberg=0", "-s3.iam=false", f"-s3.config={self.directory}/s3.json"]
-        self.command = [*weed_server(self.directory, master, volume, filer, volume_megabytes), *s3]
-        self.process: subprocess.Popen | None = None
+    directory: pathlib.Path
+    port: int
+    command: list[str]
+    environment: dict[str, str] | None = None
+    ready_path = "/"
+    process: subprocess.Popen | None = None
 
     @property
     def endpoint(self) -> str:
@@ -59,7 +57,7 @@ class Seaweed:
     def start(self) -> None:
         """Returns when it answers."""
         with (self.directory / "log").open("ab") as log:
-            self.process = subprocess.Popen(self.command, cwd=self.directory, stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.command, cwd=self.directory, env=self.environment, stdout=log, stderr=log)
         end = time.monotonic() + DEADLINE
         while not self._answers():
             assert self.process.poll() is None and time.monotonic() < end, (self.directory / "log").read_text()[-2000:]
@@ -68,7 +66,7 @@ class Seaweed:
     def _answers(self) -> bool:
         try:
             connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=2)
-            connection.request("GET", "/")
+            connection.request("GET", self.ready_path)
             return connection.getresponse().status < 500
         except OSError:
             return False
@@ -82,6 +80,45 @@ class Seaweed:
     def end(self) -> None:
         self.kill()
         shutil.rmtree(self.directory, ignore_errors=True)
+
+
+class Seaweed(RealStore):
+    """A SeaweedFS in one process."""
+
+    def __init__(self, volume_megabytes: int = 64) -> None:
+        weed()  # skips before anything is made
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="weed-"))
+        identity = {"name": KEY, "credentials": [{"accessKey": KEY, "secretKey": SECRET}], "actions": ["Admin", "Read", "List", "Write"]}
+        (self.directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
+        master, volume, filer, self.port = free_pairs(4)
+        s3 = ["-s3", f"-s3.port={self.port}", "-s3.port.iceberg=0", "-s3.iam=false", f"-s3.config={self.directory}/s3.json"]
+        self.command = [*weed_server(self.directory, master, volume, filer, volume_megabytes), *s3]
+
+
+class Minio(RealStore):
+    """A MinIO with one drive and a key for server-side encryption. It has no console, and contacts nobody."""
+
+    ready_path = "/minio/health/cluster"
+    KMS_KEY = "martlet-key"
+
+    def __init__(self) -> None:
+        program = ROOT / ".build/minio/bin/minio"
+        if not os.access(program, os.X_OK):
+            pytest.skip("MinIO is missing: scripts/setup-clients installs it where there is micromamba")
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="minio-"))
+        self.port = free_port()
+        self.command = [str(program), "server", "--quiet", f"--address=127.0.0.1:{self.port}", "--certs-dir=certs", "data"]
+        self.environment = {
+            "HOME": str(self.directory),
+            "MINIO_ROOT_USER": KEY,
+            "MINIO_ROOT_PASSWORD": SECRET,
+            "MINIO_KMS_SECRET_KEY": f"{self.KMS_KEY}:{base64.b64encode(os.urandom(32)).decode()}",
+            "MINIO_UPDATE": "off",
+            "MINIO_CALLHOME_ENABLE": "off",
+            "MINIO_BROWSER": "off",
+            # Allows a drive on the root file system, and allocates little memory in advance.
+            "MINIO_CI_CD": "on",
+        }
 
 
 def client(endpoint: str):

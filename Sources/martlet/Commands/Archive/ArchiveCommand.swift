@@ -43,7 +43,7 @@ struct ArchivePlaceOptions: ParsableArguments {
         guard let options = try ArchiveOptions.read(settings, environment: variables) else {
             throw ValidationError("name the archive with --archive, or set MARTLET_ARCHIVE")
         }
-        let store = S3Store(options.address, options.credentials, authorities: options.authorities, clock: MachineClock())
+        let store = options.openStore(clock: MachineClock())
         do {
             try await body(store)
         } catch {
