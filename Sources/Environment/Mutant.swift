@@ -122,6 +122,14 @@ public enum Mutant: String, CaseIterable, Sendable {
     case unsentCountsAsArchived
     /// A restore treats objects that were uploaded but never logged as part of the partition.
     case leftoversRestored
+    /// A restore keeps the transactions that committed after the recovery point.
+    case restorePassesRecoveryPoint
+    /// Transactions go on committing while a recovery point is taken.
+    case recoveryPointWithoutHold
+    /// A recovery point is published before its records are in the archive.
+    case recoveryPointBeforeUpload
+    /// The archive is compacted with records that a restore to the recovery point drops.
+    case compactionPassesRecoveryPoint
     /// Tombstones are removed once all replicas are compacted, although the archive still has the records that they delete.
     case tombstonesGoBeforeArchive
     /// Published records count as stored while the other system has them only in memory.

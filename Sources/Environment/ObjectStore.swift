@@ -21,9 +21,16 @@ public protocol ObjectStore: Sendable {
     func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String]
     /// Succeeds even if the object does not exist.
     func remove(_ name: String) throws(ObjectStoreError)
+    /// Runs `body` for each number below `count`, and returns when all have finished. A remote store runs many at a time, so that their
+    /// requests overlap. The default runs them in order.
+    func concurrently(_ count: Int, _ body: @escaping @Sendable (Int) -> Void)
 }
 
 extension ObjectStore {
+    public func concurrently(_ count: Int, _ body: @escaping @Sendable (Int) -> Void) {
+        for number in 0..<count { body(number) }
+    }
+
     /// The default suits stores in memory.
     public func read(_ name: String, range: Range<Int>) throws(ObjectStoreError) -> ByteBuffer {
         let content = try read(name)

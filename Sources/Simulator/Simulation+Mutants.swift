@@ -8,6 +8,8 @@ extension Simulation {
         case .commitOlderTerm, .newcomerVotes: false
         // A scripted test catches this.
         case .repairRevivesRecords: false
+        // `RecoveryPointTests` catches these.
+        case .restorePassesRecoveryPoint, .recoveryPointWithoutHold, .recoveryPointBeforeUpload, .compactionPassesRecoveryPoint: false
         // `SlowDiskTests` and `ErasureTests` catch these.
         case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
         // Scripted regression tests catch these.

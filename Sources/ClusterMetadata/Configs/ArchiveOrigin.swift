@@ -1,24 +1,69 @@
 /// The value of `archive.origin`: the topic of an earlier cluster from whose archived records a new topic is restored.
+///
+/// The text is `TOPIC-ID:EPOCH`. From `FeatureLevel.archiveManifest` on, `:name=NAME`, `:read-only`, `:skip-gaps` and `:ends=LIST` may
+/// follow.
 package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     /// The earlier topic's id, in Kafka's base64 form.
     package var topicID: String
     /// The highest leader epoch of the earlier topic's partitions. The new topic's epochs are higher, so the epochs that consumers remember
     /// stay valid.
     package var epoch: Int32
+    /// The topic name in the names of the objects; nil if it is the new topic's name.
+    package var topicName: String?
+    /// The topic only reads the objects, which still belong to the earlier topic.
+    package var isReadOnly = false
+    /// A partition begins after its last missing object.
+    package var skipsGaps = false
+    /// Each partition's end offset at the recovery point. The partition is restored up to its first commit marker from there on. A
+    /// partition without an offset is restored whole.
+    package var ends: [Int64?] = []
+
+    /// The offsets are written in base 36, so that thousands fit into a setting.
+    private static let radix = 36
 
     package init(topicID: String, epoch: Int32) { (self.topicID, self.epoch) = (topicID, epoch) }
 
-    /// - Returns: nil if the text is not of the form `TOPIC-ID:EPOCH`.
+    /// - Returns: nil if the text is malformed.
     package init?(_ text: String) {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
-        let isPlain = parts[0].utf8.allSatisfy {
-            ($0 | 0x20 >= 0x61 && $0 | 0x20 <= 0x7A) || ($0 >= 0x30 && $0 <= 0x39) || $0 == 0x2D || $0 == 0x5F
-        }
-        guard parts.count == 2, parts[0].utf8.count == 22, isPlain, let epoch = Int32(parts[1]), epoch >= 0, epoch < .max / 2 else {
-            return nil
-        }
+        guard parts.count >= 2, parts[0].utf8.count == 22, Self.isPlain(parts[0], besides: "-_"), let epoch = Int32(parts[1]), epoch >= 0,
+            epoch < .max / 2
+        else { return nil }
         self.init(topicID: String(parts[0]), epoch: epoch)
+        for option in parts.dropFirst(2) {
+            let value = option.drop { $0 != "=" }.dropFirst()
+            switch option.prefix(while: { $0 != "=" }) {
+            case "read-only" where value.isEmpty: isReadOnly = true
+            case "skip-gaps" where value.isEmpty: skipsGaps = true
+            case "name" where !value.isEmpty && value != "." && value != ".." && Self.isPlain(value, besides: "-_."):
+                topicName = String(value)
+            case "ends":
+                for number in value.split(separator: ",", omittingEmptySubsequences: false) {
+                    let end = Int64(number, radix: Self.radix)
+                    guard number.isEmpty || end ?? -1 >= 0 else { return nil }
+                    ends.append(end)
+                }
+            default: return nil
+            }
+        }
     }
 
-    package var description: String { "\(topicID):\(epoch)" }
+    /// Whether the text has only ASCII letters, digits and the given characters.
+    private static func isPlain(_ text: Substring, besides others: String) -> Bool {
+        text.utf8.allSatisfy { ($0 | 0x20 >= 0x61 && $0 | 0x20 <= 0x7A) || ($0 >= 0x30 && $0 <= 0x39) || others.utf8.contains($0) }
+    }
+
+    /// Whether the text has more than the id and the epoch, which is all that release 0.2.0 understands.
+    package var hasOptions: Bool { self != ArchiveOrigin(topicID: topicID, epoch: epoch) }
+
+    package func end(ofPartition index: Int32) -> Int64? { ends.indices.contains(Int(index)) ? ends[Int(index)] : nil }
+
+    package var description: String {
+        var parts = [topicID, "\(epoch)"]
+        if let topicName { parts.append("name=\(topicName)") }
+        if isReadOnly { parts.append("read-only") }
+        if skipsGaps { parts.append("skip-gaps") }
+        if !ends.isEmpty { parts.append("ends=" + ends.map { $0.map { String($0, radix: Self.radix) } ?? "" }.joined(separator: ",")) }
+        return parts.joined(separator: ":")
+    }
 }

@@ -68,5 +68,13 @@ extension PartitionSettings {
                 PublishedPartition(namespace: $0.namespace, topic: $0.name, partition: 0, partitionCount: Int32(topic.partitions.count))
             },
             place: ArchivePlace(topic: topic.name, topicID: settings.archiveOrigin?.topicID ?? "\(topic.id)", partition: 0))
+        guard let origin = settings.archiveOrigin else { return }
+        place.topic = origin.topicName ?? topic.name
+        archive?.isReadOnly = origin.isReadOnly
+        archive?.skipsGaps = origin.skipsGaps
+        archive?.recoveryEnds = origin.ends
+        // The origin can be long, and a later restore sets its own.
+        archive?.topic.configs[TopicConfigs.archiveOrigin.name] = nil
+        if origin.isReadOnly { archive?.takesRecords = false }
     }
 }

@@ -18,4 +18,6 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     DiskReport.self,  // 150
     RepairCall.self,  // 151
     EndpointsCall.self,  // 160
+    RecoveryStepCall.self,  // 170
+    RecoveryOffsetsCall.self,  // 171
 ]
