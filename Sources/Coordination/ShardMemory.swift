@@ -22,6 +22,8 @@ public final class ShardMemory<Size: Footprint> {
     public let bytesMax: Int
     /// The total over all names.
     public private(set) var bytes = 0
+    /// The part of ``bytes`` that ``countSpare(_:)`` has counted.
+    public private(set) var spareBytes = 0
     private var entries = NameTable<Entry>()
     private var bytesByOwner = NameTable<Int>()
     /// The request that was admitted last. A new name gets its owner from it when it is first counted.
@@ -70,8 +72,15 @@ public final class ShardMemory<Size: Footprint> {
 
     /// Whether there is room for data that no client depends on. Such data may use only the first half of each limit, so that it takes no
     /// other user's share.
-    public func hasSpareRoom(for growth: Int) -> Bool {
-        bytes + growth <= bytesMax / 2 && budget.usage(of: nil).total + growth <= budget.bytesMax / 2
+    /// - Parameter eighths: how much of each limit may be in use afterwards. Less important data stops before the half.
+    public func hasSpareRoom(for growth: Int, eighths: Int = 4) -> Bool {
+        bytes + growth <= bytesMax / 8 * eighths && budget.usage(of: nil).total + growth <= budget.bytesMax / 8 * eighths
+    }
+
+    /// Counts a change of data that is kept only while there is spare room. It is charged to no user.
+    public func countSpare(_ change: Int) {
+        spareBytes += change
+        count(change, for: nil)
     }
 
     /// Records what is kept under the name now.
@@ -90,6 +99,7 @@ public final class ShardMemory<Size: Footprint> {
 
     public func removeAll() {
         for (_, entry) in entries { budget.add(-entry.size.bytes, to: entry.owner) }
+        countSpare(-spareBytes)
         entries = NameTable()
         bytesByOwner = NameTable()
         bytes = 0

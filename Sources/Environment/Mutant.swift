@@ -60,6 +60,10 @@ public enum Mutant: String, CaseIterable, Sendable {
     case deletedGroupResurrects
     /// A new coordinator begins without the committed offsets.
     case offsetsNotRebuilt
+    /// A group's deletion leaves no entry in its offset history.
+    case deletionNotInHistory
+    /// A new coordinator begins without the offset history.
+    case historyNotRebuilt
     /// The controller responds to a no-op metadata operation without confirming its leadership.
     case controllerUnconfirmed
     /// A coordinator responds to a request that logs nothing without confirming its leadership.

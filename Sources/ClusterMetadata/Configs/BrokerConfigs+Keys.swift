@@ -227,6 +227,9 @@ extension BrokerConfigs {
     )
     package static let offsetMetadataMaxBytes = live(
         "offset.metadata.max.bytes", .int, "4096", .atLeast(0), "The maximum length of the metadata of a committed offset, in characters.")
+    package static let offsetsHistoryRetention = live(
+        "offsets.history.retention.minutes", .minutes, "10080", .atLeast(0),
+        "How long the history of a group's committed offsets is retained, also after the group is deleted. 0 turns the history off.")
     package static let offsetsRetention = live(
         "offsets.retention.minutes", .minutes, "10080", .atLeast(1), "How long the committed offsets of an empty group are retained.")
     package static let offsetsRetentionCheckInterval = live(

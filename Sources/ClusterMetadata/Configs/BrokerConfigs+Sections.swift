@@ -64,7 +64,7 @@ extension BrokerConfigs {
     private static let groups: [ConfigDefinition] = [
         groupMinSessionTimeoutMilliseconds.definition, groupMaxSessionTimeoutMilliseconds.definition, groupMaxSize.definition,
         groupResetOperation.definition, offsetMetadataMaxBytes.definition, offsetsRetention.definition,
-        offsetsRetentionCheckInterval.definition,
+        offsetsRetentionCheckInterval.definition, offsetsHistoryRetention.definition,
     ]
 
     /// The broker settings that supply the defaults of topic settings.

@@ -39,6 +39,15 @@ public struct GroupLimits: Sendable {
     public var groupsMax = 100_000
     /// Offsets removed in one operation.
     public var offsetsRemovedMax = 1000
+    /// How often the offsets of a group that commits are sampled for its offset history.
+    public var historyInterval: Duration = .seconds(60)
+    /// Samples in a group's offset history. At the limit they are thinned out, the older ones more than the newer ones.
+    public var historySamplesMax = 48
+    /// Resets and deletions in a group's offset history. At the limit the oldest is dropped.
+    public var historyEventsMax = 64
+    /// Bytes of the samples in a group's offset history, and again of its resets and deletions. At the limit fewer are kept. A reset or
+    /// deletion that is larger by itself is recorded without its offsets.
+    public var historyBytesMax = 2 << 20
     /// Waiting JoinGroup requests per group, which also limits its members regardless of `group.max.size`. Further requests get
     /// GROUP_MAX_SIZE_REACHED.
     public var parkedMax = 50_000

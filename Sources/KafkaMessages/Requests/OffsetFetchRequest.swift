@@ -2,7 +2,7 @@
 
 public import KafkaProtocol
 
-/// Reads the committed offsets of groups.
+/// Reads the committed offsets of groups. The fields with tags from 10000 on are Martlet's: they request and return the offset history.
 ///
 /// Request, v0 to v10, flexible from v6 on.
 public struct OffsetFetchRequest: RequestMessage {
@@ -105,6 +105,8 @@ extension OffsetFetchRequest {
         public var memberEpoch: Int32 = -1
         /// v8+, may be null.
         public var topics: [OffsetFetchRequestTopics]? = []
+        /// v8+, tag 10000.
+        public var includeHistory: Bool = false
 
         public init() {}
 
@@ -125,7 +127,19 @@ extension OffsetFetchRequest {
                     self.topics = nil
                 }
             }
-            if flexible { try reader.skipTags() }
+            if flexible {
+                var tags = try reader.tagCount()
+                while tags > 0 {
+                    let tag = try reader.openTag()
+                    switch tag.number {
+                    case 10000 where version >= 8:
+                        self.includeHistory = try reader.bool()
+                    default: reader.skipTag()
+                    }
+                    try reader.closeTag(tag)
+                    tags -= 1
+                }
+            }
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
@@ -141,7 +155,17 @@ extension OffsetFetchRequest {
                     writer.nullArray(flexible)
                 }
             }
-            if flexible { writer.noTags() }
+            if flexible {
+                var tags: UInt32 = 0
+                let hasIncludeHistory = version >= 8 && self.includeHistory != false
+                if hasIncludeHistory { tags += 1 }
+                writer.tagCount(tags)
+                if hasIncludeHistory {
+                    let mark = writer.beginTag(10000)
+                    writer.bool(self.includeHistory)
+                    writer.endTag(mark)
+                }
+            }
         }
     }
 }

@@ -99,6 +99,19 @@ extension LimitKeys {
         "limits.groups.heartbeat-interval-assumed-ms": """
         The heartbeat interval assumed for a member until it has sent two heartbeats. This is the usual client default.
         """,
+        "limits.groups.history-bytes-max": """
+        Bytes of the samples in a group's offset history, and again of its resets and deletions. At the limit fewer are kept. A \
+        reset or deletion that is larger by itself is recorded without its offsets.
+        """,
+        "limits.groups.history-events-max": """
+        Resets and deletions in a group's offset history. At the limit the oldest is dropped.
+        """,
+        "limits.groups.history-interval-ms": """
+        How often the offsets of a group that commits are sampled for its offset history.
+        """,
+        "limits.groups.history-samples-max": """
+        Samples in a group's offset history. At the limit they are thinned out, the older ones more than the newer ones.
+        """,
         "limits.groups.join-quiet-ms": """
         How long a rebalance of an empty group waits for further members after each one that joins.
         """,
