@@ -122,20 +122,25 @@ package struct RecoveryOffsetsCall: PeerCall {
 
     package var attempt: UInt64
     package var shard: RaftGroupID
+    /// The topics whose offsets are wanted.
+    package var topics: [String]
 
-    package init(attempt: UInt64, shard: RaftGroupID) {
+    package init(attempt: UInt64, shard: RaftGroupID, topics: [String]) {
         self.attempt = attempt
         self.shard = shard
+        self.topics = topics
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let attempt = try UInt64(from: &reader)
         let shard = try RaftGroupID(from: &reader)
-        self.init(attempt: attempt, shard: shard)
+        let topics = try [String](from: &reader)
+        self.init(attempt: attempt, shard: shard, topics: topics)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.attempt.write(to: &writer)
         self.shard.write(to: &writer)
+        self.topics.write(to: &writer)
     }
 }
