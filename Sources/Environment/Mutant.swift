@@ -60,6 +60,10 @@ public enum Mutant: String, CaseIterable, Sendable {
     case deletedGroupResurrects
     /// A new coordinator begins without the committed offsets.
     case offsetsNotRebuilt
+    /// A group's deletion leaves no entry in its offset history.
+    case deletionNotInHistory
+    /// A new coordinator begins without the offset history.
+    case historyNotRebuilt
     /// The controller responds to a no-op metadata operation without confirming its leadership.
     case controllerUnconfirmed
     /// A coordinator responds to a request that logs nothing without confirming its leadership.
@@ -122,6 +126,14 @@ public enum Mutant: String, CaseIterable, Sendable {
     case unsentCountsAsArchived
     /// A restore treats objects that were uploaded but never logged as part of the partition.
     case leftoversRestored
+    /// A restore keeps the transactions that committed after the recovery point.
+    case restorePassesRecoveryPoint
+    /// Transactions go on committing while a recovery point is taken.
+    case recoveryPointWithoutHold
+    /// A recovery point is published before its records are in the archive.
+    case recoveryPointBeforeUpload
+    /// The archive is compacted with records that a restore to the recovery point drops.
+    case compactionPassesRecoveryPoint
     /// Tombstones are removed once all replicas are compacted, although the archive still has the records that they delete.
     case tombstonesGoBeforeArchive
     /// Published records count as stored while the other system has them only in memory.
