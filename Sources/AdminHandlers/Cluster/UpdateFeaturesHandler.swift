@@ -26,7 +26,7 @@ struct UpdateFeaturesHandler: RequestHandler {
             return Self.fail(.invalidRequest, "the request names a feature more than once", request)
         }
         controllerClient.perform { image in
-            let decisions = updates.map { image.updateFeature($0.feature, to: $0.maxVersionLevel) }
+            let decisions = updates.map { image.updateFeature($0.feature, to: FeatureLevel($0.maxVersionLevel)) }
             let isRefused = decisions.contains { $0.value != nil }
             return MetadataDecision(message.validateOnly || isRefused ? [] : decisions.flatMap(\.commands), decisions.map(\.value))
         } done: { result in

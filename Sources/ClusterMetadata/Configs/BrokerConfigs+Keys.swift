@@ -165,12 +165,12 @@ extension BrokerConfigs {
     // MARK: Topic defaults in coarser units
 
     package static let logRetentionHours = start(
-        "log.retention.hours", .int, "\(TopicDefaults.retentionHours)",
+        "log.retention.hours", .int, "\(TopicSettingDefaults.retentionHours)",
         "Hours after which a segment is deleted. Applies if neither log.retention.ms nor log.retention.minutes is set.")
     package static let logRetentionMinutes = start(
         "log.retention.minutes", .optionalInt, nil, "Minutes after which a segment is deleted. Applies if log.retention.ms is not set.")
     package static let logRollHours = start(
-        "log.roll.hours", .int, "\(TopicDefaults.segmentHours)", .atLeast(1),
+        "log.roll.hours", .int, "\(TopicSettingDefaults.segmentHours)", .atLeast(1),
         "Hours after which a new segment is rolled. Applies if log.roll.ms is not set.")
 
     // MARK: Connections and requests

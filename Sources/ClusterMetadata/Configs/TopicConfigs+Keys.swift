@@ -29,7 +29,7 @@ extension TopicConfigs {
         "How long compaction keeps a tombstone (a record without a value, which deletes its key). A consumer must read the topic within this time to see every deletion."
     )
     package static let indexIntervalBytes = key(
-        "index.interval.bytes", .int, "\(TopicDefaults.indexIntervalBytes)", .atLeast(0), broker: "log.index.interval.bytes",
+        "index.interval.bytes", .int, "\(TopicSettingDefaults.indexIntervalBytes)", .atLeast(0), broker: "log.index.interval.bytes",
         "Bytes of records between two entries of a segment's offset index.")
     package static let localRetentionBytes = key(
         "local.retention.bytes", .long, "-2", .atLeast(-2), broker: "log.local.retention.bytes",
@@ -41,20 +41,20 @@ extension TopicConfigs {
         "max.compaction.lag.ms", .long, longest, .atLeast(1), broker: "log.cleaner.max.compaction.lag.ms",
         "The maximum time that a record may wait for compaction.")
     package static let maxDecompressedMessageBytes = key(
-        "max.decompressed.message.bytes", .int, "\(TopicDefaults.maxDecompressedMessageBytes)",
-        .within(0, Int64(TopicDefaults.maxDecompressedMessageBytes)), broker: "max.decompressed.message.bytes",
+        "max.decompressed.message.bytes", .int, "\(TopicSettingDefaults.maxDecompressedMessageBytes)",
+        .within(0, Int64(TopicSettingDefaults.maxDecompressedMessageBytes)), broker: "max.decompressed.message.bytes",
         isToldOnlyWhenSet: true,
         "The maximum size of a record in a compressed batch after decompression, in bytes. A batch with a larger record is rejected (INVALID_RECORD)."
     )
     package static let maxMessageBytes = key(
-        "max.message.bytes", .int, "\(TopicDefaults.maxMessageBytes)", .atLeast(0), broker: "message.max.bytes",
+        "max.message.bytes", .int, "\(TopicSettingDefaults.maxMessageBytes)", .atLeast(0), broker: "message.max.bytes",
         "The maximum size of a produced record batch, in bytes.")
     package static let messageTimestampAfterMaxMilliseconds = key(
-        "message.timestamp.after.max.ms", .long, "\(TopicDefaults.timestampAfterMaxMilliseconds)", .atLeast(0),
+        "message.timestamp.after.max.ms", .long, "\(TopicSettingDefaults.timestampAfterMaxMilliseconds)", .atLeast(0),
         broker: "log.message.timestamp.after.max.ms",
         "How much later than the node's clock a record's timestamp may be.")
     package static let messageTimestampBeforeMaxMilliseconds = key(
-        "message.timestamp.before.max.ms", .long, "\(TopicDefaults.timestampBeforeMaxMilliseconds)", .atLeast(0),
+        "message.timestamp.before.max.ms", .long, "\(TopicSettingDefaults.timestampBeforeMaxMilliseconds)", .atLeast(0),
         broker: "log.message.timestamp.before.max.ms",
         "How much earlier than the node's clock a record's timestamp may be.")
     package static let messageTimestampType = key(
@@ -79,17 +79,17 @@ extension TopicConfigs {
         "retention.bytes", .long, "-1", .atLeast(-1), broker: "log.retention.bytes",
         "The size of a partition, in bytes, above which its oldest segments are deleted. -1: no limit.")
     package static let retentionMilliseconds = key(
-        "retention.ms", .long, "\(TopicDefaults.retentionHours * hour)", .atLeast(-1), broker: "log.retention.ms",
+        "retention.ms", .long, "\(TopicSettingDefaults.retentionHours * hour)", .atLeast(-1), broker: "log.retention.ms",
         coarser: [(BrokerConfigs.logRetentionMinutes.name, 60000), (BrokerConfigs.logRetentionHours.name, hour)],
         "The time after which a segment is deleted, counted from its newest record. -1: never.")
     package static let seaweedmqTopic = key(
         "seaweedmq.topic", .string, "", .namespacedName, broker: nil, isToldOnlyWhenSet: true,
         "The SeaweedMQ topic to which records are also published, as NAMESPACE/NAME.")
     package static let segmentBytes = key(
-        "segment.bytes", .int, "\(TopicDefaults.segmentBytes)", .atLeast(1 << 20), broker: "log.segment.bytes",
+        "segment.bytes", .int, "\(TopicSettingDefaults.segmentBytes)", .atLeast(1 << 20), broker: "log.segment.bytes",
         "The size of a segment file, in bytes. Retention deletes whole segments.")
     package static let segmentMilliseconds = key(
-        "segment.ms", .long, "\(TopicDefaults.segmentHours * hour)", .atLeast(1), broker: "log.roll.ms",
+        "segment.ms", .long, "\(TopicSettingDefaults.segmentHours * hour)", .atLeast(1), broker: "log.roll.ms",
         coarser: [(BrokerConfigs.logRollHours.name, hour)],
         "The time after which a new segment is rolled even if the current one is not full.")
 

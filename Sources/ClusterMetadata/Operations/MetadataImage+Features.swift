@@ -27,19 +27,18 @@ extension MetadataImage {
 
     /// Decides an UpdateFeatures request. The controller raises the level automatically, so there is rarely anything to do.
     /// - Returns: an error, or nil if the cluster has the level or will have it.
-    package func updateFeature(_ name: String, to version: Int16) -> MetadataDecision<OperationError?> {
+    package func updateFeature(_ name: String, to level: FeatureLevel) -> MetadataDecision<OperationError?> {
         func refuse(_ message: String) -> MetadataDecision<OperationError?> {
             MetadataDecision([], OperationError(.invalidFeatureLevel, message))
         }
         guard name != FeatureLevel.transactionName else {
             let current = transactionShards == nil ? 0 : FeatureLevel.transactionVersion
-            return version == current
+            return level.rawValue == current
                 ? MetadataDecision([], nil) : refuse("\(name) is \(current), which follows from \(FeatureLevel.name) \(featureLevel)")
         }
         guard name == FeatureLevel.name else {
             return refuse("there is no feature '\(name)'; the features are \(FeatureLevel.name) and \(FeatureLevel.transactionName)")
         }
-        let level = FeatureLevel(version)
         guard level != featureLevel else { return MetadataDecision([], nil) }
         guard level > featureLevel else {
             return refuse("\(name) is \(featureLevel) and cannot be downgraded: stored data may depend on it")

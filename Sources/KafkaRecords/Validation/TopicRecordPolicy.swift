@@ -3,15 +3,15 @@ import KafkaProtocol
 /// The topic settings that apply to produced records.
 public struct TopicRecordPolicy: Hashable, Sendable {
     /// The maximum size of a batch as it is stored (`max.message.bytes`).
-    public var batchBytesMax = TopicDefaults.maxMessageBytes
+    public var batchBytesMax = TopicSettingDefaults.maxMessageBytes
     /// The maximum size of one record in a compressed batch, without its length prefix (`max.decompressed.message.bytes`).
-    public var decompressedRecordBytesMax = TopicDefaults.maxDecompressedMessageBytes
+    public var decompressedRecordBytesMax = TopicSettingDefaults.maxDecompressedMessageBytes
     /// `message.timestamp.type`
     public var timestampType = TimestampType.createTime
     /// How far before the present a record's timestamp may lie, in milliseconds (`message.timestamp.before.max.ms`).
-    public var timestampBeforeMax = TopicDefaults.timestampBeforeMaxMilliseconds
+    public var timestampBeforeMax = TopicSettingDefaults.timestampBeforeMaxMilliseconds
     /// How far ahead of the present a record's timestamp may lie, in milliseconds (`message.timestamp.after.max.ms`).
-    public var timestampAfterMax = TopicDefaults.timestampAfterMaxMilliseconds
+    public var timestampAfterMax = TopicSettingDefaults.timestampAfterMaxMilliseconds
     /// `compression.type`
     public var compression = TopicCompression.producer
     /// Whether every record must have a key (`cleanup.policy` has `compact`).

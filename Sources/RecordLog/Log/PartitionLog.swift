@@ -135,11 +135,11 @@ package final class PartitionLog {
 /// The settings of a partition's log. They may change while the log is open.
 package struct LogConfiguration: Sendable {
     /// The maximum size of a segment (Kafka: `segment.bytes`). A batch that is larger than this gets a segment of its own.
-    package var segmentBytes = TopicDefaults.segmentBytes
+    package var segmentBytes = TopicSettingDefaults.segmentBytes
     /// A batch that is more than this much newer than the segment's first batch starts a new segment (Kafka: `segment.ms`).
-    package var segmentTime: Duration = .seconds(TopicDefaults.segmentHours * 3600)
+    package var segmentTime: Duration = .seconds(TopicSettingDefaults.segmentHours * 3600)
     /// Bytes between two entries of a segment's offset index (Kafka: `index.interval.bytes`). Existing indexes keep their interval.
-    package var indexIntervalBytes = TopicDefaults.indexIntervalBytes
+    package var indexIntervalBytes = TopicSettingDefaults.indexIntervalBytes
     package var limits = RecordLogLimits()
     /// A bug to inject, for tests.
     package var mutant: Mutant?

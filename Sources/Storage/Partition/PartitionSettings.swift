@@ -25,7 +25,8 @@ package struct PartitionSettings: Hashable, Sendable {
 
     package init(
         retentionMilliseconds: Int64?, retentionBytes: Int64?, segmentBytes: Int64, segmentMilliseconds: Int64,
-        indexIntervalBytes: Int = TopicDefaults.indexIntervalBytes, compaction: CompactionSettings? = nil, archive: ArchiveSettings? = nil,
+        indexIntervalBytes: Int = TopicSettingDefaults.indexIntervalBytes, compaction: CompactionSettings? = nil,
+        archive: ArchiveSettings? = nil,
         published: PublishedPartition? = nil,
         place: ArchivePlace = ArchivePlace(topic: "", topicID: "", partition: 0)
     ) {

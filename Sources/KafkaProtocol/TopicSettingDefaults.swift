@@ -1,5 +1,5 @@
 /// Kafka's defaults of the topic settings that more than one module needs. The table of settings and the types that apply them read these.
-package enum TopicDefaults {
+package enum TopicSettingDefaults {
     /// `index.interval.bytes`
     package static let indexIntervalBytes = 4096
     /// `max.message.bytes`
