@@ -6,6 +6,8 @@ public struct NodeProblem: Sendable, Equatable {
     public enum Kind: String, Sendable, CaseIterable {
         case slowDisk = "slow_disk"
         case damagedData = "damaged_data"
+        case archiveIncomplete = "archive_incomplete"
+        case recoveryPointStalled = "recovery_point_stalled"
         case erasureOverdue = "erasure_overdue"
         case publishingStalled = "publishing_stalled"
     }

@@ -1,5 +1,7 @@
 /// Limits of what goes to the archive and comes from there.
 public struct ArchiveLimits: Sendable {
+    /// How often a partition's leader checks that all its objects are still in the store. Each check lists the partition's objects.
+    public var auditInterval: Duration = .seconds(21_600)
     /// Maximum bytes of records in one object. A larger record batch gets its own object.
     public var objectBytesMax = 16 << 20
     /// The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines are lost.

@@ -3,6 +3,10 @@
 extension LimitKeys {
     /// What each limit means, and what happens at it.
     static let texts: [String: String] = [
+        "limits.archive.audit-interval-ms": """
+        How often a partition's leader checks that all its objects are still in the store. Each check lists the partition's \
+        objects.
+        """,
         "limits.archive.copies-bytes-max": """
         Bytes of archived records that a node caches on its disk for consumers. At the limit the least recently read are \
         evicted.

@@ -27,6 +27,7 @@ package enum LimitKeys {
         "limits.raft.uncommitted-bytes-max": .bytes(\.raft.uncommittedBytesMax),
         "limits.raft.append-bytes-max": .bytes(\.raft.appendBytesMax),
         "limits.raft.in-flight-appends-max": .count(\.raft.inFlightAppendsMax),
+        "limits.archive.audit-interval-ms": .duration(\.archive.auditInterval),
         "limits.archive.delay-max-ms": .duration(\.archive.delayMax),
         "limits.archive.object-bytes-max": .bytes(\.archive.objectBytesMax),
         "limits.archive.uploads-max": .count(\.archive.uploadsMax),
