@@ -75,6 +75,10 @@ extension AlterUserScramCredentialsRequest {
         public var salt: ByteBuffer = ByteBuffer()
         /// All versions.
         public var saltedPassword: ByteBuffer = ByteBuffer()
+        /// All versions, tag 10000.
+        public var storedKey: ByteBuffer = ByteBuffer()
+        /// All versions, tag 10001.
+        public var serverKey: ByteBuffer = ByteBuffer()
 
         public init() {}
 
@@ -84,7 +88,19 @@ extension AlterUserScramCredentialsRequest {
             self.iterations = try reader.int32()
             self.salt = try reader.bytes(true)
             self.saltedPassword = try reader.bytes(true)
-            try reader.skipTags()
+            var tags = try reader.tagCount()
+            while tags > 0 {
+                let tag = try reader.openTag()
+                switch tag.number {
+                case 10000:
+                    self.storedKey = try reader.bytes(true)
+                case 10001:
+                    self.serverKey = try reader.bytes(true)
+                default: reader.skipTag()
+                }
+                try reader.closeTag(tag)
+                tags -= 1
+            }
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
@@ -93,7 +109,22 @@ extension AlterUserScramCredentialsRequest {
             writer.int32(self.iterations)
             writer.bytes(self.salt, true)
             writer.bytes(self.saltedPassword, true)
-            writer.noTags()
+            var tags: UInt32 = 0
+            let hasStoredKey = self.storedKey != ByteBuffer()
+            if hasStoredKey { tags += 1 }
+            let hasServerKey = self.serverKey != ByteBuffer()
+            if hasServerKey { tags += 1 }
+            writer.tagCount(tags)
+            if hasStoredKey {
+                let mark = writer.beginTag(10000)
+                writer.bytes(self.storedKey, true)
+                writer.endTag(mark)
+            }
+            if hasServerKey {
+                let mark = writer.beginTag(10001)
+                writer.bytes(self.serverKey, true)
+                writer.endTag(mark)
+            }
         }
     }
 }
