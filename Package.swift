@@ -100,8 +100,8 @@ let package = Package(
         module(
             "ClusterMetadata",
             [
-                "Environment", "KafkaProtocol", "Authentication", "Authorization", "Quotas", "Raft", "Replication", "Coordination",
-                "CChecksums", bytes, hashTrees, deque,
+                "Environment", "KafkaProtocol", "Authentication", "Authorization", "Quotas", "Raft", "RecordLog", "Replication",
+                "Coordination", "CChecksums", bytes, hashTrees, deque,
             ]),
         module(
             "GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque, algorithms]),

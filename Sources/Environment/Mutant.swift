@@ -124,6 +124,18 @@ public enum Mutant: String, CaseIterable, Sendable {
     case unarchivedDropped
     /// An object whose upload failed counts as archived.
     case unsentCountsAsArchived
+    /// A cluster keeps writing to an archive that another cluster has taken over.
+    case formerOwnerKeepsWriting
+    /// A leader deletes objects on the strength of an earlier check that its cluster owns the archive.
+    case ownerNotConfirmedBeforeDeleting
+    /// A leader deletes objects that the partition's manifest still names.
+    case deletedBeforeManifest
+    /// A leader finds obsolete objects only by listing them.
+    case obsoleteObjectsOnlyListed
+    /// A new leader waits the whole delay again before it uploads the records that it has inherited.
+    case archiveDelayRestarted
+    /// A new leader does not write the lost pages of a partition's manifest again.
+    case lostManifestPageKept
     /// A restore treats objects that were uploaded but never logged as part of the partition.
     case leftoversRestored
     /// A restore keeps the transactions that committed after the recovery point.

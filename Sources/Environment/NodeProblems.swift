@@ -9,6 +9,8 @@ public struct NodeProblem: Sendable, Equatable {
         case archiveIncomplete = "archive_incomplete"
         case recoveryPointStalled = "recovery_point_stalled"
         case erasureOverdue = "erasure_overdue"
+        case archiveNotOwned = "archive_not_owned"
+        case archiveMisplaced = "archive_misplaced"
         case publishingStalled = "publishing_stalled"
     }
 

@@ -57,6 +57,8 @@ public enum ObjectStoreError: Error, Hashable, Sendable, CustomStringConvertible
     case refused(String)
     /// A retriable error: the store is unreachable or overloaded.
     case unavailable(String)
+    /// The request was not sent, because this cluster does not own the archive.
+    case notOwner(String)
 
     public var description: String {
         switch self {
@@ -64,6 +66,7 @@ public enum ObjectStoreError: Error, Hashable, Sendable, CustomStringConvertible
         case .notFound: "there is no such object"
         case .refused(let why): "the object store rejected the request: \(why)"
         case .unavailable(let why): "the object store is unavailable: \(why)"
+        case .notOwner(let why): why
         }
     }
 }

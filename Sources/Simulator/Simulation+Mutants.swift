@@ -10,6 +10,10 @@ extension Simulation {
         case .repairRevivesRecords: false
         // `RecoveryPointTests` catches these.
         case .restorePassesRecoveryPoint, .recoveryPointWithoutHold, .recoveryPointBeforeUpload, .compactionPassesRecoveryPoint: false
+        // `ArchiveOwnerTests` catches these.
+        case .formerOwnerKeepsWriting, .ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest, .obsoleteObjectsOnlyListed,
+            .archiveDelayRestarted, .lostManifestPageKept:
+            false
         // `SlowDiskTests` and `ErasureTests` catch these.
         case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
         // `LeaseTests` and `CatchUpTests` catch these.

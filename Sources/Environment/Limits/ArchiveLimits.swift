@@ -7,7 +7,19 @@ public struct ArchiveLimits: Sendable {
     /// The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines are lost.
     public var delayMax: Duration = .seconds(600)
     /// Concurrent uploads per core.
-    public var uploadsMax = 2
+    public var uploadsMax = 4
+    /// How long a node relies on its last check that its cluster owns the archive. A later write checks again first.
+    public var ownerCheckAgeMax: Duration = .seconds(5)
+    /// Objects that one page of a partition's manifest names. At the limit another page begins.
+    public var manifestPageObjects = 512
+    /// Consecutive small objects of a partition that are merged into one. Fewer are left as they are.
+    public var mergeObjectsMin = 32
+    /// Objects that one job deletes. The rest wait for the next job, so that uploads get their turn.
+    public var removalsMax = 64
+    /// How long after a topic's deletion its objects are looked for a second time, to find uploads that were still running.
+    public var secondSweepDelay: Duration = .seconds(120)
+    /// How long a stopping node keeps uploading the records of the partitions that no other node took over. It then stops anyway.
+    public var stopFlushMax: Duration = .seconds(20)
     /// Bytes of archived records that a node caches on its disk for consumers. At the limit the least recently read are evicted.
     public var copiesBytesMax: Int64 = 1 << 30
     /// Archived objects, or parts of them, that one core caches. They keep no file open. At the limit the least recently read are evicted.

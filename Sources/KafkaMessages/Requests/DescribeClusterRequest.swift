@@ -20,6 +20,8 @@ public struct DescribeClusterRequest: RequestMessage {
     public var includeFencedBrokers: Bool = false
     /// All versions, tag 10000.
     public var includeNode: Bool = false
+    /// All versions, tag 10040.
+    public var archiveFlushId: Int64 = 0
 
     public init() {}
 
@@ -33,6 +35,8 @@ public struct DescribeClusterRequest: RequestMessage {
             switch tag.number {
             case 10000:
                 self.includeNode = try reader.bool()
+            case 10040:
+                self.archiveFlushId = try reader.int64()
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -47,10 +51,17 @@ public struct DescribeClusterRequest: RequestMessage {
         var tags: UInt32 = 0
         let hasIncludeNode = self.includeNode != false
         if hasIncludeNode { tags += 1 }
+        let hasArchiveFlushId = self.archiveFlushId != 0
+        if hasArchiveFlushId { tags += 1 }
         writer.tagCount(tags)
         if hasIncludeNode {
             let mark = writer.beginTag(10000)
             writer.bool(self.includeNode)
+            writer.endTag(mark)
+        }
+        if hasArchiveFlushId {
+            let mark = writer.beginTag(10040)
+            writer.int64(self.archiveFlushId)
             writer.endTag(mark)
         }
     }

@@ -67,6 +67,12 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var securityProblems: [SecurityProblem] = []
     /// All versions, tag 10031.
     public var refusalsDropped: Int64 = 0
+    /// All versions, tag 10040.
+    public var archiveFlushWaiting: Int32 = -1
+    /// All versions, tag 10041.
+    public var archiveFlushed: [FlushedPartitions] = []
+    /// All versions, tag 10042.
+    public var archiveOldestWaitingMs: Int64 = -1
 
     public init() {}
 
@@ -157,6 +163,15 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 for _ in 0..<securityProblemsCount { self.securityProblems.append(try SecurityProblem(from: &reader, version: version)) }
             case 10031:
                 self.refusalsDropped = try reader.int64()
+            case 10040:
+                self.archiveFlushWaiting = try reader.int32()
+            case 10041:
+                let archiveFlushedCount = try reader.arrayCount(true, wireBytes: 3, memoryBytes: MemoryLayout<FlushedPartitions>.stride)
+                self.archiveFlushed = []
+                self.archiveFlushed.reserveCapacity(archiveFlushedCount)
+                for _ in 0..<archiveFlushedCount { self.archiveFlushed.append(try FlushedPartitions(from: &reader, version: version)) }
+            case 10042:
+                self.archiveOldestWaitingMs = try reader.int64()
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -215,6 +230,12 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasSecurityProblems { tags += 1 }
         let hasRefusalsDropped = self.refusalsDropped != 0
         if hasRefusalsDropped { tags += 1 }
+        let hasArchiveFlushWaiting = self.archiveFlushWaiting != -1
+        if hasArchiveFlushWaiting { tags += 1 }
+        let hasArchiveFlushed = !self.archiveFlushed.isEmpty
+        if hasArchiveFlushed { tags += 1 }
+        let hasArchiveOldestWaitingMs = self.archiveOldestWaitingMs != -1
+        if hasArchiveOldestWaitingMs { tags += 1 }
         writer.tagCount(tags)
         if hasNodeId {
             let mark = writer.beginTag(10000)
@@ -324,6 +345,22 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasRefusalsDropped {
             let mark = writer.beginTag(10031)
             writer.int64(self.refusalsDropped)
+            writer.endTag(mark)
+        }
+        if hasArchiveFlushWaiting {
+            let mark = writer.beginTag(10040)
+            writer.int32(self.archiveFlushWaiting)
+            writer.endTag(mark)
+        }
+        if hasArchiveFlushed {
+            let mark = writer.beginTag(10041)
+            writer.arrayCount(self.archiveFlushed.count, true)
+            for index in self.archiveFlushed.indices { self.archiveFlushed[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasArchiveOldestWaitingMs {
+            let mark = writer.beginTag(10042)
+            writer.int64(self.archiveOldestWaitingMs)
             writer.endTag(mark)
         }
     }
@@ -656,6 +693,30 @@ extension DescribeClusterResponse {
             writer.string(self.kind, true)
             writer.string(self.text, true)
             writer.string(self.remedy, true)
+            writer.noTags()
+        }
+    }
+}
+
+extension DescribeClusterResponse {
+    /// Within ``DescribeClusterResponse``.
+    public struct FlushedPartitions: WireStruct {
+        /// All versions.
+        public var topic: String = ""
+        /// All versions.
+        public var partitions: [Int32] = []
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.topic = try reader.string(true)
+            self.partitions = try reader.int32s(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.string(self.topic, true)
+            writer.int32s(self.partitions, true)
             writer.noTags()
         }
     }
