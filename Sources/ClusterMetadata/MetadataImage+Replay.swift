@@ -1,6 +1,5 @@
 package import Environment
 import KafkaProtocol
-import Replication
 
 extension MetadataImage {
     /// Applies a committed command. It never fails: a command that no longer applies, for example to a deleted topic, changes nothing.

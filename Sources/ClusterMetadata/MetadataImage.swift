@@ -4,7 +4,6 @@ package import Environment
 package import HashTreeCollections
 package import KafkaProtocol
 package import Quotas
-import Replication
 
 /// The cluster's metadata: the state that results from the metadata log, rebuilt from a checkpoint and the entries after it. Only
 /// ``replay(_:mutant:)`` changes it. Copies share structure, so every change publishes a copy to all cores.

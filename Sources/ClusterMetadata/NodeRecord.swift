@@ -1,5 +1,4 @@
 package import Environment
-import Replication
 
 /// A node's registration. It is replaced as a whole when the node starts with different values.
 package struct NodeRecord: Hashable, Sendable {

@@ -1,3 +1,5 @@
+public import Environment
+
 /// The replicated state of a coordinator shard. Only ``replay(_:)`` changes it, so it is equal on all nodes that replayed the same records.
 public protocol CoordinatorImage: Sendable {
     associatedtype Record: CoordinatorRecord

@@ -1,4 +1,4 @@
-import Environment
+public import Environment
 public import KafkaProtocol
 public import NIOCore
 

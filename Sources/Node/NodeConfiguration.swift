@@ -2,7 +2,6 @@ package import Authorization
 package import ClusterMetadata
 package import Environment
 package import Gateway
-import Replication
 
 /// A node's startup configuration.
 package struct NodeConfiguration: Sendable {

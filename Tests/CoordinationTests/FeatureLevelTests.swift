@@ -1,4 +1,5 @@
 import Coordination
+import Environment
 import NIOCore
 import Raft
 import Testing

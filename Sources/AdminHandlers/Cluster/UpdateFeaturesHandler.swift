@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol

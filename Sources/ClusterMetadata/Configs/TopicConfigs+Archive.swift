@@ -1,4 +1,4 @@
-import Replication
+import Environment
 
 extension TopicConfigs {
     /// Checks a topic's tiered storage settings (KIP-405). Returns nil if they are valid.

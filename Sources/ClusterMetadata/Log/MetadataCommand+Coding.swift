@@ -1,6 +1,6 @@
 import Authentication
 package import Coordination
-import Environment
+package import Environment
 package import NIOCore
 
 extension MetadataCommand {

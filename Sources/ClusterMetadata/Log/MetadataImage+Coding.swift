@@ -3,7 +3,6 @@ package import Coordination
 import Environment
 import KafkaProtocol
 package import NIOCore
-import Replication
 
 extension MetadataImage {
     /// Version 2 added the coordinator shards; 3 the nodes' data directories and reassignments; 4 feature levels; 5 the transaction

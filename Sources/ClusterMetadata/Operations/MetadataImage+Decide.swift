@@ -1,3 +1,5 @@
+import Environment
+
 extension MetadataImage {
     /// Decides changes in order. Each succeeds or fails independently, and sees the effect of the earlier ones.
     /// - Parameter command: returns the command for a change, or nil if nothing changes.

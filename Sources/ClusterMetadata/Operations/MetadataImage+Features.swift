@@ -1,5 +1,4 @@
 package import Environment
-package import Replication
 
 extension FeatureLevel {
     /// The feature name under which Kafka's tools see the cluster's feature level.

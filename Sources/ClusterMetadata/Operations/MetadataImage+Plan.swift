@@ -1,5 +1,4 @@
 package import Environment
-import Replication
 
 // The changes that the controller makes on its own. It plans repeatedly, until no command results.
 

@@ -1,7 +1,6 @@
 package import Authentication
 package import Environment
 package import KafkaProtocol
-import Replication
 
 /// A temporary credential that a user gives to programs, so that they do not need the user's own password (KIP-48).
 package struct DelegationToken: Sendable {

@@ -1,5 +1,5 @@
 package import Authentication
-import Replication
+import Environment
 
 /// The SCRAM user that a node creates in a cluster that has none, as `kafka-storage.sh format --add-scram` does.
 package struct FirstUser: Sendable {

@@ -1,6 +1,6 @@
+import Environment
 import KafkaProtocol
 package import Quotas
-import Replication
 
 /// Changes to the quotas of one entity, by their names in the request. nil removes a quota.
 package struct QuotaChange: Sendable {

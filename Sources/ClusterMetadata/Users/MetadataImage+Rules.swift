@@ -1,6 +1,6 @@
 package import Authorization
+import Environment
 import KafkaProtocol
-import Replication
 
 /// An ACL as CreateAcls sends it, with raw values that are not validated yet.
 package struct WantedRule: Sendable {

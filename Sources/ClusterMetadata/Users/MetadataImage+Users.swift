@@ -1,6 +1,6 @@
 import Authentication
+import Environment
 import KafkaProtocol
-import Replication
 
 /// A change to a user's SCRAM credential.
 package struct CredentialChange: Sendable {

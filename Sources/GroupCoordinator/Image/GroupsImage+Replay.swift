@@ -1,5 +1,4 @@
 import Environment
-import Replication
 
 // Replay never fails, because a follower cannot reject a committed record. A change to a group, member or offset that does not exist is
 // ignored, unless the record creates it.

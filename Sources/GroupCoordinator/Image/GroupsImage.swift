@@ -1,6 +1,6 @@
 import Coordination
+package import Environment
 package import KafkaProtocol
-import Replication
 
 /// The replicated state of all consumer groups of one coordinator shard.
 package struct GroupsImage: CoordinatorImage, Equatable {

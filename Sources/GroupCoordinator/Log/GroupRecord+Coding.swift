@@ -1,6 +1,5 @@
 package import Coordination
 import Environment
-import Replication
 
 extension GroupRecord {
     /// The first byte of an encoded record. Never reuse a number.

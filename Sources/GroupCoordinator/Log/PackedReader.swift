@@ -2,7 +2,6 @@ import Coordination
 import Environment
 import KafkaProtocol
 import NIOCore
-import Replication
 
 /// Reads what ``PackedWriter`` wrote. Every length and count is checked against the remaining bytes before memory is allocated.
 ///

@@ -2,7 +2,6 @@ package import Coordination
 import Environment
 package import KafkaMessages
 import KafkaProtocol
-import Replication
 
 /// A TxnOffsetCommit that arrived before the marker of its producer's previous transaction, and waits for that marker.
 struct EarlyOffsets {

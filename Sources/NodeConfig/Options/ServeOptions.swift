@@ -5,7 +5,6 @@ package import Environment
 import Gateway
 package import Node
 import Platform
-import Replication
 
 /// The validated, complete configuration of `martlet serve`.
 package struct ServeOptions {

@@ -1,5 +1,4 @@
 import Environment
-import Replication
 
 /// The workload of a simulation, apart from the first topic's producers and consumers. Drawn from the seed.
 struct Traffic: Sendable {

@@ -1,9 +1,9 @@
 import Algorithms
+import Environment
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
 package import RecordLog
-import Replication
 
 /// The list of a partition's segments in tiered storage. It is part of the replicated state, so every replica can find them.
 package struct PartitionArchive: Hashable, Sendable {

@@ -2,7 +2,6 @@ import Environment
 import KafkaRecords
 import NIOCore
 import RecordLog
-import Replication
 
 /// A partition's state, rebuilt from an earlier cluster's archive. The records stay in the archive, and the local log continues after them.
 struct RestoredPartition {

@@ -1,7 +1,6 @@
-import Environment
+package import Environment
 import KafkaRecords
 package import NIOCore
-import Replication
 
 /// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the
 /// epochs.

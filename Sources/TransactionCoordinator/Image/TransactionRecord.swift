@@ -1,6 +1,5 @@
 package import Coordination
 package import Environment
-import Replication
 
 /// A replicated change to one transactional id.
 package struct TransactionRecord: CoordinatorRecord, Equatable {

@@ -1,7 +1,6 @@
 package import Coordination
-import Environment
+package import Environment
 package import KafkaProtocol
-import Replication
 
 /// The replicated state of all transactional ids of one coordinator shard.
 package struct TransactionsImage: CoordinatorImage, Equatable {

@@ -1,7 +1,6 @@
 package import Coordination
 package import Environment
 import KafkaProtocol
-import Replication
 
 extension Transactions {
     /// Serves EndTxn.

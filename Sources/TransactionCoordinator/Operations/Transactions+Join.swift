@@ -1,7 +1,6 @@
 package import Coordination
 package import Environment
 package import KafkaProtocol
-import Replication
 
 /// What a partition needs to know about a transaction to accept its records.
 package struct OpenTransaction: Equatable, Sendable {

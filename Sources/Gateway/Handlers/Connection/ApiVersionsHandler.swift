@@ -2,7 +2,6 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
-import Replication
 
 /// ApiVersions, v0-v4.
 ///

@@ -1,7 +1,6 @@
 import ClusterMetadata
 import Environment
 import KafkaProtocol
-import Replication
 
 extension MetadataImage {
     /// The error for a transactional client while the cluster has no transaction coordinators; nil if it has them.

@@ -1,6 +1,6 @@
+import Environment
 import KafkaRecords
 import NIOCore
-import Replication
 
 /// The log entries that remove producers from the ``ProducerTable``. A producer with an open transaction is never removed.
 enum ProducerCommand: PartitionCommand {

@@ -1,7 +1,7 @@
 import Algorithms
+import Environment
 import NIOCore
 import RecordLog
-import Replication
 
 /// An aborted transaction. `read_committed` consumers skip its records.
 package struct AbortedTransaction: Hashable, Sendable {
