@@ -89,6 +89,7 @@ let package = Package(
         module("Authorization", ["KafkaProtocol", hashTrees, algorithms]),
         module("Quotas", ["Environment", "KafkaProtocol", hashTrees]),
         module("ClusterHealth", ["Environment"]),
+        module("GroupAssignment"),
 
         // Replication
         module("Raft", ["Environment", bytes, algorithms]),
@@ -171,7 +172,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "TransportSecurity", bytes, nioPosix,
             ]),
-        module("Bench", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
+        module("Bench", ["GroupAssignment", "KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
         module("Browsing", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes]),
 
         // The program
@@ -228,6 +229,7 @@ let package = Package(
         executable("request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", bytes], path: "Tests/RequestCosts"),
         tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
         tests("ClusterHealthTests", ["ClusterHealth", "Environment"]),
+        tests("GroupAssignmentTests", ["GroupAssignment", "Environment"]),
         tests("QuotasTests", ["Quotas", "Environment", "KafkaProtocol"]),
         tests("AuthenticationTests", ["Authentication", "Environment"]),
         tests("EnvironmentTests", ["Environment"]),
@@ -293,7 +295,7 @@ let package = Package(
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "NodeConfig", "NodeServer", "martlet", "AdminHandlers",
-    "PeerCalls",
+    "PeerCalls", "GroupAssignment",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

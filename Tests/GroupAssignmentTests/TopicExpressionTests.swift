@@ -1,0 +1,108 @@
+import Environment
+import GroupAssignment
+import Testing
+
+@Suite struct TopicExpressionTests {
+    @Test(
+        arguments: [
+            ("orders", ["orders"], ["orders2", "my-orders", "Orders"]),
+            ("", [], ["a"]),
+            ("(^a.*)|(^b)", ["a", "abc", "b"], ["bc", "ca"]),
+            ("(?:a)|(?:b+)$", ["a", "bb"], ["ab"]),
+            (#"logs\.[a-c]{2,3}-\d+?"#, ["logs.ab-1", "logs.abc-12"], ["logsxab-1", "logs.a-1", "logs.abca-1"]),
+            ("(?i:a)b(?i)c|d", ["AbC", "D"], ["ABC"]),
+            (#"(?i)[^k]\x{17F}"#, ["aS"], ["Ks"]),
+            (#"[[:upper:]_-]\pL\P{Lu}\p{^Greek}"#, ["-aaa", "AB1."], ["aaaa", "A1aa", "AaAa"]),
+            (#".*\beu\b.*"#, ["eu", "a.eu-1"], ["a_eu", "euro"]),
+            (#"\A\Qa.b\E\x2d\055(?P<n>c)(?<m>d)?\z"#, ["a.b--c"], ["axb--c"]),
+            ("a{,2}|[]x]", ["a{,2}", "x"], ["a"]),
+            (".*", ["a"], ["é", "a\n"]),
+        ] as [(String, [String], [String])])
+    func anExpressionMatchesWholeNames(text: String, matching: [String], others: [String]) throws {
+        #expect(try TopicExpression(text).filter(others + matching) == matching)
+    }
+
+    @Test(arguments: [
+        (#"(a)\1"#, #"RE2 does not support backreferences: `\1` at character 4"#), ("a(?!b)", "lookahead"), ("(?<=a)b", "lookbehind"),
+        ("(?>a)", "atomic"), ("a*+", "possessive"), ("a{1001}", "above 1000"), ("a{99999999999999999999}", "above 1000"),
+        ("a{3,2}", "minimum"), ("*", "nothing to repeat"), ("(a", "missing closing )"), ("a)", "no parenthesis"),
+        ("[a", "missing closing ]"), ("[b-a]", "range"), (#"\p{Klingon}"#, "unknown Unicode"), ("[[:big:]]", "unknown character"),
+        (#"a\"#, "backslash"), (#"\y"#, "escape"), (#"\xg"#, "hexadecimal"), ("(?x)", "unknown flag"), ("(?P<a>)(?P<a>)", "same name"),
+        ("((a{1000}){1000}){1000}", "20000 instructions"), (String(repeating: "(", count: 2000), "nested"),
+        (String(repeating: "a", count: 40_000), "the limit is 32768"),
+    ])
+    func anInvalidExpressionIsRejectedWithItsReason(text: String, reason: String) {
+        let error = #expect(throws: TopicExpression.Invalid.self) { try TopicExpression(text) }
+        #expect(error?.description.contains(reason) == true)
+    }
+
+    /// A backtracking engine would not finish.
+    @Test func ambiguityDoesNotMakeMatchingExponential() throws {
+        let name = String(repeating: "a", count: 249)
+        #expect(try !TopicExpression("((a*)*|a+)*(a?){200}b").matches(name))
+        #expect(try TopicExpression("(a?){249}a{249}").matches(name))
+    }
+
+    @Test func resultsStayCorrectWhenTheCacheOverflows() throws {
+        // Each of these 12,000 characters leads to a new state, and the cache holds about 4,000.
+        var random = SeededRandom(seed: 1)
+        let names = (0..<60).map { _ in String((0..<200).map { _ in random.chance(0.5) ? "a" : "b" }) }
+        #expect(try TopicExpression(".*a.{30}").filter(names) == names.filter { $0.dropLast(30).last == "a" })
+    }
+
+    /// A random expression's text, and the positions in a name at which a match that starts at one of the given positions can end.
+    private func randomExpression(depth: Int, _ random: inout SeededRandom) -> (text: String, ends: ([Character], Set<Int>) -> Set<Int>) {
+        guard depth > 0, random.chance(0.8) else {
+            if random.chance(0.1) { return ("$", { name, starts in starts.filter { $0 == name.count } }) }
+            let (text, members) = [("a", "a"), ("b", "b"), (".", "ab-"), ("[^a]", "b-"), (#"\w"#, "ab")].randomElement(using: &random)!
+            return (text, { name, starts in Set(starts.filter { $0 < name.count && members.contains(name[$0]) }.map { $0 + 1 }) })
+        }
+        let (first, second) = (randomExpression(depth: depth - 1, &random), randomExpression(depth: depth - 1, &random))
+        if random.chance(0.4) { return (first.text + second.text, { second.ends($0, first.ends($0, $1)) }) }
+        if random.chance(0.4) { return ("(\(first.text)|\(second.text))", { first.ends($0, $1).union(second.ends($0, $1)) }) }
+        let repetitions = [("*", 0...6), ("+", 1...6), ("?", 0...1), ("{0}", 0...0), ("{2,}", 2...6), ("{1,3}?", 1...3)]
+        let (suffix, counts) = repetitions.randomElement(using: &random)!
+        return (
+            "(?:\(first.text))\(suffix)",
+            { name, starts in
+                var (current, ends) = (starts, counts.contains(0) ? starts : [])
+                for count in 1...6 where count <= counts.upperBound {
+                    current = first.ends(name, current)
+                    if counts.contains(count) { ends.formUnion(current) }
+                }
+                return ends
+            }
+        )
+    }
+
+    @Test func randomExpressionsMatchAsTheirDefinitionsSay() throws {
+        var matched = 0
+        try forEachSeed(200) { random, again in
+            let (text, ends) = randomExpression(depth: 3, &random)
+            let names = (0..<12).map { index in String((0...index / 3).map { _ in "ab-".randomElement(using: &random)! }) }
+            let expected = names.filter { ends(Array($0), [0]).contains($0.count) }
+            let expression = try TopicExpression(text)
+            #expect(expression.filter(names) == expected, again)
+            matched += expected.count
+        }
+        #expect(matched > 0)
+    }
+
+    @Test func arbitraryTextCompilesWithinTheLimitOrIsRejected() {
+        let pieces = #"( ) ( ) [ ] [^ { } {2} {9, {999} , | * + ? \ \p \x \Q \E (? (?P< > : [: :] - ^ $ . a b i L 0 7 é K"#.split(
+            separator: " ")
+        var (compiled, rejected) = (0, 0)
+        forEachSeed(3000) { random, again in
+            let text = (0..<Int.random(in: 1...10, using: &random)).map { _ in pieces.randomElement(using: &random)! }.joined()
+            do {
+                let expression = try TopicExpression(text)
+                #expect(expression.size <= TopicExpression.maximumSize, again)
+                #expect(expression.filter(["a", "ab", "b-0"]) == ["a", "ab", "b-0"].filter(expression.matches), again)
+                compiled += 1
+            } catch {
+                rejected += 1
+            }
+        }
+        #expect(compiled > 0 && rejected > 0)
+    }
+}
