@@ -38,6 +38,8 @@ public protocol NodeEnvironment: Sendable {
     var validationLanes: [any Lane] { get }
     /// The largest batches are decompressed here, one at a time, which bounds the memory that they take.
     var largeBatchLane: any Lane { get }
+    /// Computes the assignments of large consumer groups.
+    var assignmentLane: any Lane { get }
     /// The object store for tiered storage; nil if there is none.
     var archive: (any ObjectStore)? { get }
     /// Uploads to the archive. Jobs may run concurrently.
@@ -57,6 +59,7 @@ extension NodeEnvironment {
     public var loginLane: any Lane { readLane }
     public var validationLanes: [any Lane] { [readLane] }
     public var largeBatchLane: any Lane { readLane }
+    public var assignmentLane: any Lane { readLane }
     public var archive: (any ObjectStore)? { nil }
     public var archivingLane: any Lane { backgroundLane }
     public var retrievalLane: any Lane { readLane }

@@ -60,6 +60,20 @@ public enum Mutant: String, CaseIterable, Sendable {
     case deletedGroupResurrects
     /// A new coordinator begins without the committed offsets.
     case offsetsNotRebuilt
+    /// A consumer group gives a partition to a member while another member still has to revoke it.
+    case partitionGivenBeforeRevoked
+    /// A consumer group's epoch starts again when its last member leaves.
+    case memberEpochReused
+    /// A member that has reached the target's epoch never gets the partitions that it waits for.
+    case waitingMemberForgotten
+    /// A commit with an old member epoch is accepted for any partition.
+    case staleMemberEpochCommits
+    /// The migration of a classic group to the consumer protocol forgets which partitions its members own.
+    case migrationForgetsOwners
+    /// An assignment that was computed for an earlier group epoch becomes the target of the current one.
+    case staleAssignmentInstalled
+    /// A new topic is not matched against the regular expressions of consumer groups.
+    case newTopicUnmatched
     /// A group's deletion leaves no entry in its offset history.
     case deletionNotInHistory
     /// A new coordinator begins without the offset history.

@@ -227,6 +227,49 @@ extension BrokerConfigs {
         "group.reset.operation", ConfigType<AccessOperation>(.string) { AccessOperation(name: $0) }, "read", .oneOf(["read", "delete"]),
         "The ACL operation on a group that a client needs to change the group's offsets without being a member: read (as in Kafka; consumers need it anyway) or delete."
     )
+    package static let groupCoordinatorRebalanceProtocols = start(
+        "group.coordinator.rebalance.protocols", .list, "classic,consumer", .listOf(["classic", "consumer", "streams", "share"]),
+        "The enabled rebalance protocols. Without consumer, clients cannot use group.protocol=consumer (KIP-848). classic is always enabled; streams and share are not supported."
+    )
+    package static let groupConsumerAssignors = start(
+        "group.consumer.assignors", .list, "uniform,range,roundrobin",
+        "The server-side assignors that members of the consumer protocol may choose. The first is the default. Kafka's class names for uniform and range are accepted; other names are ignored."
+    )
+    package static let groupConsumerHeartbeatInterval = start(
+        "group.consumer.heartbeat.interval.ms", .milliseconds(.int), "5000", .atLeast(1),
+        "The heartbeat interval of members of the consumer protocol. Clients whose heartbeats are held open get a shorter one.")
+    package static let groupConsumerMinHeartbeatInterval = start(
+        "group.consumer.min.heartbeat.interval.ms", .milliseconds(.int), "5000", .atLeast(1),
+        "The minimum consumer.heartbeat.interval.ms that a group may set.")
+    package static let groupConsumerMaxHeartbeatInterval = start(
+        "group.consumer.max.heartbeat.interval.ms", .milliseconds(.int), "15000", .atLeast(1),
+        "The maximum consumer.heartbeat.interval.ms that a group may set.")
+    package static let groupConsumerSessionTimeout = start(
+        "group.consumer.session.timeout.ms", .milliseconds(.int), "45000", .atLeast(1),
+        "The session timeout of members of the consumer protocol.")
+    package static let groupConsumerMinSessionTimeout = start(
+        "group.consumer.min.session.timeout.ms", .milliseconds(.int), "45000", .atLeast(1),
+        "The minimum consumer.session.timeout.ms that a group may set.")
+    package static let groupConsumerMaxSessionTimeout = start(
+        "group.consumer.max.session.timeout.ms", .milliseconds(.int), "60000", .atLeast(1),
+        "The maximum consumer.session.timeout.ms that a group may set.")
+    package static let groupConsumerAssignmentInterval = start(
+        "group.consumer.assignment.interval.ms", .milliseconds(.int), "0", .atLeast(0),
+        "The minimum time between two target assignments of a group of the consumer protocol (KIP-1263). Kafka's default is 1000.")
+    package static let groupConsumerMinAssignmentInterval = start(
+        "group.consumer.min.assignment.interval.ms", .milliseconds(.int), "0", .atLeast(0),
+        "The minimum consumer.assignment.interval.ms that a group may set.")
+    package static let groupConsumerMaxAssignmentInterval = start(
+        "group.consumer.max.assignment.interval.ms", .milliseconds(.int), "15000", .atLeast(0),
+        "The maximum consumer.assignment.interval.ms that a group may set.")
+    package static let groupConsumerMaxSize = start(
+        "group.consumer.max.size", .int32, "2147483647", .atLeast(1),
+        "The maximum number of members in a group of the consumer protocol. Further members are rejected.")
+    package static let groupConsumerMigrationPolicy = start(
+        "group.consumer.migration.policy", .string, "bidirectional",
+        .oneOf(["bidirectional", "upgrade", "downgrade", "disabled", "BIDIRECTIONAL", "UPGRADE", "DOWNGRADE", "DISABLED"]),
+        "In which direction a group with members may change its protocol: from classic to consumer (upgrade), back (downgrade), both or neither. An empty group may always change."
+    )
     package static let offsetMetadataMaxBytes = live(
         "offset.metadata.max.bytes", .int, "4096", .atLeast(0), "The maximum length of the metadata of a committed offset, in characters.")
     package static let offsetsHistoryRetention = live(

@@ -10,6 +10,7 @@ extension BrokerConfigs {
         Section(title: "Connections and requests", configs: connections),
         Section(title: "Producers and transactions", configs: producers),
         Section(title: "Consumer groups and offsets", configs: groups),
+        Section(title: "The consumer group protocol (KIP-848)", configs: consumerProtocol),
         Section(title: "Without effect", configs: stored),
     ]
 
@@ -65,6 +66,14 @@ extension BrokerConfigs {
         groupMinSessionTimeoutMilliseconds.definition, groupMaxSessionTimeoutMilliseconds.definition, groupMaxSize.definition,
         groupResetOperation.definition, offsetMetadataMaxBytes.definition, offsetsRetention.definition,
         offsetsRetentionCheckInterval.definition, offsetsHistoryRetention.definition,
+    ]
+
+    private static let consumerProtocol: [ConfigDefinition] = [
+        groupCoordinatorRebalanceProtocols.definition, groupConsumerAssignors.definition, groupConsumerHeartbeatInterval.definition,
+        groupConsumerMinHeartbeatInterval.definition, groupConsumerMaxHeartbeatInterval.definition, groupConsumerSessionTimeout.definition,
+        groupConsumerMinSessionTimeout.definition, groupConsumerMaxSessionTimeout.definition, groupConsumerAssignmentInterval.definition,
+        groupConsumerMinAssignmentInterval.definition, groupConsumerMaxAssignmentInterval.definition, groupConsumerMaxSize.definition,
+        groupConsumerMigrationPolicy.definition,
     ]
 
     /// The broker settings that supply the defaults of topic settings.

@@ -5,7 +5,7 @@ extension BrokerConfigs {
     static let stored: [ConfigDefinition] =
         TopicConfigs.all.compactMap { topic in
             topic.config.effect == .stored ? topic.brokerName.map { topicDefault(topic, $0) } : nil
-        } + storage + threads + coming
+        } + storage + threads + coordinators
 
     private static func start(
         _ name: String, _ kind: ConfigKind, _ value: String?, _ rule: ConfigRule, _ documentation: String
@@ -65,19 +65,10 @@ extension BrokerConfigs {
             "In Kafka, the size of a socket's send buffer, in bytes. Martlet leaves it to the operating system."),
     ]
 
-    /// Settings of KIP-848 groups, which are not supported yet, and of Kafka's transaction state topic.
-    private static let coming: [ConfigDefinition] = [
+    private static let coordinators: [ConfigDefinition] = [
         start(
-            "group.coordinator.rebalance.protocols", .list, "classic", .listOf(["classic", "consumer", "streams", "share"]),
-            "The enabled rebalance protocols. Martlet supports only classic so far."),
-        group("assignors", .list, "uniform,range", .any, "The server-side assignors. The first is the default."),
-        group("heartbeat.interval.ms", .int, "5000", .atLeast(1), "The heartbeat interval of members."),
-        group("max.heartbeat.interval.ms", .int, "15000", .atLeast(1), "The maximum heartbeat interval that a group may set."),
-        group("min.heartbeat.interval.ms", .int, "5000", .atLeast(1), "The minimum heartbeat interval that a group may set."),
-        group("session.timeout.ms", .int, "45000", .atLeast(1), "The session timeout of members."),
-        group("max.session.timeout.ms", .int, "60000", .atLeast(1), "The maximum session timeout that a group may set."),
-        group("min.session.timeout.ms", .int, "45000", .atLeast(1), "The minimum session timeout that a group may set."),
-        group("max.size", .int, "2147483647", .atLeast(1), "The maximum number of members in a group."),
+            "group.consumer.regex.refresh.interval.ms", .int, "600000", .atLeast(1),
+            "In Kafka, how often regular expressions are resolved again. Martlet resolves them whenever topics or ACLs change."),
         start(
             "transaction.state.log.min.isr", .int, "2", .atLeast(1),
             "In Kafka, the minimum number of in-sync replicas of the transaction state topic."),
@@ -86,12 +77,4 @@ extension BrokerConfigs {
             "In Kafka, the replication factor of the transaction state topic."
         ),
     ]
-
-    private static func group(
-        _ name: String, _ kind: ConfigKind, _ value: String, _ rule: ConfigRule, _ documentation: String
-    ) -> ConfigDefinition {
-        start(
-            "group.consumer.\(name)", kind, value, rule, "\(documentation) Applies to KIP-848 consumer groups, which are not supported yet."
-        )
-    }
 }

@@ -56,7 +56,8 @@ extension MetadataImage {
     /// A group's settings, sorted by name. A group that sets none has the defaults.
     package func describe(groupConfigsOf group: String, node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let own = groupConfigs[group] ?? [:]
-        return GroupConfigs.all(in: self, node: node, staticConfigs: staticConfigs).map { definition in
+        let all = GroupConfigs.all(in: self, node: node, staticConfigs: staticConfigs)
+        return all.filter { !$0.isToldOnlyWhenSet || own[$0.name] != nil }.map { definition in
             let name = definition.name
             var synonyms: [ConfigValue.Synonym] = []
             if let value = own[name] { synonyms.append(ConfigValue.Synonym(name: name, value: value, source: .group)) }

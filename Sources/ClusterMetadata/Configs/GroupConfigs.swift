@@ -1,8 +1,29 @@
 package import Environment
 
-/// The per-group settings of Kafka 4.2 (KIP-848 and its successors). None has an effect yet. Broker settings supply the defaults and bounds
-/// of the `consumer.*` settings.
+/// The per-group settings (KIP-848 and its successors). Only the `consumer.*` settings have an effect. Broker settings supply their
+/// defaults and bounds.
 package enum GroupConfigs {
+    /// A duration that a group may set for itself.
+    package struct Key: Sendable {
+        package let name: String
+        fileprivate let value: BrokerKey<Duration>
+        fileprivate let low: BrokerKey<Duration>
+        fileprivate let high: BrokerKey<Duration>
+
+        /// The group's own value, or else the broker's.
+        package func value(in own: [String: String]?, _ broker: BrokerSettings) -> Duration { value.parse(own?[name]) ?? broker[value] }
+    }
+
+    package static let heartbeatInterval = Key(
+        name: "consumer.heartbeat.interval.ms", value: BrokerConfigs.groupConsumerHeartbeatInterval,
+        low: BrokerConfigs.groupConsumerMinHeartbeatInterval, high: BrokerConfigs.groupConsumerMaxHeartbeatInterval)
+    package static let sessionTimeout = Key(
+        name: "consumer.session.timeout.ms", value: BrokerConfigs.groupConsumerSessionTimeout,
+        low: BrokerConfigs.groupConsumerMinSessionTimeout, high: BrokerConfigs.groupConsumerMaxSessionTimeout)
+    package static let assignmentInterval = Key(
+        name: "consumer.assignment.interval.ms", value: BrokerConfigs.groupConsumerAssignmentInterval,
+        low: BrokerConfigs.groupConsumerMinAssignmentInterval, high: BrokerConfigs.groupConsumerMaxAssignmentInterval)
+
     private struct Entry: Sendable {
         var config: ConfigDefinition
         /// The names of the broker settings that hold the default, the minimum and the maximum.
@@ -45,8 +66,9 @@ package enum GroupConfigs {
     }
 
     private static let entries: [Entry] = [
-        consumer("heartbeat.interval.ms", "The heartbeat interval of this consumer group's members."),
-        consumer("session.timeout.ms", "The session timeout of this consumer group's members."),
+        consumer(assignmentInterval, "The minimum time between two target assignments of this consumer group.", isToldOnlyWhenSet: true),
+        consumer(heartbeatInterval, "The heartbeat interval of this consumer group's members."),
+        consumer(sessionTimeout, "The session timeout of this consumer group's members."),
         stored("share.auto.offset.reset", .string, "latest", .any, "The offset at which a new share group starts."),
         stored("share.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this share group's members."),
         stored(
@@ -63,10 +85,10 @@ package enum GroupConfigs {
         stored("streams.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this streams group's members."),
     ]
 
-    private static func consumer(_ name: String, _ documentation: String) -> Entry {
-        Entry(
-            config: ConfigDefinition("consumer.\(name)", .int, nil, .atLeast(1), .stored, .dynamic, documentation),
-            broker: ("group.consumer.\(name)", "group.consumer.min.\(name)", "group.consumer.max.\(name)"))
+    private static func consumer(_ key: Key, _ documentation: String, isToldOnlyWhenSet: Bool = false) -> Entry {
+        var config = ConfigDefinition(key.name, .int, nil, .atLeast(1), .honoured, .dynamic, documentation)
+        config.isToldOnlyWhenSet = isToldOnlyWhenSet
+        return Entry(config: config, broker: (key.value.name, key.low.name, key.high.name))
     }
 
     private static func stored(

@@ -60,5 +60,17 @@ public struct GroupLimits: Sendable {
     /// Members that a node tracks per connection. When the connection closes, only the members that used it last count as disconnected.
     public var membersPerConnectionMax = 16
 
+    /// The pause between the held heartbeats of a member of the consumer protocol (KIP-848), during which it cannot learn of a change.
+    /// librdkafka needs it as a margin before its request times out, so raise it if the round trip to such clients takes longer.
+    public var heartbeatPause: Duration = .milliseconds(100)
+    /// How long a member of the consumer protocol has to reconnect if its connection closes and its client is not known to be gone.
+    /// librdkafka waits up to 10 s between attempts.
+    public var reconnectWait: Duration = .seconds(12)
+    /// The largest assignment that a core computes itself, counted in members, partitions and subscribed topics. A larger one is computed
+    /// on a worker thread.
+    public var inlineAssignmentMax = 2000
+    /// Different regular expressions per consumer group. A member with a further one gets GROUP_MAX_SIZE_REACHED.
+    public var expressionsMax = 100
+
     public init() {}
 }

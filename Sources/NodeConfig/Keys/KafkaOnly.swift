@@ -60,7 +60,7 @@ enum KafkaOnly {
         controller.quorum.request.timeout.ms controller.quorum.retry.backoff.ms controller.quota.window.num
         controller.quota.window.size.seconds controller.socket.timeout.ms
         delete.records.purgatory.purge.interval.requests early.start.listeners eligible.leader.replicas.enable
-        fetch.purgatory.purge.interval.requests group.consumer.migration.policy group.coordinator.append.linger.ms
+        fetch.purgatory.purge.interval.requests group.coordinator.append.linger.ms
         group.coordinator.new.enable group.coordinator.threads initial.broker.registration.timeout.ms inter.broker.listener.name
         inter.broker.protocol.version leader.imbalance.check.interval.seconds leader.imbalance.per.broker.percentage
         log.cleaner.io.buffer.load.factor log.cleaner.io.buffer.size log.cleaner.io.max.bytes.per.second

@@ -15,6 +15,7 @@ package final class MachineEnvironment: NodeEnvironment {
     package let loginLane: any Lane
     package let validationLanes: [any Lane]
     package let largeBatchLane: any Lane
+    package let assignmentLane: any Lane
     package let archive: (any ObjectStore)?
     package let archivingLane: any Lane
     package let retrievalLane: any Lane
@@ -44,6 +45,7 @@ package final class MachineEnvironment: NodeEnvironment {
         loginLane = ThreadLane(name: "logins")
         validationLanes = (0..<cores.coreCount).map { ThreadLane(name: "validate-\($0)") }
         largeBatchLane = ThreadLane(name: "large-batches")
+        assignmentLane = ThreadLane(name: "assignments")
         self.archive = archive
         // These threads mostly wait for the object store.
         archivingLane = archive == nil ? backgroundLane : ParallelLane(name: "archive", threads: 4)
