@@ -10,7 +10,7 @@ package struct PartitionInspector {
 
     /// All replicated state except the records. Two replicas that have applied the same entries return the same bytes.
     package var replicatedState: ByteBuffer {
-        var buffer = partition.image.encoded(at: .max)
+        var buffer = partition.image.encoded(at: FeatureLevel.known.upperBound)
         buffer.writeInteger(partition.log.startOffset)
         buffer.writeInteger(partition.log.endOffset)
         for entry in partition.log.epochs.entries {

@@ -49,11 +49,12 @@ package struct ArchiveOwner: Hashable, Sendable {
         let owner = ArchiveOwner(
             archiveID: former?.archiveID ?? newArchiveID, clusterID: clusterID, epoch: (former?.epoch ?? 0) + 1, since: now)
         let content = ManifestFile(.owner, owner.encoded).encoded
-        do {
+        do throws(ObjectStoreError) {
             try store.create(name(ofEpoch: owner.epoch), content)
             try store.replace(latestName, content)
-        } catch ObjectStoreError.exists {
+        } catch {
             // Another cluster was faster, or an earlier attempt lost its response. The read below tells which.
+            guard error == .exists else { throw error }
         }
         // A store that ignores If-None-Match lets two clusters get this far. The later write decides for both.
         guard let current = try read(in: store), current.clusterID == clusterID else {
