@@ -57,7 +57,7 @@ public final class Replica {
     private var nextRead: UInt64 = 1
 
     /// While true, no checkpoint may be written.
-    var isBusyWithSnapshot: Bool { awaitsInstalled || fetch?.isInstalling == true }
+    public var isBusyWithSnapshot: Bool { awaitsInstalled || fetch?.isInstalling == true }
 
     init(group: RaftGroupID, machine: any StateMachine, raft: RaftGroup, checkpointed: SnapshotMark, core: ReplicationCore) {
         self.group = group

@@ -18,8 +18,8 @@ public struct ArchiveLimits: Sendable {
     public var removalsMax = 64
     /// How long after a topic's deletion its objects are looked for a second time, to find uploads that were still running.
     public var secondSweepDelay: Duration = .seconds(120)
-    /// How long a stopping node keeps uploading the records of the partitions that no other node took over. It then stops anyway.
-    public var stopFlushMax: Duration = .seconds(20)
+    /// How long a stopping node waits for the upload of records that are not archived yet. It then stops anyway.
+    public var stopFlushMax: Duration = .seconds(10)
     /// Bytes of archived records that a node caches on its disk for consumers. At the limit the least recently read are evicted.
     public var copiesBytesMax: Int64 = 1 << 30
     /// Archived objects, or parts of them, that one core caches. They keep no file open. At the limit the least recently read are evicted.

@@ -71,8 +71,6 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var archiveFlushWaiting: Int32 = -1
     /// All versions, tag 10041.
     public var archiveFlushed: [FlushedPartitions] = []
-    /// All versions, tag 10042.
-    public var archiveOldestWaitingMs: Int64 = -1
 
     public init() {}
 
@@ -166,12 +164,10 @@ public struct DescribeClusterResponse: ThrottledResponse {
             case 10040:
                 self.archiveFlushWaiting = try reader.int32()
             case 10041:
-                let archiveFlushedCount = try reader.arrayCount(true, wireBytes: 3, memoryBytes: MemoryLayout<FlushedPartitions>.stride)
+                let archiveFlushedCount = try reader.arrayCount(true, wireBytes: 7, memoryBytes: MemoryLayout<FlushedPartitions>.stride)
                 self.archiveFlushed = []
                 self.archiveFlushed.reserveCapacity(archiveFlushedCount)
                 for _ in 0..<archiveFlushedCount { self.archiveFlushed.append(try FlushedPartitions(from: &reader, version: version)) }
-            case 10042:
-                self.archiveOldestWaitingMs = try reader.int64()
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -234,8 +230,6 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasArchiveFlushWaiting { tags += 1 }
         let hasArchiveFlushed = !self.archiveFlushed.isEmpty
         if hasArchiveFlushed { tags += 1 }
-        let hasArchiveOldestWaitingMs = self.archiveOldestWaitingMs != -1
-        if hasArchiveOldestWaitingMs { tags += 1 }
         writer.tagCount(tags)
         if hasNodeId {
             let mark = writer.beginTag(10000)
@@ -356,11 +350,6 @@ public struct DescribeClusterResponse: ThrottledResponse {
             let mark = writer.beginTag(10041)
             writer.arrayCount(self.archiveFlushed.count, true)
             for index in self.archiveFlushed.indices { self.archiveFlushed[index].write(to: &writer, version: version) }
-            writer.endTag(mark)
-        }
-        if hasArchiveOldestWaitingMs {
-            let mark = writer.beginTag(10042)
-            writer.int64(self.archiveOldestWaitingMs)
             writer.endTag(mark)
         }
     }
@@ -704,18 +693,22 @@ extension DescribeClusterResponse {
         /// All versions.
         public var topic: String = ""
         /// All versions.
+        public var partitionCount: Int32 = 0
+        /// All versions.
         public var partitions: [Int32] = []
 
         public init() {}
 
         public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
             self.topic = try reader.string(true)
+            self.partitionCount = try reader.int32()
             self.partitions = try reader.int32s(true)
             try reader.skipTags()
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.string(self.topic, true)
+            writer.int32(self.partitionCount)
             writer.int32s(self.partitions, true)
             writer.noTags()
         }

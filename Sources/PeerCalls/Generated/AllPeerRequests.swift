@@ -20,4 +20,5 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     EndpointsCall.self,  // 160
     RecoveryStepCall.self,  // 170
     RecoveryOffsetsCall.self,  // 171
+    ArchiveFlushCall.self,  // 180
 ]

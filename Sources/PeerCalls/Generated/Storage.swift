@@ -179,3 +179,28 @@ extension RepairResponse: PeerValue {
         }
     }
 }
+
+/// Asks a node to upload what waits for the archive, because the sender is about to stop. The sender repeats it with the same id until the
+/// response, which counts the uploads that are still expected to succeed, is 0.
+package struct ArchiveFlushCall: PeerCall {
+    package static let kind: UInt8 = 180
+    package typealias Response = Int32
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = false
+
+    package var id: Int64
+
+    package init(id: Int64) {
+        self.id = id
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let id = try Int64(from: &reader)
+        self.init(id: id)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.id.write(to: &writer)
+    }
+}
