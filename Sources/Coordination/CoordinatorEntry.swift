@@ -1,3 +1,4 @@
+public import Environment
 public import NIOCore
 
 /// A log entry of a coordinator shard: its format, then the records of one decision, one after another to the end.
@@ -20,7 +21,7 @@ public enum CoordinatorEntry {
     @discardableResult
     public static func read<Record: CoordinatorRecord>(
         _ payload: ByteBuffer, as: Record.Type, _ body: (Record) -> Void
-    ) throws(EntryCodingError) -> Int16 {
+    ) throws(EntryCodingError) -> FeatureLevel {
         var reader = EntryReader(payload)
         let format: UInt8 = try reader.int()
         guard format == Self.format else { throw unknown(format) }

@@ -14,9 +14,9 @@ struct ImageTests {
         var restored = MetadataImage()
         for step in 0..<200 {
             for command in life.next() {
-                log.append(command.encoded(at: .max))
+                log.append(command.encoded(at: FeatureLevel.known.upperBound))
                 life.image.replay(command)
-                restored.replay(try MetadataCommand(decoding: command.encoded(at: .max)))
+                restored.replay(try MetadataCommand(decoding: command.encoded(at: FeatureLevel.known.upperBound)))
             }
             #expect(restored.encoded == life.image.encoded, "seed \(seed), step \(step)")
             // Goes on from its own checkpoint every now and then.
@@ -68,7 +68,7 @@ struct ImageTests {
         var life = RandomLife(seed: seed)
         for _ in 0..<40 {
             for command in life.next() {
-                let bytes = command.encoded(at: .max)
+                let bytes = command.encoded(at: FeatureLevel.known.upperBound)
                 for length in 0..<bytes.readableBytes {
                     guard let cut = bytes.getSlice(at: bytes.readerIndex, length: length) else { continue }
                     #expect(throws: EntryCodingError.self) { try MetadataCommand(decoding: cut) }
