@@ -19,12 +19,12 @@ final class PeerHeartbeats: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         didBeat = false
+        if let lastSent, now < lastSent + Self.interval { return lastSent + Self.interval }
         let (node, peers) = (context.node, peers)
         guard !peers.isEmpty else {
             lastSent = nil
             return nil
         }
-        if let lastSent, now < lastSent + Self.interval { return lastSent + Self.interval }
         // This node stalled, or the clock jumped. What the peers sent in the meantime may still be unread.
         if lastSent.map({ now - $0 > Self.interval * 2.5 }) ?? true { node.nodes.forgive(at: now) }
         (lastSent, didBeat) = (now, true)
