@@ -278,7 +278,7 @@ let package = Package(
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", bytes,
             ]),
-        tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes]),
+        tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),
         tests("SeaweedMQTests", ["SeaweedMQ", "Environment", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf]),
         tests(
             "PlatformTests",
@@ -294,7 +294,8 @@ let package = Package(
 // Notes on a module's design are in a README.md beside its code.
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
-    "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "NodeConfig", "NodeServer", "martlet", "AdminHandlers",
+    "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
+    "AdminHandlers",
     "PeerCalls", "GroupAssignment",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }

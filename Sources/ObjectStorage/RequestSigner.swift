@@ -1,8 +1,9 @@
-import COpenSSL
 import NIOCore
 
 /// Signs requests to a store (AWS Signature Version 4).
 struct RequestSigner: Sendable {
+    typealias Header = (name: String, value: String)
+
     let credentials: StoreCredentials
     let region: String
 
@@ -10,45 +11,55 @@ struct RequestSigner: Sendable {
     ///   - query: names and values, already in the form in which they are sent, in order of name.
     ///   - time: `20261224T165400Z`.
     ///   - content: the body; nil leaves it unsigned, for requests that TLS protects.
+    ///   - more: further headers to sign, with names in lower case.
     /// - Returns: the headers to be sent besides `Host`.
     func headers(
-        _ method: String, host: String, path: String, query: String, at time: String, content: ByteBuffer?
-    ) -> [(name: String, value: String)] {
-        let hash = content.map { Self.hex($0.withUnsafeReadableBytes(Self.hash)) } ?? "UNSIGNED-PAYLOAD"
-        var headers: [(name: String, value: String)] = [("host", host), ("x-amz-content-sha256", hash), ("x-amz-date", time)]
+        _ method: String, host: String, path: String, query: String, at time: String, content: ByteBuffer?, adding more: [Header] = []
+    ) -> [Header] {
+        let hash = content.map { Digest.sha256($0).hex } ?? "UNSIGNED-PAYLOAD"
+        var headers: [Header] = [("host", host), ("x-amz-content-sha256", hash), ("x-amz-date", time)] + more
         if let token = credentials.sessionToken { headers.append(("x-amz-security-token", token)) }
+        headers.sort { $0.name < $1.name }
         let names = headers.map(\.name).joined(separator: ";")
         let request = [method, path, query, headers.map { "\($0.name):\($0.value)\n" }.joined(), names, hash].joined(separator: "\n")
         let day = String(time.prefix(8))
         let scope = "\(day)/\(region)/s3/aws4_request"
-        let text = "AWS4-HMAC-SHA256\n\(time)\n\(scope)\n\(Self.hex(Array(request.utf8).withUnsafeBytes(Self.hash)))"
-        var key = Array("AWS4\(credentials.secret)".utf8)
-        for part in [day, region, "s3", "aws4_request", text] { key = Self.code(of: part, key: key) }
-        let authorization =
-            "AWS4-HMAC-SHA256 Credential=\(credentials.keyID)/\(scope), SignedHeaders=\(names), Signature=\(Self.hex(key))"
-        headers.append(("authorization", authorization))
-        return Array(headers.dropFirst())
+        let text = "AWS4-HMAC-SHA256\n\(time)\n\(scope)\n\(Digest.sha256(ByteBuffer(string: request)).hex)"
+        var key = Digest(bytes: Array("AWS4\(credentials.secret)".utf8))
+        for part in [day, region, "s3", "aws4_request", text] { key = Digest.hmac(part, key: key.bytes) }
+        let authorization = "AWS4-HMAC-SHA256 Credential=\(credentials.keyID)/\(scope), SignedHeaders=\(names), Signature=\(key.hex)"
+        return headers.filter { $0.name != "host" } + [("authorization", authorization)]
     }
+}
 
-    private static func hash(_ bytes: UnsafeRawBufferPointer) -> [UInt8] {
-        [UInt8](unsafeUninitializedCapacity: 32) { hash, count in
-            precondition(
-                EVP_Digest(bytes.baseAddress, bytes.count, hash.baseAddress, nil, EVP_sha256(), nil) == 1, "computing a hash must not fail")
-            count = 32
+/// The percent-encoding of paths, queries and listed names.
+enum PercentEncoding {
+    static func encode(_ text: String, keepingSlashes: Bool = false) -> String {
+        var encoded = ""
+        for byte in text.utf8 {
+            if StoreAddress.isPlain(byte) || byte == UInt8(ascii: "~") || keepingSlashes && byte == UInt8(ascii: "/") {
+                encoded.unicodeScalars.append(Unicode.Scalar(byte))
+            } else {
+                encoded += (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
+            }
         }
+        return encoded
     }
 
-    private static func code(of text: String, key: [UInt8]) -> [UInt8] {
-        let text = Array(text.utf8)
-        return [UInt8](unsafeUninitializedCapacity: 32) { code, count in
-            let made = HMAC(EVP_sha256(), key, Int32(key.count), text, text.count, code.baseAddress, nil)
-            precondition(made != nil, "computing an HMAC must not fail")
-            count = 32
+    /// Decodes a name of a listing with `encoding-type=url`, in which a plus stands for a space.
+    static func decode(_ text: String) -> String {
+        var decoded: [UInt8] = []
+        var rest = Array(text.utf8)[...]
+        while let byte = rest.popFirst() {
+            if byte == UInt8(ascii: "%"), case let digits = rest.prefix(2).compactMap({ Character(Unicode.Scalar($0)).hexDigitValue }),
+                digits.count == 2
+            {
+                decoded.append(UInt8(digits[0] * 16 + digits[1]))
+                rest = rest.dropFirst(2)
+            } else {
+                decoded.append(byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
+            }
         }
-    }
-
-    private static func hex(_ bytes: [UInt8]) -> String {
-        let digits = Array("0123456789abcdef".utf8)
-        return String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+        return String(decoding: decoded, as: UTF8.self)
     }
 }

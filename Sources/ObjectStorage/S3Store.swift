@@ -1,46 +1,52 @@
-import AsyncHTTPClient
 package import Environment
 import Glibc
 package import NIOCore
 import NIOHTTP1
-import NIOPosix
-import NIOSSL
-import NetworkErrors
 import Synchronization
 
-/// An S3-compatible object store, such as SeaweedFS, MinIO or Amazon S3. Each call blocks until the response arrives.
+/// An S3-compatible object store, such as SeaweedFS, MinIO or Amazon S3. Each call blocks, and retries while the store is unavailable.
 package final class S3Store: ObjectStore {
     package let address: StoreAddress
-    private let client: HTTPClient
-    private let signer: RequestSigner
-    private let clock: any Environment.Clock
+    private let requests: S3Requests
+    private let transports: [any StoreTransport]
+    /// The headers of every upload.
+    private let uploadHeaders: [RequestSigner.Header]
     /// Set once the store rejects `If-None-Match` with 501. Later writes omit the header.
     private let refusesConditions = Atomic(false)
+    /// Set if the store encrypts with KMS. An ETag is then no MD5 hash, so uploads carry a SHA-256 checksum, which not all stores accept.
+    private let usesKMS: Atomic<Bool>
 
-    /// The timeout of a whole request. A typical object has 16 MiB.
-    private static let patience: TimeAmount = .seconds(60)
-    private static let connectionsMax = 16
+    /// The consecutive pages without a name after which a listing counts as endless. Each skips up to 1,000 deleted objects.
+    private static let emptyPagesMax = 10_000
 
-    /// - Parameter authorities: the CAs that the store's certificate may come from, a PEM file; nil: what the system trusts.
-    package init(_ address: StoreAddress, _ credentials: StoreCredentials, authorities: String? = nil, clock: any Environment.Clock) {
-        self.address = address
-        self.clock = clock
-        signer = RequestSigner(credentials: credentials, region: address.region)
-        var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
-        configuration.timeout = HTTPClient.Configuration.Timeout(connect: .seconds(5), read: .seconds(30))
-        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = Self.connectionsMax
-        configuration.httpVersion = .http1Only
-        if let authorities {
-            var tls = TLSConfiguration.makeClientConfiguration()
-            tls.trustRoots = .file(authorities)
-            configuration.tlsConfiguration = tls
-        }
-        client = HTTPClient(eventLoopGroupProvider: .shared(MultiThreadedEventLoopGroup.singleton), configuration: configuration)
+    package convenience init(_ settings: StoreSettings, clock: any Environment.Clock) {
+        self.init(
+            settings, transport: PooledTransport(authorities: settings.authorities, proxy: settings.proxy),
+            linkLocal: settings.credentials.isLinkLocal ? PooledTransport() : nil, clock: clock
+        ) { usleep(UInt32($0.milliseconds * 1000)) }
+    }
+
+    /// - Parameter linkLocal: the transport for credentials, if it is not that of the store.
+    init(
+        _ settings: StoreSettings, transport: any StoreTransport, linkLocal: (any StoreTransport)? = nil, clock: any Environment.Clock,
+        sleep: @escaping @Sendable (Duration) -> Void
+    ) {
+        address = settings.address
+        transports = linkLocal.map { [transport, $0] } ?? [transport]
+        let provider = CredentialProvider(settings.credentials, transport: linkLocal ?? transport, clock: clock)
+        requests = S3Requests(settings.address, transport: transport, provider: provider, clock: clock, sleep: sleep)
+        var headers: [RequestSigner.Header] = [("content-type", "application/octet-stream")]
+        if let encryption = settings.encryption { headers.append(("x-amz-server-side-encryption", encryption.rawValue)) }
+        if let key = settings.kmsKey { headers.append(("x-amz-server-side-encryption-aws-kms-key-id", key)) }
+        uploadHeaders = headers
+        usesKMS = Atomic(settings.encryption?.usesKMS ?? false)
     }
 
     /// No requests are allowed afterwards.
-    package func close() async throws { try await client.shutdown() }
+    package func close() async throws {
+        requests.stopRetrying()
+        for transport in transports { try await transport.close() }
+    }
 
     /// Checks that objects can be listed and created, by creating a small object twice.
     /// - Returns: whether the store rejects overwrites. If not, only the naming protects objects: the same name means the same records.
@@ -57,91 +63,114 @@ package final class S3Store: ObjectStore {
         }
     }
 
-    // MARK: - ObjectStore
+    // MARK: - Writing
 
     package func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
-        if refusesConditions.load(ordering: .relaxed) { return try replace(name, content) }
-        let answer = try send(.PUT, name, [("if-none-match", "*")], query: "", content: content)
-        if answer.status == 501 {
-            refusesConditions.store(true, ordering: .relaxed)
-            return try replace(name, content)
+        try requests.retry { isRepeated throws(ObjectStoreError) in
+            do throws(ObjectStoreError) {
+                try upload(name, content, ifAbsent: !refusesConditions.load(ordering: .relaxed))
+            } catch {
+                // The response to an earlier attempt may have been lost.
+                guard error == .exists, isRepeated, try holds(name, content) else { throw error }
+            }
         }
-        if let error = answer.error(address) { throw error }
     }
 
-    package func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { _ = try ask(.PUT, name, content: content) }
-
-    package func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer { try ask(.GET, name).content }
-
-    package func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer {
-        try ask(.GET, name, [("range", "bytes=-\(bytes)")]).content
-    }
-
-    package func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
-        var query = "list-type=2&prefix=\(Self.escaped(address.prefix + prefix))"
-        if let after { query += "&start-after=\(Self.escaped(address.prefix + after))" }
-        var page = try ask(.GET, nil, query: query).page()
-        // A page may be empty though more follow, as where many objects were deleted from a bucket with versions.
-        var tokens: Set<String> = []
-        while page.names.isEmpty, let token = page.next {
-            guard tokens.insert(token).inserted else { throw .unavailable("its object listing repeats a continuation token") }
-            page = try ask(.GET, nil, query: "continuation-token=\(Self.escaped(token))&\(query)").page()
-        }
-        return page.names.compactMap { name in
-            name.hasPrefix(address.prefix) ? String(name.dropFirst(address.prefix.count)) : nil
-        }
+    package func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
+        try requests.retry { _ throws(ObjectStoreError) in try upload(name, content, ifAbsent: false) }
     }
 
     package func remove(_ name: String) throws(ObjectStoreError) {
-        do throws(ObjectStoreError) { _ = try ask(.DELETE, name) } catch { if error != .notFound { throw error } }
-    }
-
-    // MARK: - Requests
-
-    /// Percent-encodes a query value.
-    private static func escaped(_ text: String) -> String {
-        text.utf8.map { byte in
-            if StoreAddress.isPlain(byte) || byte == UInt8(ascii: "~") { return String(Unicode.Scalar(byte)) }
-            return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }.joined()
-    }
-
-    /// - Parameter name: the object; nil addresses the bucket.
-    private func ask(
-        _ method: HTTPMethod, _ name: String?, _ more: [(String, String)] = [], query: String = "", content: ByteBuffer? = nil
-    ) throws(ObjectStoreError) -> StoreAnswer {
-        let answer = try send(method, name, more, query: query, content: content)
-        if let error = answer.error(address) { throw error }
-        return answer
-    }
-
-    private func send(
-        _ method: HTTPMethod, _ name: String?, _ more: [(String, String)], query: String, content: ByteBuffer?
-    ) throws(ObjectStoreError) -> StoreAnswer {
-        // A path-style bucket URL has no trailing slash.
-        let path = name.map { address.path + address.prefix + $0 } ?? (address.path == "/" ? "/" : String(address.path.dropLast()))
-        let headers = signer.headers(
-            method.rawValue, host: address.host, path: path, query: query, at: Self.time(clock.wallTime),
-            content: address.isSecure ? nil : content ?? ByteBuffer())
-        do {
-            let request = try HTTPClient.Request(
-                url: "\(address.isSecure ? "https" : "http")://\(address.host)\(path)\(query.isEmpty ? "" : "?\(query)")", method: method,
-                headers: HTTPHeaders([("host", address.host)] + headers.map { ($0.name, $0.value) } + more),
-                body: content.map { .byteBuffer($0) })
-            let response = try client.execute(request: request, deadline: .now() + Self.patience).wait()
-            return StoreAnswer(status: Int(response.status.code), content: response.body ?? ByteBuffer())
-        } catch {
-            throw .unavailable("\(address.host): \(NetworkErrorText.cause(error))")
+        try requests.retry { _ throws(ObjectStoreError) in
+            let response = try requests.send(.DELETE, name)
+            if let error = response.error(address) {
+                guard error == .notFound else { throw error }
+            } else if response.content.readableBytes > 0 {
+                throw ObjectStoreError.unavailable("its response does not confirm the deletion of \(name)")
+            }
         }
     }
 
-    /// `20261224T165400Z`
-    private static func time(_ time: WallTime) -> String {
-        var seconds = time_t(time.milliseconds / 1000)
-        var parts = tm()
-        gmtime_r(&seconds, &parts)
-        func digits(_ number: Int32) -> String { number < 10 ? "0\(number)" : "\(number)" }
-        let day = "\(parts.tm_year + 1900)\(digits(parts.tm_mon + 1))\(digits(parts.tm_mday))"
-        return "\(day)T\(digits(parts.tm_hour))\(digits(parts.tm_min))\(digits(parts.tm_sec))Z"
+    /// Returns only if the store has confirmed the checksum, or has sent the same bytes back. Any web server can respond with status 200.
+    private func upload(_ name: String, _ content: ByteBuffer, ifAbsent: Bool) throws(ObjectStoreError) {
+        let md5 = Digest.md5(content)
+        let sha256 = md5 == nil || usesKMS.load(ordering: .relaxed) ? Digest.sha256(content).base64 : nil
+        var headers = uploadHeaders
+        if let md5 { headers.append(("content-md5", md5.base64)) }
+        if let sha256 { headers.append(("x-amz-checksum-sha256", sha256)) }
+        if ifAbsent { headers.append(("if-none-match", "*")) }
+        let response = try requests.send(.PUT, name, headers, content: content)
+        if ifAbsent, response.status == 501 {
+            refusesConditions.store(true, ordering: .relaxed)
+            return try upload(name, content, ifAbsent: false)
+        }
+        if let error = response.error(address) { throw error }
+        if let md5, response.headers.first(name: "etag")?.lowercased().filter({ $0 != "\"" }) == md5.hex { return }
+        if let sha256, response.headers.first(name: "x-amz-checksum-sha256") == sha256 { return }
+        if response.headers.first(name: "x-amz-server-side-encryption")?.hasPrefix("aws:kms") == true {
+            usesKMS.store(true, ordering: .relaxed)
+        }
+        guard try holds(name, content) else { throw .unavailable("it accepted \(name), but does not return the same bytes") }
+    }
+
+    private func holds(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) -> Bool {
+        let response = try requests.send(.GET, name)
+        guard let error = response.error(address) else { return response.content == content }
+        guard error == .notFound else { throw error }
+        throw .unavailable("it accepted \(name), but does not have it")
+    }
+
+    // MARK: - Reading
+
+    package func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer { try get(name).content }
+
+    package func read(_ name: String, range: Range<Int>) throws(ObjectStoreError) -> ByteBuffer {
+        let response = try get(name, range: "\(range.lowerBound)-\(range.upperBound - 1)")
+        if response.status == 206 { return response.content }
+        return ByteBuffer(response.content.readableBytesView.dropFirst(range.lowerBound).prefix(range.count))
+    }
+
+    package func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer {
+        ByteBuffer(try get(name, range: "-\(bytes)").content.readableBytesView.suffix(bytes))
+    }
+
+    /// A store may ignore the range, and send the whole object with status 200.
+    private func get(_ name: String, range: String? = nil) throws(ObjectStoreError) -> StoreResponse {
+        try requests.retry { _ throws(ObjectStoreError) in
+            let response = try requests.send(.GET, name, range.map { [("range", "bytes=\($0)")] } ?? [])
+            // The range begins past the end of the object.
+            if response.status == 416, range != nil { return StoreResponse(status: 206, content: ByteBuffer()) }
+            if let error = response.error(address) { throw error }
+            return response
+        }
+    }
+
+    package func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
+        let (prefix, after) = (address.prefix + prefix, after.map { address.prefix + $0 })
+        // XML cannot hold every character of a name.
+        var query = "encoding-type=url&list-type=2&prefix=\(PercentEncoding.encode(prefix))"
+        if let after { query += "&start-after=\(PercentEncoding.encode(after))" }
+        var tokens: Set<String> = []
+        var page = try readPage(query)
+        while true {
+            guard !page.names.dropFirst().contains(where: { $0 == after }) else { throw .refused("its object listing ignores start-after") }
+            let names = page.names.filter { $0 != after && $0.utf8.starts(with: prefix.utf8) }
+            // A page may be empty though more follow, as where many objects were deleted from a bucket with versions.
+            guard names.isEmpty, let token = page.next else {
+                return names.map { String(decoding: $0.utf8.dropFirst(address.prefix.utf8.count), as: UTF8.self) }
+            }
+            guard tokens.insert(token).inserted, tokens.count <= Self.emptyPagesMax else {
+                throw .unavailable("its object listing does not advance")
+            }
+            page = try readPage("continuation-token=\(PercentEncoding.encode(token))&\(query)")
+        }
+    }
+
+    private func readPage(_ query: String) throws(ObjectStoreError) -> (names: [String], next: String?) {
+        try requests.retry { _ throws(ObjectStoreError) in
+            let response = try requests.send(.GET, nil, query: query)
+            if let error = response.error(address) { throw error }
+            return try response.page()
+        }
     }
 }

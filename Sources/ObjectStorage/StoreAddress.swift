@@ -1,6 +1,6 @@
 /// The endpoint, bucket and key prefix of an S3-compatible store.
 package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
-    /// Why the settings are not a valid address.
+    /// Why the settings are not a valid address or source of credentials.
     package struct Problem: Error, Hashable, Sendable, CustomStringConvertible {
         package let description: String
     }
@@ -28,11 +28,14 @@ package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         self.bucket = bucket
         prefix = parts.dropFirst().map { "\($0)/" }.joined()
         self.region = region ?? "us-east-1"
+        guard self.region.utf8.allSatisfy(Self.isPlain) || endpoint?.isEmpty == false else {
+            throw Problem(description: "\(self.region) is not the name of a region")
+        }
         guard let endpoint, !endpoint.isEmpty else {
             isSecure = true
             // Amazon's wildcard certificate does not cover bucket names with a dot.
             let isHost = !bucket.contains(".")
-            host = (isHost ? "\(bucket)." : "") + "s3.\(self.region).amazonaws.com"
+            host = (isHost ? "\(bucket)." : "") + "s3.\(self.region).\(Self.domain(of: self.region))"
             path = isHost ? "/" : "/\(bucket)/"
             return
         }
@@ -48,6 +51,9 @@ package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         self.host = String(host)
         path = "/\(bucket)/"
     }
+
+    /// The domain of Amazon's services in a region.
+    static func domain(of region: String) -> String { region.hasPrefix("cn-") ? "amazonaws.com.cn" : "amazonaws.com" }
 
     static func isPlain(_ byte: UInt8) -> Bool {
         switch byte {

@@ -38,6 +38,12 @@ package struct StoreProfile: Sendable {
 
     package subscript(_ key: String) -> String? { values[key].flatMap { $0.isEmpty ? nil : $0 } }
 
+    /// Nil unless the profile has both keys.
+    package var credentials: StoreCredentials? {
+        guard let keyID = self["aws_access_key_id"], let secret = self["aws_secret_access_key"] else { return nil }
+        return StoreCredentials(keyID: keyID, secret: secret, sessionToken: self["aws_session_token"])
+    }
+
     private static func trimmed(_ text: some StringProtocol) -> String {
         let space: Set<Character> = [" ", "\t", "\u{FEFF}"]
         let front = text.drop { space.contains($0) }

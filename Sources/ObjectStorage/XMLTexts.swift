@@ -12,21 +12,21 @@ struct XMLTexts {
     init(_ document: ByteBuffer) {
         let builder = Builder()
         // Some stores send whitespace to keep the connection alive, which XML does not allow before its declaration.
-        isComplete = builder.parse(ControlReferences.mask(document.readableBytesView.drop(while: Self.isSpace)))
+        isComplete = builder.parse(ByteBuffer(document.readableBytesView.drop(while: Self.isSpace)))
         elements = builder.elements
     }
 
     /// The exact texts of the elements at a path from the root, in document order.
-    func all(_ path: String...) -> [String] { elements.filter { $0.path == path }.map { ControlReferences.unmask($0.text) } }
+    func all(_ path: String...) -> [String] { elements.filter { $0.path == path }.map { String(decoding: $0.text, as: UTF8.self) } }
 
     /// The text of the first element whose path ends with this name, without surrounding whitespace.
     func first(named name: String) -> String? {
         guard var text = elements.first(where: { $0.path.last == name })?.text.drop(while: Self.isSpace) else { return nil }
         while text.last.map(Self.isSpace) == true { text.removeLast() }
-        return ControlReferences.unmask(text)
+        return String(decoding: text, as: UTF8.self)
     }
 
-    private static func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 || byte == 0x0A || byte == 0x0D }
+    static func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 || byte == 0x0A || byte == 0x0D }
 
     /// Receives expat's callbacks.
     private final class Builder {
@@ -78,42 +78,5 @@ struct XMLTexts {
         private func end() {
             if let element = open.popLast() { elements.append(element) }
         }
-    }
-}
-
-/// AWS lists a control character in a key as a reference such as `&#x19;`, which XML 1.0 forbids. One foreign object must not make a
-/// listing unreadable, so such references pass through the parser as private-use characters.
-private enum ControlReferences {
-    private static let controls: Range<UInt32> = 0..<0x20
-    private static let shift: UInt32 = 0x10_FF00
-
-    static func mask(_ document: ByteBufferView) -> ByteBuffer {
-        var masked = ByteBuffer()
-        var rest = document
-        while let ampersand = rest.firstIndex(of: UInt8(ascii: "&")) {
-            masked.writeBytes(rest[...ampersand])
-            rest = rest[(ampersand + 1)...]
-            guard let end = rest.prefix(8).firstIndex(of: UInt8(ascii: ";")), let value = value(of: rest[..<end]), controls.contains(value),
-                ![0x09, 0x0A, 0x0D].contains(value)
-            else { continue }
-            masked.writeString("#\(shift + value)")
-            rest = rest[end...]
-        }
-        masked.writeBytes(rest)
-        return masked
-    }
-
-    static func unmask(_ text: some Collection<UInt8>) -> String {
-        let scalars: [Unicode.Scalar] = String(decoding: text, as: UTF8.self).unicodeScalars.map { scalar in
-            controls.contains(scalar.value &- shift) ? Unicode.Scalar(UInt8(scalar.value - shift)) : scalar
-        }
-        return String(String.UnicodeScalarView(scalars))
-    }
-
-    /// - Parameter name: the text between `&` and `;`.
-    private static func value(of name: ByteBufferView) -> UInt32? {
-        let text = String(decoding: name, as: UTF8.self)
-        if text.hasPrefix("#x") { return UInt32(text.dropFirst(2), radix: 16) }
-        return text.hasPrefix("#") ? UInt32(text.dropFirst()) : nil
     }
 }

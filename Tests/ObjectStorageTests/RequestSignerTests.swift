@@ -61,13 +61,13 @@ struct StoreAddressTests {
 }
 
 @Suite("What a store answers")
-struct StoreAnswerTests {
+struct StoreResponseTests {
     private let address: StoreAddress
 
     init() throws { address = try StoreAddress("s3://b", endpoint: "http://h", region: nil) }
 
     private func error(_ status: Int, _ text: String = "") -> ObjectStoreError? {
-        StoreAnswer(status: status, content: ByteBuffer(string: text)).error(address)
+        StoreResponse(status: status, content: ByteBuffer(string: text)).error(address)
     }
 
     @Test func saysWhetherItMayDoSoLater() {
@@ -82,13 +82,13 @@ struct StoreAnswerTests {
     @Test func namesObjects() throws {
         let text =
             "<ListBucketResult><Name>b</Name><Contents><Key>a/1</Key></Contents><Contents><Key>a/2</Key><Size>1</Size></Contents></ListBucketResult>"
-        #expect(try StoreAnswer(status: 200, content: ByteBuffer(string: text)).page().names == ["a/1", "a/2"])
+        #expect(try StoreResponse(status: 200, content: ByteBuffer(string: text)).page().names == ["a/1", "a/2"])
     }
 
     @Test(arguments: [
         "", "<html>Welcome</html>", "<ListBucketResult><Contents><Key>a/1</Key>", "<Error><Code>InternalError</Code></Error>",
     ])
     func whatIsNoWholeListIsNoEmptyOne(text: String) {
-        #expect(throws: ObjectStoreError.self) { try StoreAnswer(status: 200, content: ByteBuffer(string: text)).page() }
+        #expect(throws: ObjectStoreError.self) { try StoreResponse(status: 200, content: ByteBuffer(string: text)).page() }
     }
 }

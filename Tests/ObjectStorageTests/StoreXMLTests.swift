@@ -7,11 +7,12 @@ import Testing
 /// The forms in which a store may write its XML.
 struct StoreXMLTests {
     private func page(_ text: String) throws(ObjectStoreError) -> (names: [String], next: String?) {
-        try StoreAnswer(status: 200, content: ByteBuffer(string: text)).page()
+        try StoreResponse(status: 200, content: ByteBuffer(string: text)).page()
     }
 
     private func error(_ status: Int, _ text: String) throws -> ObjectStoreError? {
-        StoreAnswer(status: status, content: ByteBuffer(string: text)).error(try StoreAddress("s3://b", endpoint: "http://h", region: nil))
+        StoreResponse(status: status, content: ByteBuffer(string: text)).error(
+            try StoreAddress("s3://b", endpoint: "http://h", region: nil))
     }
 
     private static func listing(key: String) -> String { "<ListBucketResult><Contents><Key>\(key)</Key></Contents></ListBucketResult>" }
@@ -33,7 +34,7 @@ struct StoreXMLTests {
     }
 
     @Test func aKeyMayHaveControlCharacters() throws {
-        let text = "<ListBucketResult><Contents><Key>a&#x19;&#1;&#10;&amp;&#65;</Key></Contents></ListBucketResult>"
+        let text = "<ListBucketResult><Contents><Key>a%19%01%0A%26A</Key></Contents><EncodingType>url</EncodingType></ListBucketResult>"
         #expect(try page(text).names == ["a\u{19}\u{1}\n&A"])
     }
 

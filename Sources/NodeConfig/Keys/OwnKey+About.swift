@@ -101,13 +101,24 @@ extension OwnKey {
         case .archive:
             About(
                 "s3://...", nil, allowed: "s3://BUCKET or s3://BUCKET/PREFIX, the same on every node",
-                "The S3-compatible object store for tiered storage, used by topics with remote.storage.enable=true. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials."
+                "The S3-compatible object store for tiered storage, used by topics with remote.storage.enable=true."
             )
         case .archiveEndpoint:
             About(
                 "url", "AWS_ENDPOINT_URL, or else Amazon S3", allowed: "https://HOST:PORT, for instance http://127.0.0.1:8333",
                 "The archive's S3 endpoint, for example that of SeaweedFS or MinIO.")
         case .archiveRegion: About("name", "AWS_REGION, or else us-east-1", allowed: "a name like eu-central-1", "The archive's region.")
+        case .archiveCredentials:
+            About(
+                "source", "keys", allowed: "keys, web-identity, container or instance",
+                "Where the archive's credentials come from. keys: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials. The others are the roles of AWS's SDKs."
+            )
+        case .archiveEncryption:
+            About("kind", "the bucket's own", allowed: "AES256, aws:kms or aws:kms:dsse", "The server-side encryption of uploaded objects.")
+        case .archiveKMSKey:
+            About("key", "the store's own", allowed: "the id or ARN of a key", "The KMS key for archive.encryption=aws:kms.")
+        case .archiveProxy:
+            About("url", nil, allowed: "http://HOST:PORT or http://USER:PASSWORD@HOST:PORT", "An HTTP proxy for the archive and for STS.")
         case .queueBroker:
             About(
                 "host:port", nil, allowed: "HOST:PORT, for instance 127.0.0.1:17777",

@@ -25,6 +25,10 @@ package enum OwnKey: String, CaseIterable {
     case archive
     case archiveEndpoint = "archive.endpoint"
     case archiveRegion = "archive.region"
+    case archiveCredentials = "archive.credentials"
+    case archiveEncryption = "archive.encryption"
+    case archiveKMSKey = "archive.kms-key"
+    case archiveProxy = "archive.proxy"
     case queueBroker = "seaweedmq.broker"
     case queueFiler = "seaweedmq.filer"
     case cores

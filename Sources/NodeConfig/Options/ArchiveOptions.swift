@@ -1,65 +1,114 @@
 package import Environment
 package import ObjectStorage
 
-/// The object store for tiered storage. Credentials come from the same places as for the AWS tools, never from Martlet's own settings.
+/// The object store for tiered storage. Keys come from the same places as for the AWS tools, never from Martlet's own settings.
 package struct ArchiveOptions: Equatable {
-    package let address: StoreAddress
-    package let credentials: StoreCredentials
-    /// A PEM file with the CAs that may issue the store's certificate; nil for the system's trusted CAs.
-    package let authorities: String?
+    package let store: StoreSettings
     var warnings: [String] = []
 
+    package var address: StoreAddress { store.address }
+
     /// A client of the store. The caller closes it.
-    package func openStore(clock: any Environment.Clock) -> S3Store {
-        S3Store(address, credentials, authorities: authorities, clock: clock)
-    }
+    package func openStore(clock: any Environment.Clock) -> S3Store { S3Store(store, clock: clock) }
 
     /// - Returns: nil if there is no archive.
     package static func read(_ settings: [Setting], environment: [String: String]) throws(ConfigurationError) -> ArchiveOptions? {
-        func given(_ key: OwnKey) -> Setting? { settings.first { $0.key == key.rawValue } }
-        func variable(_ names: String...) -> String? { names.lazy.compactMap { environment[$0] }.first { !$0.isEmpty } }
-        guard let place = given(.archive), !place.value.isEmpty else {
-            guard let idle = given(.archiveEndpoint) ?? given(.archiveRegion) else { return nil }
+        var reader = ArchiveReader(settings: settings, variables: environment.filter { !$0.value.isEmpty })
+        guard let place = reader.given(.archive) else {
+            guard let idle = OwnKey.allCases.filter({ $0.rawValue.hasPrefix("archive.") }).compactMap(reader.given).first else {
+                return nil
+            }
             throw ConfigurationError(idle, "\(idle.key) is set, but archive is not: \(OwnKey.archive.about.allowed)")
         }
-        let name = variable("AWS_PROFILE") ?? "default"
-        let home = variable("HOME") ?? ""
-        let secrets = variable("AWS_SHARED_CREDENTIALS_FILE") ?? "\(home)/.aws/credentials"
-        var warnings: [String] = []
-        func profile(_ path: String) throws(ConfigurationError) -> StoreProfile {
-            // The AWS tools also ignore missing files.
-            guard !home.isEmpty || !path.hasPrefix("/.aws"), FileProblem(path) == nil else { return StoreProfile("", profile: name) }
-            do throws(FileProblem) {
-                return StoreProfile(try TextFile.read(path), profile: name)
-            } catch {
-                throw ConfigurationError(place, "\(path) cannot be read: \(error)")
+        let store = try reader.readStore(at: place)
+        return ArchiveOptions(store: store, warnings: reader.warnings)
+    }
+}
+
+/// Combines the `archive` settings with the variables and files of the AWS tools.
+private struct ArchiveReader {
+    let settings: [Setting]
+    let variables: [String: String]
+    var warnings: [String] = []
+
+    private var profileName: String { variables["AWS_PROFILE"] ?? "default" }
+    private var home: String { variables["HOME"] ?? "" }
+
+    func given(_ key: OwnKey) -> Setting? { settings.first { $0.key == key.rawValue }.flatMap { $0.value.isEmpty ? nil : $0 } }
+
+    mutating func readStore(at place: Setting) throws(ConfigurationError) -> StoreSettings {
+        let address = try readAddress(place)
+        var store = StoreSettings(address, try readCredentials(for: address, place))
+        store.authorities = variables["AWS_CA_BUNDLE"]
+        if let setting = given(.archiveEncryption) {
+            store.encryption = StoreEncryption(rawValue: setting.value)
+            guard store.encryption != nil else { throw ConfigurationError(setting, allowed: OwnKey.archiveEncryption.about.allowed) }
+        }
+        if let setting = given(.archiveKMSKey) {
+            guard store.encryption?.usesKMS == true else {
+                throw ConfigurationError(setting, "\(setting.key) needs \(OwnKey.archiveEncryption.rawValue)=aws:kms")
             }
+            store.kmsKey = setting.value
         }
-        let (secret, common) = (try profile(secrets), try profile(variable("AWS_CONFIG_FILE") ?? "\(home)/.aws/config"))
-        if secret["aws_secret_access_key"] != nil, FileProblem.isReadableByAll(secrets) {
-            warnings.append("\(secrets) holds a secret, and every user on this machine can read it: chmod o-r \(secrets)")
+        if let setting = given(.archiveProxy) {
+            store.proxy = StoreProxy(setting.value)
+            guard store.proxy != nil else { throw ConfigurationError(setting, allowed: OwnKey.archiveProxy.about.allowed) }
         }
-        let address: StoreAddress
+        return store
+    }
+
+    private func readAddress(_ place: Setting) throws(ConfigurationError) -> StoreAddress {
+        let common = try readProfile(variables["AWS_CONFIG_FILE"] ?? "\(home)/.aws/config", place)
+        // An empty setting selects Amazon S3, whatever the variables say.
+        let named = settings.first { $0.key == OwnKey.archiveEndpoint.rawValue }?.value
+        let endpoint: String? = named ?? variables["AWS_ENDPOINT_URL_S3"] ?? variables["AWS_ENDPOINT_URL"]
+        let region: String? = given(.archiveRegion)?.value ?? variables["AWS_REGION"] ?? variables["AWS_DEFAULT_REGION"]
         do throws(StoreAddress.Problem) {
-            address = try StoreAddress(
-                place.value,
-                endpoint: given(.archiveEndpoint)?.value ?? variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") ?? common["endpoint_url"],
-                region: given(.archiveRegion)?.value ?? variable("AWS_REGION", "AWS_DEFAULT_REGION") ?? common["region"])
+            return try StoreAddress(place.value, endpoint: endpoint ?? common["endpoint_url"], region: region ?? common["region"])
         } catch {
             throw ConfigurationError(
                 place, "\(place.key)=\(place.value) cannot be used: \(error); expected \(OwnKey.archive.about.allowed)")
         }
-        let credentials: StoreCredentials
-        if let id = variable("AWS_ACCESS_KEY_ID"), let key = variable("AWS_SECRET_ACCESS_KEY") {
-            credentials = StoreCredentials(keyID: id, secret: key, sessionToken: variable("AWS_SESSION_TOKEN"))
-        } else if let id = secret["aws_access_key_id"], let key = secret["aws_secret_access_key"] {
-            credentials = StoreCredentials(keyID: id, secret: key, sessionToken: secret["aws_session_token"])
-        } else {
-            throw ConfigurationError(
-                place,
-                "the archive needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them in \(secrets) under [\(name)]"
-            )
+    }
+
+    private mutating func readCredentials(for address: StoreAddress, _ place: Setting) throws(ConfigurationError) -> CredentialSource {
+        guard let setting = given(.archiveCredentials), setting.value != "keys" else { return try readKeys(place) }
+        do throws(StoreAddress.Problem) {
+            switch setting.value {
+            case "web-identity": return try .webIdentity(variables, for: address)
+            case "container": return try .container(variables)
+            case "instance": return try .instance(variables)
+            default: break
+            }
+        } catch {
+            throw ConfigurationError(setting, "\(setting.key)=\(setting.value) cannot be used: \(error)")
         }
-        return ArchiveOptions(address: address, credentials: credentials, authorities: variable("AWS_CA_BUNDLE"), warnings: warnings)
+        throw ConfigurationError(setting, allowed: OwnKey.archiveCredentials.about.allowed)
+    }
+
+    private mutating func readKeys(_ place: Setting) throws(ConfigurationError) -> CredentialSource {
+        let path = variables["AWS_SHARED_CREDENTIALS_FILE"] ?? "\(home)/.aws/credentials"
+        let inFile = try readProfile(path, place).credentials
+        if inFile != nil, FileProblem.isReadableByAll(path) {
+            warnings.append("\(path) holds a secret, and every user on this machine can read it: chmod o-r \(path)")
+        }
+        if let id = variables["AWS_ACCESS_KEY_ID"], let key = variables["AWS_SECRET_ACCESS_KEY"] {
+            return .fixed(StoreCredentials(keyID: id, secret: key, sessionToken: variables["AWS_SESSION_TOKEN"]))
+        }
+        if let inFile { return .file(path: path, profile: profileName, initial: inFile) }
+        throw ConfigurationError(
+            place,
+            "the archive needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them in \(path) under [\(profileName)]"
+                + "; to use a role, set \(OwnKey.archiveCredentials.rawValue) to web-identity, container or instance")
+    }
+
+    private func readProfile(_ path: String, _ place: Setting) throws(ConfigurationError) -> StoreProfile {
+        // The AWS tools also ignore missing files.
+        guard !home.isEmpty || !path.hasPrefix("/.aws"), FileProblem(path) == nil else { return StoreProfile("", profile: profileName) }
+        do throws(FileProblem) {
+            return StoreProfile(try TextFile.read(path), profile: profileName)
+        } catch {
+            throw ConfigurationError(place, "\(path) cannot be read: \(error)")
+        }
     }
 }

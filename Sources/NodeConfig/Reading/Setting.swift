@@ -30,7 +30,10 @@ package struct Setting: Hashable {
         return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
     }
 
-    var isSecret: Bool { BrokerConfigs.definition(key)?.isSensitive ?? false || Self.secretEndings.contains(where: key.hasSuffix) }
+    var isSecret: Bool {
+        if key == OwnKey.archiveProxy.rawValue { return value.contains("@") }
+        return BrokerConfigs.definition(key)?.isSensitive ?? false || Self.secretEndings.contains(where: key.hasSuffix)
+    }
 
     private static let secretEndings = [
         "password", "passphrase", "token", "jaas.config", "secret", "secret.key", "master.key", "keystore.key",

@@ -57,6 +57,10 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.archive)) var archive: String?
     @Option(help: .about(.archiveEndpoint)) var archiveEndpoint: String?
     @Option(help: .about(.archiveRegion)) var archiveRegion: String?
+    @Option(help: .about(.archiveCredentials)) var archiveCredentials: String?
+    @Option(help: .about(.archiveEncryption)) var archiveEncryption: String?
+    @Option(help: .about(.archiveKMSKey)) var archiveKmsKey: String?
+    @Option(help: .about(.archiveProxy)) var archiveProxy: String?
     @Option(help: .about(.queueBroker)) var seaweedmqBroker: String?
     @Option(help: .about(.queueFiler)) var seaweedmqFiler: String?
     @Option(help: .about(.cores)) var cores: String?
@@ -83,6 +87,8 @@ struct Serve: AsyncParsableCommand {
             (.archiveRegion, archiveRegion), (.queueBroker, seaweedmqBroker), (.queueFiler, seaweedmqFiler), (.cores, cores),
             (.logLevel, logLevel), (.firstUserName, firstUserName), (.firstUserPasswordFile, firstUserPasswordFile),
             (.logFormat, logFormat), (.featureLevelMax, featureLevelMax), (.consoleListener, consoleListener), (.consoleCA, consoleCa),
+            (.archiveCredentials, archiveCredentials), (.archiveEncryption, archiveEncryption), (.archiveKMSKey, archiveKmsKey),
+            (.archiveProxy, archiveProxy),
         ]
         return own.compactMap { key, value in
             value.map { Setting(key: key.rawValue, value: $0, source: .flag(key.flagName)) }

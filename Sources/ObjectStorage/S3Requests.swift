@@ -1,0 +1,85 @@
+import Environment
+import Glibc
+import NIOCore
+import NIOHTTP1
+import Synchronization
+
+/// Signs and sends the requests of an ``S3Store``, and retries them with exponential backoff.
+final class S3Requests: Sendable {
+    private static let attemptsMax = 5
+    /// The longest pause after the first attempt. It doubles with each attempt.
+    private static let firstPause: Duration = .milliseconds(100)
+    /// No attempt begins later than this, so a store that hangs gets two.
+    private static let retryWindow: Duration = .seconds(45)
+
+    private let address: StoreAddress
+    private let transport: any StoreTransport
+    private let provider: CredentialProvider
+    private let clock: any Environment.Clock
+    private let sleep: @Sendable (Duration) -> Void
+    private let jitter: Mutex<SeededRandom>
+    private let isStopped = Atomic(false)
+
+    init(
+        _ address: StoreAddress, transport: any StoreTransport, provider: CredentialProvider, clock: any Environment.Clock,
+        sleep: @escaping @Sendable (Duration) -> Void
+    ) {
+        (self.address, self.transport, self.provider, self.clock, self.sleep) = (address, transport, provider, clock, sleep)
+        jitter = Mutex(SeededRandom(seed: UInt64(truncatingIfNeeded: clock.now.nanoseconds)))
+    }
+
+    func stopRetrying() { isStopped.store(true, ordering: .relaxed) }
+
+    /// Repeats an operation while it throws ``ObjectStoreError/unavailable(_:)``.
+    /// - Parameter attempt: gets true if an earlier attempt may have taken effect.
+    func retry<Value>(_ attempt: (_ isRepeated: Bool) throws(ObjectStoreError) -> Value) throws(ObjectStoreError) -> Value {
+        let deadline = clock.now + Self.retryWindow
+        var failures = 0
+        while true {
+            do throws(ObjectStoreError) { return try attempt(failures > 0) } catch {
+                failures += 1
+                guard case .unavailable = error, failures < Self.attemptsMax, clock.now < deadline, !isStopped.load(ordering: .relaxed)
+                else { throw error }
+                let percent = jitter.withLock { Int.random(in: 50...100, using: &$0) }
+                sleep(Self.firstPause * (1 << (failures - 1)) * percent / 100)
+            }
+        }
+    }
+
+    /// Sends a request once, or twice if its credentials were rejected and the source has new ones.
+    /// - Parameter name: the object; nil addresses the bucket.
+    func send(
+        _ method: HTTPMethod, _ name: String?, _ headers: [RequestSigner.Header] = [], query: String = "", content: ByteBuffer? = nil
+    ) throws(ObjectStoreError) -> StoreResponse {
+        // A path-style bucket URL has no trailing slash.
+        let path =
+            name.map { address.path + PercentEncoding.encode(address.prefix + $0, keepingSlashes: true) }
+            ?? (address.path == "/" ? "/" : String(address.path.dropLast()))
+        let url = "\(address.isSecure ? "https" : "http")://\(address.host)\(path)\(query.isEmpty ? "" : "?\(query)")"
+        // S3 demands a signature for these. A proxy may change the others.
+        let isSigned = { (header: RequestSigner.Header) in header.name.hasPrefix("x-amz-") || header.name.hasPrefix("content-") }
+        func sendSigned(with credentials: StoreCredentials) throws(ObjectStoreError) -> StoreResponse {
+            let signed = RequestSigner(credentials: credentials, region: address.region).headers(
+                method.rawValue, host: address.host, path: path, query: query, at: Self.time(clock.wallTime),
+                content: address.isSecure ? nil : content ?? ByteBuffer(), adding: headers.filter(isSigned))
+            var request = StoreRequest(method: method, url: url, headers: ["host": address.host], content: content)
+            for header in signed + headers.filter({ !isSigned($0) }) { request.headers.add(name: header.name, value: header.value) }
+            return try transport.send(request)
+        }
+        let credentials = try provider.credentials()
+        let response = try sendSigned(with: credentials)
+        guard response.rejectsCredentials else { return response }
+        let renewed = try provider.credentials(replacing: credentials)
+        return renewed == credentials ? response : try sendSigned(with: renewed)
+    }
+
+    /// `20261224T165400Z`
+    private static func time(_ time: WallTime) -> String {
+        var seconds = time_t(time.milliseconds / 1000)
+        var parts = tm()
+        gmtime_r(&seconds, &parts)
+        func digits(_ number: Int32) -> String { number < 10 ? "0\(number)" : "\(number)" }
+        let day = "\(parts.tm_year + 1900)\(digits(parts.tm_mon + 1))\(digits(parts.tm_mday))"
+        return "\(day)T\(digits(parts.tm_hour))\(digits(parts.tm_min))\(digits(parts.tm_sec))Z"
+    }
+}

@@ -1,0 +1,162 @@
+import Environment
+import NIOCore
+import NIOHTTP1
+import Testing
+
+@testable import ObjectStorage
+
+struct S3StoreTests {
+    private let abc = ByteBuffer(string: "abc")
+    /// The hashes of "abc" in RFC 1321 and FIPS 180.
+    private static let stored = StoreResponse(200, "", ["ETag": "\"900150983cd24fb0d6963f7d28e17f72\""])
+    private static let sha256 = "ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0="
+
+    private static func listing(_ names: [String], next: String? = nil) -> StoreResponse {
+        let more = next.map { "<IsTruncated>true</IsTruncated><NextContinuationToken>\($0)</NextContinuationToken>" } ?? ""
+        let contents = names.map { "<Contents><Key>\($0)</Key></Contents>" }.joined()
+        return StoreResponse(200, "<ListBucketResult><EncodingType>url</EncodingType>\(more)\(contents)</ListBucketResult>")
+    }
+
+    @Test func anUploadHasSignedChecksumAndEncryptionHeaders() throws {
+        let script = ScriptedStore { _, _ in StoreResponse(200, "", ["x-amz-checksum-sha256": Self.sha256, "etag": "\"other\""]) }
+        try script.open { ($0.encryption, $0.kmsKey) = (.kms, "key") }.create("a", abc)
+        let headers = try #require(script.requests.first).headers
+        #expect(script.requests.count == 1)
+        #expect(headers["content-md5"] == ["kAFQmDzST7DWlj99KOF/cg=="] && headers["x-amz-checksum-sha256"] == [Self.sha256])
+        #expect(headers["x-amz-server-side-encryption"] == ["aws:kms"] && headers["if-none-match"] == ["*"])
+        let signed =
+            "SignedHeaders=content-md5;content-type;host;x-amz-checksum-sha256;x-amz-content-sha256;x-amz-date;"
+            + "x-amz-server-side-encryption;x-amz-server-side-encryption-aws-kms-key-id,"
+        #expect(headers.first(name: "authorization")?.contains(signed) == true)
+    }
+
+    @Test func aBucketThatEncryptsWithKMSIsReadBackOnlyOnce() throws {
+        let script = ScriptedStore { request, _ in
+            if request.method == .GET { return StoreResponse(200, "abc") }
+            var headers: HTTPHeaders = ["etag": "\"other\"", "x-amz-server-side-encryption": "aws:kms"]
+            for checksum in request.headers["x-amz-checksum-sha256"] { headers.add(name: "x-amz-checksum-sha256", value: checksum) }
+            return StoreResponse(200, "", headers)
+        }
+        let store = try script.open()
+        for name in ["a", "b"] { try store.create(name, abc) }
+        #expect(script.requests.map(\.method) == [.PUT, .GET, .PUT])
+    }
+
+    @Test(arguments: [
+        StoreResponse(200), StoreResponse(200, "OK"), StoreResponse(200, "", ["etag": "\"00000000000000000000000000000000\""]),
+        StoreResponse(200, code: "InternalError"),
+    ])
+    func anUploadWithoutConfirmationFails(response: StoreResponse) throws {
+        let store = try ScriptedStore { _, _ in response }.open()
+        #expect(throws: ObjectStoreError.unavailable("it accepted a, but does not return the same bytes")) { try store.create("a", abc) }
+        #expect(throws: ObjectStoreError.self) { try store.replace("a", abc) }
+    }
+
+    @Test(arguments: [
+        StoreResponse(200, "\n<!DOCTYPE HTML><p>Sign in"), StoreResponse(200, "<html>"), StoreResponse(404, "<html>Not Found</html>"),
+        StoreResponse(200, "Welcome", ["Content-Type": "text/html; charset=utf-8"]),
+    ])
+    func aWebPageIsNoResultOfAnyRequest(page: StoreResponse) throws {
+        let store = try ScriptedStore { _, _ in page }.open()
+        let operations: [() throws -> Void] = [
+            { try store.create("a", abc) }, { try store.replace("a", abc) }, { _ = try store.read("a") }, { try store.remove("a") },
+            { _ = try store.read("a", range: 1..<2) }, { _ = try store.readEnd("a", bytes: 1) }, { _ = try store.list("", after: nil) },
+        ]
+        for operation in operations {
+            let error = #expect(throws: ObjectStoreError.self) { try operation() }
+            #expect(error?.description.contains("with a web page") == true)
+        }
+    }
+
+    @Test func aRangeIsReturnedWhateverItHoldsAndEvenIfTheStoreIgnoresIt() throws {
+        #expect(String(buffer: try ScriptedStore { _, _ in StoreResponse(206, "<html>") }.open().read("a", range: 3..<9)) == "<html>")
+        let whole = try ScriptedStore { _, _ in StoreResponse(200, "abcdef") }.open()
+        #expect(try String(buffer: whole.read("a", range: 2..<4)) == "cd" && String(buffer: whole.readEnd("a", bytes: 2)) == "ef")
+        #expect(try ScriptedStore { _, _ in StoreResponse(416) }.open().read("a", range: 9..<10).readableBytes == 0)
+    }
+
+    @Test func everyRequestIsRetriedWithBackoff() throws {
+        let script = ScriptedStore { request, number throws(ObjectStoreError) in
+            if number % 3 == 0 { return StoreResponse(503, code: "SlowDown") }
+            if number % 3 == 1 { throw .unavailable("connection reset") }
+            return request.method == .PUT ? Self.stored : request.method == .DELETE ? StoreResponse(204) : Self.listing(["p/a"])
+        }
+        let store = try script.open()
+        try store.create("a", abc)
+        try store.replace("a", abc)
+        _ = try store.read("a")
+        #expect(try store.list("", after: nil) == ["a"])
+        try store.remove("a")
+        #expect(script.requests.count == 15 && script.pauses.count == 10)
+    }
+
+    @Test func retriesEndAndRejectionsAreNotRetried() throws {
+        let busy = ScriptedStore { _, _ in StoreResponse(503, code: "SlowDown") }
+        #expect(throws: ObjectStoreError.unavailable("status 503, SlowDown")) { try busy.open().read("a") }
+        #expect(busy.requests.count == 5)
+        for (pause, longest) in zip(busy.pauses, [100, 200, 400, 800]) {
+            #expect((longest / 2...longest).contains(Int(pause.milliseconds)))
+        }
+        let denying = ScriptedStore { _, _ in StoreResponse(403, code: "AccessDenied") }
+        #expect(throws: ObjectStoreError.refused("status 403, AccessDenied")) { try denying.open().remove("a") }
+        #expect(denying.requests.count == 1)
+    }
+
+    @Test(arguments: [(true, "abc", nil), (true, "xyz", .exists), (false, "abc", .exists)] as [(Bool, String, ObjectStoreError?)])
+    func aRetriedCreateSucceedsIfItFindsItsOwnObject(losesResponse: Bool, held: String, expected: ObjectStoreError?) throws {
+        let store = try ScriptedStore { request, number throws(ObjectStoreError) in
+            if number == 0, losesResponse { throw .unavailable("connection reset") }
+            return request.method == .PUT ? StoreResponse(412) : StoreResponse(200, held)
+        }.open()
+        if let expected { #expect(throws: expected) { try store.create("a", abc) } } else { try store.create("a", abc) }
+    }
+
+    @Test func oddNamesAreListedAndAddressed() throws {
+        let script = ScriptedStore { _, _ in Self.listing(["p/a%26b", "p/a+b%2B%19", "p/%CC%81%zz%4"]) }
+        let store = try script.open()
+        #expect(try store.list("", after: "a &") == ["a&b", "a b+\u{19}", "\u{301}%zz%4"])
+        _ = try store.read("x/a b?#")
+        #expect(
+            script.requests.map(\.url) == [
+                "http://store.invalid/b?encoding-type=url&list-type=2&prefix=p%2F&start-after=p%2Fa%20%26",
+                "http://store.invalid/b/p/x/a%20b%3F%23",
+            ])
+    }
+
+    @Test func anyNameSurvivesEncoding() {
+        var random = SeededRandom(seed: 1)
+        let alphabet = Array("%+ &/aF0\u{0}\u{19}é日".unicodeScalars)
+        for _ in 0..<500 {
+            let name = String(String.UnicodeScalarView((0..<8).compactMap { _ in alphabet.randomElement(using: &random) }))
+            #expect(PercentEncoding.decode(PercentEncoding.encode(name)) == name)
+            #expect(PercentEncoding.decode(name).unicodeScalars.count <= 8)
+        }
+    }
+
+    @Test func aListingContinuesPastEmptyPages() throws {
+        let script = ScriptedStore { _, number in number < 3 ? Self.listing([], next: "t\(number)") : Self.listing(["p/a"]) }
+        #expect(try script.open().list("", after: nil) == ["a"])
+        #expect(script.requests.last?.url.contains("?continuation-token=t2&encoding-type") == true)
+    }
+
+    @Test func noListingIsEndless() throws {
+        let scripts: [ScriptedStore.Script] = [
+            { _, _ in Self.listing(["p/a", "p/b"], next: "t") }, { _, _ in Self.listing([], next: "t") },
+            { _, number in Self.listing([number % 2 == 0 ? "p/a" : "p/b"]) },
+            { _, _ in StoreResponse(200, "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>") },
+        ]
+        for script in scripts { #expect(throws: ObjectStoreError.self) { try ScriptedStore(script).open().names("") } }
+    }
+
+    @Test func chinaHasItsOwnDomain() throws {
+        #expect(try StoreAddress("s3://b", endpoint: nil, region: "cn-north-1").host == "b.s3.cn-north-1.amazonaws.com.cn")
+    }
+
+    @Test func aProxyIsParsedAndHidesItsPassword() throws {
+        let proxy = try #require(StoreProxy("http://me:p%40ss@proxy.invalid:3128"))
+        #expect(proxy.user == "me" && proxy.password == "p@ss" && "\(proxy)" == "proxy.invalid:3128")
+        for url in ["proxy.invalid:3128", "https://proxy.invalid:1", "http://proxy.invalid", "http://proxy.invalid:1/a"] {
+            #expect(StoreProxy(url) == nil)
+        }
+    }
+}
