@@ -101,8 +101,6 @@ import Testing
         }
         #expect(ErrorCode(transaction: .invalidTxnState, toProduce: 12) == .transactionAbortable)
         #expect(ErrorCode(transaction: .producerFenced, toProduce: 12) == .invalidProducerEpoch)
-        #expect(ErrorCode.producerFenced.told(in: 1, fencedSince: 2) == .invalidProducerEpoch)
-        #expect(ErrorCode.producerFenced.told(in: 2, fencedSince: 2) == .producerFenced)
     }
 
     /// What administrators ask. Kafka's admin client tries again after every code that is retriable, and tells the others: what passes by

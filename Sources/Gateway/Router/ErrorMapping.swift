@@ -85,11 +85,6 @@ extension ErrorCode {
             }
     }
 
-    /// Replaces PRODUCER_FENCED with INVALID_PRODUCER_EPOCH in versions before `first`, which predate that code (KIP-588).
-    func told(in version: Int16, fencedSince first: Int16) -> ErrorCode {
-        self == .producerFenced && version < first ? .invalidProducerEpoch : self
-    }
-
     package init(_ kind: OperationError.Kind) {
         self =
             switch kind {

@@ -93,7 +93,7 @@ package final class TransactionJoiner {
             switch answer {
             case nil: done(.notCoordinator)
             case .success: done(.none)
-            case .failure(let error): done(error.told(in: request.version, fencedSince: 2))
+            case .failure(let error): done(error.known(to: request))
             }
         }
     }

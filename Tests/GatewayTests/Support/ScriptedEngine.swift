@@ -21,6 +21,7 @@ final class ScriptedEngine: StorageEngine {
 
     private(set) var appended: [AppendBatch] = []
     private(set) var queries: [OffsetQuery] = []
+    var readFailure: StorageError?
     var appendOutcome: Result<AppendOutcome, StorageError> = .success(AppendOutcome(baseOffset: 0, logStart: 0))
     var offsetOutcome: Result<OffsetOutcome, StorageError> = .success(OffsetOutcome(offset: 7, timestamp: -1, leaderEpoch: 0))
 
@@ -39,6 +40,7 @@ final class ScriptedEngine: StorageEngine {
     func read(_ request: ReadRequest, from group: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
         reads += 1
         onRead(reads)
+        if let readFailure { return done(.failure(readFailure)) }
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         guard (0...partition.end).contains(request.offset) else {
             return done(.failure(.offsetOutOfRange(logStart: 0, logEnd: partition.end)))

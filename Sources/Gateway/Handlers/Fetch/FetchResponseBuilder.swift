@@ -20,6 +20,7 @@ struct FetchResponseBuilder {
             data[index] = partitions.emptyData(at: index, error: .notLeaderOrFollower)
             request.connection.fetches.noteMetadataRefreshSent()
         }
+        for index in data.indices where !data[index].errorCode.isNone { data[index].errorCode = data[index].errorCode.known(to: request) }
         var response = FetchResponse()
         var listed: Set<FetchTarget.Key>?
         if let session {

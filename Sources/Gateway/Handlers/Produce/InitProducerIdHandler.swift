@@ -53,7 +53,7 @@ struct InitProducerIdHandler: RequestHandler {
         } done: { result in
             switch result {
             case .success(.success(let producer)): Self.answer(request, producer)
-            case .success(.failure(let code)): Self.fail(request, code.told(in: request.version, fencedSince: 4))
+            case .success(.failure(let code)): Self.fail(request, code.known(to: request))
             case .failure(let error): Self.fail(request, ErrorCode(error, to: request.apiKey))
             }
         }

@@ -64,7 +64,7 @@ final class PendingProduce {
     func fail(_ code: ErrorCode) {
         for topic in response.responses.indices {
             for partition in response.responses[topic].partitionResponses.indices {
-                response.responses[topic].partitionResponses[partition].errorCode = code
+                response.responses[topic].partitionResponses[partition].errorCode = code.known(to: request)
             }
         }
         finish()

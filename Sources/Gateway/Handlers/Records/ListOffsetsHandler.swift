@@ -116,7 +116,7 @@ struct ListOffsetsHandler: RequestHandler {
             }
             guard case .success(let found) = outcome else {
                 // Clients know OFFSET_NOT_AVAILABLE from v5 (KIP-207).
-                $0.errorCode = outcome.code == .offsetNotAvailable && version < 5 ? .leaderNotAvailable : outcome.code
+                $0.errorCode = outcome.code.known(to: .listOffsets, version: version)
                 return
             }
             $0.timestamp = found.timestamp

@@ -49,7 +49,7 @@ struct OffsetForLeaderEpochHandler: RequestHandler {
                         let outcome = next.next() ?? .unknown(.unknownServerError)
                         return .with {
                             $0.partition = partition.partition
-                            $0.errorCode = outcome.code
+                            $0.errorCode = outcome.code.known(to: request)
                             guard case .success(let found) = outcome else { return }
                             $0.leaderEpoch = found.leaderEpoch
                             $0.endOffset = found.offset

@@ -27,7 +27,7 @@ struct EndTxnHandler: RequestHandler {
                 EndTxnResponse.with { response in
                     switch result {
                     case .failure(let error): response.errorCode = ErrorCode(error, to: request.apiKey)
-                    case .success(.failure(let code)): response.errorCode = code.told(in: request.version, fencedSince: 2)
+                    case .success(.failure(let code)): response.errorCode = code.known(to: request)
                     case .success(.success(let next)):
                         guard raisesEpoch else { return }
                         (response.producerId, response.producerEpoch) = (next.id, next.epoch)

@@ -74,7 +74,7 @@ struct TxnOffsetCommitHandler: RequestHandler {
     }
 
     private static func respond(_ message: TxnOffsetCommitRequest, _ request: Request, _ code: (String, Int32) -> ErrorCode) {
-        request.respond(TxnOffsetCommitResponse.with { $0.topics = topics(message.topics, code) })
+        request.respond(TxnOffsetCommitResponse.with { $0.topics = topics(message.topics) { code($0, $1).known(to: request) } })
     }
 
     private static func topics(
