@@ -76,7 +76,9 @@ package final class Node: Sendable {
             // A partition syncs its own directory and the parent. The parents' entries in the data directory are synced here.
             try environment.disk.createDirectory(Self.partitionsDirectory)
             try environment.disk.createDirectory(CoordinatorEntry.directory)
-            if environment.archive != nil { try ColdSegments.prepare(environment.disk) }
+            if try environment.disk.exists(ColdSegments.directory) || environment.archive != nil {
+                try ColdSegments.prepare(environment.disk)
+            }
             try environment.disk.syncDirectory("")
         } catch {
             throw .disk(error)

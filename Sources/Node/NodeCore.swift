@@ -92,7 +92,7 @@ package final class NodeCore: CoreBody {
         connectionLimits?.applyLimits(of: image)
         try coordinators.openShards(of: image)
         try partitions.openAll(of: image)
-        engine.cold.bytesMax = node.configuration.limits.archive.copiesBytesMax / Int64(node.environment.cores.coreCount)
+        engine.cold.limit(to: node.configuration.limits.archive, sharedBy: node.environment.cores.coreCount)
         if isHome { node.peers.agreed(featureLevel: image.featureLevel) }
     }
 

@@ -1,59 +1,71 @@
 package import Environment
-import KafkaRecords
 import NIOCore
 
-/// A local copy of an archived segment, which serves fetches. Any thread may search it.
-///
-/// Its file is unlinked: the space is freed when the last reference is released, and a crash leaves nothing behind.
-package struct ColdSegment: Sendable {
+/// A local file with an archived object's batches, or some of them. It keeps no file open, so a cache can hold thousands.
+package struct ColdCopy: Sendable {
+    package let path: String
     package let segment: ArchivedSegment
-    private let reader: SegmentReader
-    /// The object's ``AbortIndex``, which follows the batches in the file. Nil if the object has no aborted transactions.
-    private let abortIndexRegion: SegmentRegion?
+    package let start: ArchivePart.Boundary
+    package let end: ArchivePart.Boundary
+    let index: SegmentIndex
+    /// The size of the object's ``AbortIndex``, which follows the batches in the file. It is 0 if the object has no aborted transactions,
+    /// and nil if they are unknown.
+    fileprivate let abortIndexBytes: Int?
 
-    /// Writes a downloaded object to the disk. Blocks.
+    package var offsets: Range<Int64> { start.offset..<end.offset }
+    /// The size of the batches in bytes.
+    package var size: Int64 { Int64(end.position - start.position) }
+    /// Whether this is a copy of the whole object, with its aborted transactions.
+    package var isWhole: Bool { abortIndexBytes != nil }
+
+    /// Writes downloaded batches to the disk. Blocks.
     /// - Parameter freeBytesMin: bytes that must stay free, so that cached copies do not take the space that new records need.
-    package init(_ object: ArchiveObject, on disk: any Disk, as path: String, freeBytesMin: Int64) throws(RecordLogError) {
-        segment = object.segment
-        let abortIndex = try Self.encodedAbortIndex(of: object, for: path)
-        let file = try onDisk { () throws(DiskError) in
-            guard try disk.freeBytes() - object.segment.size >= freeBytesMin else {
+    package init(_ part: ArchivePart, on disk: any Disk, as path: String, freeBytesMin: Int64) throws(RecordLogError) {
+        let abortIndex = part.aborted.map { $0.isEmpty ? [] : Self.abortIndex(of: part.segment, $0).encoded(for: "") }
+        (self.path, segment, start, end, index) = (path, part.segment, part.start, part.end, part.index)
+        abortIndexBytes = abortIndex?.count
+        try onDisk { () throws(DiskError) in
+            guard try disk.freeBytes() - Int64(part.batches.readableBytes) >= freeBytesMin else {
                 throw DiskError(.noSpace, operation: "copy archived records to", path: path)
             }
             let file = try disk.open(path, .create)
-            try disk.remove(path)
-            let batches = object.batches
-            let raw = batches.withUnsafeReadableBytesWithStorageManagement { bytes, _ in bytes }
-            try withExtendedLifetime(batches) { () throws(DiskError) in try file.write(at: 0, [raw]) }
-            try abortIndex?.withUnsafeBufferPointer { bytes throws(DiskError) in
-                try file.write(at: object.segment.size, [UnsafeRawBufferPointer(bytes)])
+            do throws(DiskError) { try Self.write(part.batches, abortIndex ?? [], to: file) } catch {
+                try disk.remove(path)
+                throw error
             }
-            return file
-        }
-        reader = SegmentReader(object, in: file, of: disk)
-        abortIndexRegion = abortIndex.map { SegmentRegion(file: file, position: object.segment.size, count: $0.count) }
-    }
-
-    private static func encodedAbortIndex(of object: ArchiveObject, for path: String) throws(RecordLogError) -> [UInt8]? {
-        guard object.label.hasTransactions else { return nil }
-        do throws(RecordsError) {
-            let spans = try AbortScanner.spans(in: RecordBatch.all(in: object.batches))
-            return spans.isEmpty ? nil : abortIndex(of: object.segment, spans).encoded(for: "")
-        } catch {
-            throw .corrupt(file: path, position: -1, offset: object.segment.baseOffset, reason: "\(error)")
         }
     }
 
-    private static func abortIndex(of segment: ArchivedSegment, _ spans: [AbortedSpan]) -> AbortIndex {
+    private static func write(_ batches: ByteBuffer, _ abortIndex: [UInt8], to file: any DiskFile) throws(DiskError) {
+        let raw = batches.withUnsafeReadableBytesWithStorageManagement { bytes, _ in bytes }
+        try withExtendedLifetime(batches) { () throws(DiskError) in try file.write(at: 0, [raw]) }
+        guard !abortIndex.isEmpty else { return }
+        try abortIndex.withUnsafeBufferPointer { bytes throws(DiskError) in
+            try file.write(at: Int64(batches.readableBytes), [UnsafeRawBufferPointer(bytes)])
+        }
+    }
+
+    fileprivate static func abortIndex(of segment: ArchivedSegment, _ spans: [AbortedSpan]) -> AbortIndex {
         AbortIndex(offsets: segment.baseOffset..<segment.endOffset, completeBelow: segment.endOffset, spans: spans)
     }
+}
 
-    /// The aborted transactions whose markers are in this object. Blocks.
+/// An open ``ColdCopy``, which serves fetches. Any thread may search it, even after its file has been removed.
+package struct ColdSegment: Sendable {
+    private let copy: ColdCopy
+    private let file: any DiskFile
+    private let disk: any Disk
+
+    package init(_ copy: ColdCopy, in file: any DiskFile, of disk: any Disk) { (self.copy, self.file, self.disk) = (copy, file, disk) }
+
+    /// The aborted transactions whose markers are in this object. The copy must be whole. Blocks.
     package func abortIndex() throws(RecordLogError) -> AbortIndex {
-        guard let region = abortIndexRegion else { return Self.abortIndex(of: segment, []) }
+        guard let count = copy.abortIndexBytes else { violated("only the copy of a whole object is asked for aborted transactions") }
+        guard count > 0 else { return ColdCopy.abortIndex(of: copy.segment, []) }
+        let region = SegmentRegion(file: file, position: copy.size, count: count)
         guard let index = AbortIndex(decoding: Array(try region.readBytes().readableBytesView), for: "") else {
             throw .corrupt(
-                file: region.file.path, position: region.position, offset: segment.baseOffset,
+                file: file.path, position: region.position, offset: copy.segment.baseOffset,
                 reason: "the index of aborted transactions is damaged")
         }
         return index
@@ -62,6 +74,6 @@ package struct ColdSegment: Sendable {
     /// Creates a search by offset or by timestamp.
     /// - Parameter startOffset: the first offset that can be read.
     package func search(startOffset: Int64, batchBytesMax: Int) -> LogSearch {
-        LogSearch(reader, startOffset: startOffset, batchBytesMax: batchBytesMax)
+        LogSearch(SegmentReader(copy, in: file, of: disk), startOffset: startOffset, batchBytesMax: batchBytesMax)
     }
 }

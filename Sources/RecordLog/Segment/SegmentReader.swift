@@ -46,19 +46,19 @@ struct SegmentReader: Sendable {
         verifies = log.configuration.mutant != .damagedRecordsServed
     }
 
-    /// Creates a reader for the unlinked local copy of an archived object.
-    init(_ object: ArchiveObject, in file: any DiskFile, of disk: any Disk) {
+    /// Creates a reader for the local copy of archived records.
+    init(_ copy: ColdCopy, in file: any DiskFile, of disk: any Disk) {
         self.disk = disk
         directory = file.path
-        id = SegmentID(baseOffset: object.segment.baseOffset)
-        endOffset = object.segment.endOffset
-        size = object.segment.size
-        maxTimestamp = object.segment.maxTimestamp
+        id = SegmentID(baseOffset: copy.start.offset)
+        endOffset = copy.end.offset
+        size = copy.size
+        maxTimestamp = copy.index.maxTimestamp
         // The real offset is unknown. This lower bound forces a scan for the maximum if the log starts inside the object.
-        maxTimestampOffset = object.segment.baseOffset
-        indexInterval = object.index.interval
+        maxTimestampOffset = copy.start.offset
+        indexInterval = copy.index.interval
         self.file = file
-        index = object.index
+        index = copy.index
         indexFileCovers = 0
         mayHaveIndexFile = false
     }

@@ -3,152 +3,241 @@ import KafkaProtocol
 import NIOCore
 import RecordLog
 
-/// Downloads archived segments for the readers of one core's partitions, and caches them on the node's disk. Readers share each copy.
+/// Downloads archived records for the readers of one core's partitions, and caches them on the node's disk. Readers share each copy.
 package final class ColdSegments {
-    private struct Key: Hashable {
-        var group: RaftGroupID
-        var segment: ArchivedSegment
+    typealias Completion = (Result<ColdSegment, StorageError>) -> Void
+    private typealias Key = ColdCache.Key
+
+    private struct Download {
+        /// The expected size of the copy.
+        var size: Int64
+        /// Resume the reads that wait for it.
+        var waiting: [() -> Void] = []
     }
 
-    private struct Copy {
-        var segment: ColdSegment
-        /// The value of `uses` at the last access, for LRU eviction.
-        var usedAt: UInt64
+    private struct Failure {
+        var error: StorageError
+        /// Reads get the error until then, so that they do not overload a failing store.
+        var until: Instant
+        /// The consecutive downloads that found the object missing or damaged.
+        var defects: Int
     }
 
-    /// This core's share of ``ArchiveLimits/copiesBytesMax``. The newest copy is kept even if it exceeds the limit.
-    package var bytesMax: Int64 = 0
-    private var copies: [Key: Copy] = [:]
-    private(set) var byteCount: Int64 = 0
-    private var uses: UInt64 = 0
-    /// The running downloads, each with the callbacks of the reads that wait for it.
-    private var downloads: [Key: [(Result<ColdSegment, StorageError>) -> Void]] = [:]
-    /// Failed downloads. Reads get the same error for a moment, so that they do not overload a failing store.
-    private var failures: [Key: (error: StorageError, until: Instant)] = [:]
-    private static let failurePause: Duration = .seconds(1)
+    private let cache = ColdCache()
+    /// At most one for each object.
+    private var downloads: [Key: Download] = [:]
+    private var failures: [Key: Failure] = [:]
     /// Why the latest download failed. A repeated cause is logged once.
     private var lastFailureCause: String?
+    /// Makes file names unique.
+    private var downloadCount = 0
+    /// Set by the first download.
+    private var environment: (any NodeEnvironment)?
 
-    /// Relative to the data directory. A file in it is unlinked right after it is created.
+    private static let failurePause: Duration = .seconds(1)
+    private static let failureMemory: Duration = .seconds(60)
+    /// An object that is missing or damaged this many times in a row is lost. Once may be a fault of the network or of the store.
+    private static let defectsMax = 3
+    /// The objects that are downloaded ahead of a sequential reader. One connection to a store is often slower than a consumer.
+    private static let readAheadMax = 3
+
+    /// Relative to the data directory. Its files are useless after a restart.
     package static let directory = "cold"
 
     init() {}
 
-    /// Creates the directory, and removes any files that a crash left in it.
+    /// Creates the directory, and removes the files of the previous run.
     package static func prepare(_ disk: any Disk) throws(DiskError) {
         try disk.createDirectory(directory)
         for name in try disk.list(directory) { try disk.remove("\(directory)/\(name)") }
     }
 
-    /// Passes the local copy of a segment to `done`, on this core. Downloads it first if necessary.
-    func findOrDownload(
-        _ segment: ArchivedSegment, of partition: PartitionState, done: @escaping (Result<ColdSegment, StorageError>) -> Void
-    ) {
+    package func limit(to limits: ArchiveLimits, sharedBy cores: Int) {
+        (cache.bytesMax, cache.countMax) = (limits.copiesBytesMax / Int64(cores), limits.copiesMax)
+    }
+
+    // MARK: - Reads
+
+    /// Passes a local copy to `done`, on this core. Downloads it first if necessary.
+    /// - Parameter offset: the copy holds this offset, and may be a part of the object. Nil asks for the whole object.
+    func findOrDownload(_ segment: ArchivedSegment, at offset: Int64? = nil, of partition: PartitionState, done: @escaping Completion) {
         let key = Key(group: partition.group, segment: segment)
-        if let copy = copies[key] {
-            uses += 1
-            copies[key]?.usedAt = uses
-            return done(.success(copy.segment))
+        if let entry = cache.entry(of: key, at: offset.map { max($0, segment.baseOffset) }) { return done(open(entry, of: partition)) }
+        guard startDownload(segment, at: offset, of: partition) else {
+            return done(.failure(failures[key]?.error ?? .archiveUnavailable(PartitionArchiver.withoutArchive)))
         }
-        if startDownload(segment, of: partition) {
-            downloads[key]?.append(done)
-        } else {
-            done(.failure(failures[key]?.error ?? .archiveUnavailable(PartitionArchiver.withoutArchive)))
-        }
+        // The running download may be that of another part.
+        downloads[key]?.waiting.append { [self] in findOrDownload(segment, at: offset, of: partition, done: done) }
     }
 
     func isDownloading(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
         downloads[Key(group: partition.group, segment: segment)] != nil
     }
 
-    /// Starts to download a segment on a worker thread, unless it is cached, is being downloaded, or has just failed.
-    /// - Returns: whether a download is running. If not, ``findOrDownload(_:of:done:)`` calls back at once.
-    @discardableResult
-    func startDownload(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
-        let (key, clock) = (Key(group: partition.group, segment: segment), partition.environment.clock)
-        if downloads[key] != nil { return true }
-        guard copies[key] == nil, clock.now >= failures[key]?.until ?? .origin, let store = partition.environment.archive else {
-            return false
-        }
-        downloads[key] = []
-        let (disk, free) = (partition.environment.disk, 2 * partition.limits.journal.freeBytesReserve)
-        let place = partition.settings.place
-        let path = "\(Self.directory)/\(partition.group)-\(segment.baseOffset)-\(segment.epoch)-\(segment.generation)"
-        partition.replica.offCore(on: partition.environment.retrievalLane) { () -> Result<ColdSegment, StorageError> in
-            do throws(StorageError) {
-                return .success(try Self.download(segment, place, from: store, to: disk, as: path, freeBytesMin: free))
-            } catch {
-                return .failure(error)
+    /// Notes a consumer's position. This frees the space of the copy that it has finished.
+    func noteConsumer(at offset: Int64, of partition: PartitionState) {
+        cache.noteReader(of: partition.group, reaching: offset, at: partition.environment.clock.now)
+    }
+
+    /// Downloads the objects that a consumer at this offset will probably read next, while there is space for whole objects.
+    func readAhead(of offset: Int64, in segment: ArchivedSegment, of partition: PartitionState) {
+        guard let copy = cache.entry(of: Key(group: partition.group, segment: segment), at: nil)?.copy else { return }
+        let hasReadQuarter = offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4
+        var last = segment
+        for _ in 0..<(cache.hasPredecessor(of: copy, in: partition.group) ? Self.readAheadMax : hasReadQuarter ? 1 : 0) {
+            guard last.endOffset < partition.log.startOffset, let next = partition.image.archive.segment(after: last) else { return }
+            let key = Key(group: partition.group, segment: next)
+            if downloads[key] == nil, cache.entry(of: key, at: next.baseOffset) == nil {
+                guard next.size <= min(share(at: partition.environment.clock.now), cache.bytesMax) else { return }
+                startDownload(next, at: nil, of: partition)
             }
-        } done: { [self] found in
-            finishDownload(key, from: place, of: partition, with: found)
+            last = next
+        }
+    }
+
+    private func open(_ entry: ColdCache.Entry, of partition: PartitionState) -> Result<ColdSegment, StorageError> {
+        let disk = partition.environment.disk
+        cache.noteRead(of: entry, at: partition.environment.clock.now)
+        do throws(DiskError) {
+            let file: any DiskFile
+            if let shared = entry.file { file = shared } else { file = try disk.open(entry.copy.path, .read) }
+            entry.file = file
+            return .success(ColdSegment(entry.copy, in: file, of: disk))
+        } catch {
+            if error.kind != .tooManyFiles { removeFiles(of: cache.removeAll { $1.path == entry.copy.path }) }
+            return .failure(.archiveUnavailable("\(error)"))
+        }
+    }
+
+    // MARK: - Downloads
+
+    /// Starts a download on a worker thread, unless the records are cached, or a download of the object is running or has just failed.
+    /// - Parameter offset: as for ``findOrDownload(_:at:of:done:)``.
+    /// - Returns: whether the records must wait for a download. If not, ``findOrDownload(_:at:of:done:)`` calls back at once.
+    @discardableResult
+    func startDownload(_ segment: ArchivedSegment, at offset: Int64?, of partition: PartitionState) -> Bool {
+        let (key, now) = (Key(group: partition.group, segment: segment), partition.environment.clock.now)
+        let offset = offset.map { max($0, segment.baseOffset) }
+        guard cache.entry(of: key, at: offset) == nil else { return false }
+        if downloads[key] != nil { return true }
+        guard now >= failures[key]?.until ?? .origin, let store = partition.environment.archive else { return false }
+        environment = partition.environment
+        downloadCount += 1
+        var job = ColdDownload(
+            segment: segment, place: partition.settings.place, store: store, disk: partition.environment.disk,
+            path: "\(Self.directory)/\(partition.group)-\(segment.baseOffset)-\(downloadCount)",
+            freeBytesMin: 2 * partition.limits.journal.freeBytesReserve)
+        if let offset {
+            let (known, bytes) = (cache.boundary(of: key, before: offset), min(share(at: now), segment.size))
+            if bytes < segment.size || known.position > 0 { job.part = (offset, Int(bytes), known) }
+        }
+        downloads[key] = Download(size: job.part.map { Int64($0.bytes) } ?? segment.size)
+        partition.replica.offCore(on: partition.environment.retrievalLane) { [job] in
+            job.run()
+        } done: { [self] outcome in
+            finishDownload(key, of: partition, with: outcome)
         }
         return true
     }
 
-    /// Stores the result, and resumes the reads and the fetches that wait for the segment.
-    private func finishDownload(
-        _ key: Key, from place: ArchivePlace, of partition: PartitionState, with result: Result<ColdSegment, StorageError>
-    ) {
-        let (segment, clock) = (key.segment, partition.environment.clock)
-        failures = failures.filter { [now = clock.now] in $0.value.until > now }
-        switch result {
-        case .success(let copy):
-            keep(copy, as: key)
-            lastFailureCause = nil
-        case .failure(let error):
-            failures[key] = (error, clock.now + Self.failurePause)
-            if lastFailureCause != error.cause, partition.image.archive.has(segment) {
-                partition.environment.log(.warning, "\(place.name(of: segment)) cannot be read: \(error.cause)")
-            }
-            lastFailureCause = error.cause
+    private func share(at now: Instant) -> Int64 { cache.share(besides: downloads.values.map(\.size), at: now) }
+
+    /// Stores the result, and resumes the reads and the fetches that wait for the object.
+    private func finishDownload(_ key: Key, of partition: PartitionState, with outcome: ColdDownload.Outcome) {
+        switch outcome {
+        case .copied(let copy):
+            // Evictions share the downloads' queue, so that they cannot fall behind.
+            let environment = partition.environment
+            removeFiles(of: cache.insert(copy, of: key.group, at: environment.clock.now), on: environment.retrievalLane)
+            (failures[key], lastFailureCause) = (nil, nil)
+        case .missing: noteFailure(of: key, in: partition, StorageError(ofArchive: ObjectStoreError.notFound), isDefect: true)
+        case .damaged(let cause): noteFailure(of: key, in: partition, .corrupt(cause), isDefect: true)
+        case .failed(let error): noteFailure(of: key, in: partition, error, isDefect: false)
         }
-        for resumeRead in downloads.removeValue(forKey: key) ?? [] { resumeRead(result) }
+        for resumeRead in downloads.removeValue(forKey: key)?.waiting ?? [] { resumeRead() }
         // A fetch whose read returned `.downloading` waits in this list, and reads again when it is woken.
-        partition.waiters.wake(below: segment.endOffset, stable: segment.endOffset)
+        partition.waiters.wake(below: key.segment.endOffset, stable: key.segment.endOffset)
     }
 
-    /// Downloads a segment that will probably be read next.
-    func prefetch(_ segment: ArchivedSegment, of partition: PartitionState) {
-        guard byteCount + segment.size <= bytesMax || copies.count > 1 else { return }
-        startDownload(segment, of: partition)
-    }
-
-    func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
-        for (key, copy) in copies where isObsolete(key.group, key.segment) {
-            copies[key] = nil
-            byteCount -= copy.segment.segment.size
+    private func noteFailure(of key: Key, in partition: PartitionState, _ error: StorageError, isDefect: Bool) {
+        let (segment, now) = (key.segment, partition.environment.clock.now)
+        let isListed = partition.image.archive.has(segment)
+        failures = failures.filter { $0.value.until + Self.failureMemory > now }
+        var failure = Failure(error: error, until: now + Self.failurePause, defects: isDefect ? (failures[key]?.defects ?? 0) + 1 : 0)
+        if failure.defects >= Self.defectsMax, isListed {
+            // Consumers would retry any other error silently for ever. A follower may not know yet that the leader deleted the object.
+            failure.error = partition.isLeading ? .recordsLost(segment.baseOffset..<segment.endOffset) : .notLeader(leader: nil)
         }
-    }
-
-    private func keep(_ segment: ColdSegment, as key: Key) {
-        while byteCount + segment.segment.size > bytesMax, let oldest = copies.min(by: { $0.value.usedAt < $1.value.usedAt }) {
-            copies[oldest.key] = nil
-            byteCount -= oldest.value.segment.segment.size
+        failures[key] = failure
+        if lastFailureCause != error.cause, isListed {
+            partition.environment.log(.warning, "\(partition.settings.place.name(of: segment)) cannot be read: \(error.cause)")
         }
-        uses += 1
-        copies[key] = Copy(segment: segment, usedAt: uses)
-        byteCount += segment.segment.size
-    }
-
-    /// Copies a segment from the object store to the disk. Blocks.
-    private static func download(
-        _ segment: ArchivedSegment, _ place: ArchivePlace, from store: any ObjectStore, to disk: any Disk, as path: String,
-        freeBytesMin: Int64
-    ) throws(StorageError) -> ColdSegment {
-        let object = try Self.object(segment, of: place, in: store)
-        do throws(RecordLogError) {
-            return try ColdSegment(object, on: disk, as: path, freeBytesMin: freeBytesMin)
-        } catch {
-            // Report a full disk as "archive unavailable": a fetch must not get a disk-full error.
-            throw error.isDiskFull ? .archiveUnavailable("\(error)") : StorageError(error)
-        }
+        lastFailureCause = error.cause
     }
 
     /// Blocks.
     static func object(_ segment: ArchivedSegment, of place: ArchivePlace, in store: any ObjectStore) throws(StorageError) -> ArchiveObject
     {
         do { return try ArchiveObject(segment, of: place, in: store) } catch { throw StorageError(ofArchive: error) }
+    }
+
+    // MARK: - Removing copies
+
+    func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
+        removeFiles(of: cache.removeAll { isObsolete($0, $1.segment) })
+    }
+
+    private func removeFiles(of copies: [ColdCopy], on lane: (any Lane)? = nil) {
+        guard let environment, !copies.isEmpty else { return }
+        let paths = copies.map(\.path)
+        (lane ?? environment.backgroundLane).run {
+            for path in paths {
+                do throws(DiskError) { try environment.disk.remove(path) } catch {
+                    if error.kind != .notFound { environment.log(.warning, "a copy of archived records stays until the restart: \(error)") }
+                }
+            }
+        }
+    }
+}
+
+/// Copies an object, or a part of it, from the object store to the disk.
+private struct ColdDownload: Sendable {
+    enum Outcome: Sendable {
+        case copied(ColdCopy)
+        case missing
+        case damaged(String)
+        case failed(StorageError)
+    }
+
+    let segment: ArchivedSegment
+    let place: ArchivePlace
+    let store: any ObjectStore
+    let disk: any Disk
+    let path: String
+    let freeBytesMin: Int64
+    /// Nil for the whole object.
+    var part: (offset: Int64, bytes: Int, known: ArchivePart.Boundary)?
+
+    /// Blocks.
+    func run() -> Outcome {
+        let batches: ArchivePart
+        do { batches = try download() } catch let error as ObjectStoreError {
+            return error == .notFound ? .missing : .failed(StorageError(ofArchive: error))
+        } catch {
+            return .damaged("\(error)")
+        }
+        do throws(RecordLogError) {
+            return .copied(try ColdCopy(batches, on: disk, as: path, freeBytesMin: freeBytesMin))
+        } catch {
+            // Report a full disk as "archive unavailable": a fetch must not get a disk-full error.
+            return .failed(error.isDiskFull ? .archiveUnavailable("\(error)") : StorageError(error))
+        }
+    }
+
+    private func download() throws -> ArchivePart {
+        guard let part else { return try ArchivePart(ArchiveObject(segment, of: place, in: store)) }
+        return try ArchivePart(
+            at: part.offset, bytes: part.bytes, of: segment, after: part.known, named: place.name(of: segment), in: store)
     }
 }
 

@@ -87,14 +87,15 @@ struct ArchiveTests {
         let batches = try TestBatch.row(from: 0, count: 50)
         try fixture.log.append(batches)
         let disk = SimulatedDisk(seed: 1)
-        let copy = try ColdSegment(object(from: 10, of: fixture.log), on: disk, as: "copy", freeBytesMin: 0)
-        #expect(try !disk.exists("copy"))
-        var search = copy.search(startOffset: 0, batchBytesMax: 1 << 20)
+        let part = try ArchivePart(object(from: 10, of: fixture.log))
+        let copy = try ColdCopy(part, on: disk, as: "copy", freeBytesMin: 0)
+        #expect(copy.isWhole && copy.offsets == 10..<50)
+        var search = ColdSegment(copy, in: try disk.open("copy", .read), of: disk).search(startOffset: 0, batchBytesMax: 1 << 20)
         #expect(try search.read(from: 30, upTo: 40, maxBytes: 1 << 20, minOneBatch: true).bytes() == Array(batches[30..<40]).bytes)
         #expect(try search.firstRecord(atOrAfter: 1042)?.offset == 42)
         #expect(try search.recordWithMaxTimestamp()?.offset == 49)
         #expect(throws: RecordLogError.self) {
-            try ColdSegment(object(from: 10, of: fixture.log), on: disk, as: "copy", freeBytesMin: .max)
+            try ColdCopy(part, on: disk, as: "other", freeBytesMin: .max)
         }
     }
 }

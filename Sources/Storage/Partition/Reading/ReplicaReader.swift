@@ -91,29 +91,25 @@ struct ReplicaReader {
     }
 
     private func readFromArchive(_ request: ReadRequest, _ segment: ArchivedSegment, _ done: @escaping Completion) {
-        if !request.waitsForArchive, partition.cold.startDownload(segment, of: partition) {
+        // Only the whole object tells which of its transactions were aborted.
+        let offset = needsAbortIndex(request) ? nil : request.offset
+        partition.cold.noteConsumer(at: request.offset, of: partition)
+        if !request.waitsForArchive, partition.cold.startDownload(segment, at: offset, of: partition) {
             var outcome = admission.emptyOutcome
             outcome.availability = .downloading
             return done(.success(outcome))
         }
-        partition.cold.findOrDownload(segment, of: partition) { copy in
+        partition.cold.findOrDownload(segment, at: offset, of: partition) { copy in
             // A compaction has replaced the object meanwhile. It may be deleted, and its aborted transactions may be forgotten.
             guard partition.image.archive.has(segment) else { return read(request, done: done) }
+            if offset != nil, needsAbortIndex(request) { return read(request, done: done) }
             switch copy {
             case .failure(let error): done(.failure(error))
             case .success(let copy):
                 findAborted(for: FileRead(request, by: partition.search(in: copy), of: partition, mayRepeat: false, done: done), in: copy)
-                prefetchObject(after: segment, readAt: request.offset)
+                partition.cold.readAhead(of: request.offset, in: segment, of: partition)
             }
         }
-    }
-
-    /// A consumer that has read a quarter of an object will probably need the next one.
-    private func prefetchObject(after segment: ArchivedSegment, readAt offset: Int64) {
-        guard offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4, segment.endOffset < log.startOffset,
-            let next = partition.image.archive.segment(after: segment)
-        else { return }
-        partition.cold.prefetch(next, of: partition)
     }
 
     /// - Returns: nil if the record is on this node's own disk.
