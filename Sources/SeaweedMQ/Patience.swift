@@ -1,6 +1,6 @@
 import NIOCore
 
-/// A publisher's timeouts and intervals.
+/// A publisher's timeouts, intervals and limits.
 struct Patience: Sendable {
     /// The connect timeout.
     var connecting = TimeAmount.seconds(5)
@@ -19,6 +19,10 @@ struct Patience: Sendable {
     var storing = TimeAmount.seconds(60)
     /// The interval for polling the filer.
     var looking = TimeAmount.seconds(1)
+    /// The calls on one connection, after which another is opened. A broker allows 1,000, and each partition's call stays open.
+    var callsPerConnection = 500
+    /// Concurrent requests to the filer, each on a connection of its own. Further requests wait.
+    var filerRequestsMax = 32
 }
 
 extension TimeAmount {

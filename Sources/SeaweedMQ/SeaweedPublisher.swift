@@ -66,8 +66,11 @@ final class PublisherHub {
     let loop: any EventLoop
     let patience: Patience
     private let broker: ServerAddress
-    private var connections: [ServerAddress: BrokerConnection] = [:]
-    /// Brokers that were lost or unreachable. On reconnecting, such a broker has probably just started.
+    /// The running lookups and checks of topics, by directory.
+    let lookups = SharedRequests<String, MQAssignments>()
+    let topicChecks = SharedRequests<String, Bool>()
+    private var connections: [ServerAddress: [BrokerConnection]] = [:]
+    /// Brokers that were lost or unreachable, until a new connection has settled. On reconnecting, such a broker has probably just started.
     private var lost: Set<ServerAddress> = []
     /// Former streams of partitions that the broker has not ended yet.
     private var endings: [PublishedPartition: EventLoopFuture<Void>] = [:]
@@ -76,18 +79,21 @@ final class PublisherHub {
         (self.broker, self.filer, self.clock, self.loop, self.patience) = (broker, filer, clock, loop, patience)
     }
 
+    /// A connection that has room for another call.
     func connection(to address: ServerAddress? = nil) -> BrokerConnection {
         let address = address ?? broker
-        if let known = connections[address] { return known }
+        if let open = connections[address]?.first(where: { $0.callCount < patience.callsPerConnection }) { return open }
         var made: BrokerConnection?
-        let connection = BrokerConnection(address, on: loop, patience, wasLost: lost.remove(address) != nil) { [self] isLost in
-            guard let gone = made, connections[address] === gone else { return }
-            connections[address] = nil
+        let wasLost = lost.contains(address)
+        let connection = BrokerConnection(address, on: loop, patience, wasLost: wasLost) { [self] isLost in
+            guard let gone = made else { return }
+            connections[address]?.removeAll { $0 === gone }
             if isLost { lost.insert(address) }
             made = nil
         }
         made = connection
-        connections[address] = connection
+        connections[address, default: []].append(connection)
+        if wasLost { connection.settled.assumeIsolated().whenSuccess { if made != nil { self.lost.remove(address) } } }
         return connection
     }
 

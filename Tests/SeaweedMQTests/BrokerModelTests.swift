@@ -34,7 +34,7 @@ private struct BrokerModel {
         write(\.buffer)
     }
 
-    private mutating func write(_ keyPath: WritableKeyPath<Self, [Record]>) {
+    mutating func write(_ keyPath: WritableKeyPath<Self, [Record]>) {
         let buffer = self[keyPath: keyPath]
         guard let first = buffer.first, let last = buffer.last else { return }
         let name = RecordTimes.name(first.time)
@@ -64,11 +64,14 @@ private struct BrokerModel {
     func list(after name: String) -> [MQListing.Entry] { files.filter { $0.key > name }.sorted { $0.key < $1.key }.map(\.value) }
 }
 
-@Test(arguments: 1...150) func nothingCountsAsStoredThatIsNotOnDisk(seed: UInt64) {
+/// Each stream resends the partition's log from the offset that its predecessor reported as stored.
+@Test(arguments: 1...150) func nothingCountsAsStoredThatIsNotOnDisk(seed: UInt64) throws {
     var dice = Dice(seed)
     var broker = BrokerModel()
     var now = WallTime(milliseconds: 1_798_147_775_000)
-    var ids = 0
+    var timestamps: [Int64] = []
+    var stored = 0
+    var earlyCount = 0
 
     for _ in 0..<8 {
         // A new stream, behind a broker that was killed or one that still has some records of the stream before.
@@ -77,9 +80,11 @@ private struct BrokerModel {
             now.milliseconds += 1000
         }
         let former = broker.list(after: StoredMark.oldest(now.milliseconds * 1_000_000))
-        var times = RecordTimes(now: now, newest: former.map(\.name).max())
-        var mark = StoredMark(first: times.first, files: former)
-        var sent: [(number: Int64, id: Int)] = []
+        let lastStored = former.last?.chunks.last.flatMap { broker.written[$0.id]?.time } ?? 0
+        var times = RecordTimes(now: now, newest: former.last?.name, lastStored: lastStored)
+        var mark = StoredMark(first: times.fresh, files: former)
+        var records = SentRecords()
+        var next = stored
 
         func look() {
             for chunk in mark.note(broker.list(after: mark.listAfter)) {
@@ -87,27 +92,32 @@ private struct BrokerModel {
                 (last.timeNs, last.offset) = (broker.written[chunk.id]!.time, broker.written[chunk.id]!.number)
                 mark.note(chunk, last: last)
             }
-            let early = sent.filter { $0.number <= mark.number && !broker.onDisk.contains($0.id) }
-            #expect(early.isEmpty, "seed \(seed)")
+            records.note(mark)
+            stored = records.storedBefore.map { Int($0) } ?? stored
+            #expect((0..<stored).allSatisfy(broker.onDisk.contains), "seed \(seed)")
         }
 
         for _ in 0..<Int.random(in: 1...40, using: &dice) {
-            switch Int.random(in: 0..<4, using: &dice) {
+            switch Int.random(in: 0..<5, using: &dice) {
             case 0: now.milliseconds += Int64.random(in: 0...3000, using: &dice)
-            case 1: broker.write()
+            case 1: if Bool.random(using: &dice) { broker.write() } else { broker.write(\.lateBuffer) }
             case 2: look()
             default:
                 for _ in 0..<Int.random(in: 1...9, using: &dice) {
-                    let timestamp = now.milliseconds + Int64.random(in: -5000...5000, using: &dice)
-                    sent.append((broker.publish(time: times.next(for: timestamp, now: now), id: ids), ids))
-                    ids += 1
+                    if next == timestamps.count { timestamps.append(now.milliseconds + Int64.random(in: -20_000...500, using: &dice)) }
+                    let time = times.next(for: timestamps[next], now: now)
+                    if time < times.fresh { earlyCount += 1 }
+                    records.note(sent: Int64(next), earlyTime: time < times.fresh ? time : nil)
+                    try records.note(taken: broker.publish(time: time, id: next))
+                    next += 1
                 }
             }
         }
         if Bool.random(using: &dice) {
             broker.write()
             look()
-            #expect(sent.allSatisfy { $0.number <= mark.number }, "all is on disk, and not known to be: seed \(seed)")
+            #expect(stored == next, "all is on disk, and not known to be: seed \(seed)")
         }
     }
+    #expect(earlyCount > 0, "no record had a time from before its stream: seed \(seed)")
 }

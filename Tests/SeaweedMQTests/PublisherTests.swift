@@ -9,10 +9,10 @@ private struct Listener {
     let stream: any PublishingStream
     private var events: AsyncStream<PublishingEvent>.Iterator
 
-    init(_ publisher: SeaweedPublisher, _ partition: Int32 = 0, of count: Int32 = 2) {
+    init(_ publisher: SeaweedPublisher, _ partition: Int32 = 0, of count: Int32 = 2, topic: String = "b") {
         let (events, told) = AsyncStream.makeStream(of: PublishingEvent.self)
         self.events = events.makeAsyncIterator()
-        let partition = PublishedPartition(namespace: "a", topic: "b", partition: partition, partitionCount: count)
+        let partition = PublishedPartition(namespace: "a", topic: topic, partition: partition, partitionCount: count)
         stream = publisher.open(partition) { event in
             told.yield(event)
             // Nothing follows: a test that waits for more is to fail, not to hang.
@@ -57,6 +57,21 @@ private struct Listener {
     #expect(await first.next { _ in true } == .stored(before: 301))
     let openings = seaweed.disk.withLock { $0.openings }
     #expect(openings == 2)
+}
+
+@Test func morePartitionsThanAConnectionAllowsArePublished() async throws {
+    let seaweed = try await StandIn(streamsMax: 8)
+    defer { seaweed.close() }
+    var patience = Patience.short
+    (patience.callsPerConnection, patience.filerRequestsMax, patience.looking) = (4, 2, .seconds(1))
+    let publisher = seaweed.publisher(patience)
+    var listeners = (0..<24).map { Listener(publisher, Int32($0 % 2), topic: "t\($0 / 2)") }
+    for listener in listeners { listener.send(0..<1) }
+    for index in listeners.indices {
+        let event = await listeners[index].next { _ in true }
+        #expect(event == .taken(before: 1))
+    }
+    for listener in listeners { listener.stream.close() }
 }
 
 @Test func aMissingTopicIsMadeByTheFirstPartition() async throws {

@@ -38,13 +38,17 @@ final class StandIn: Sendable {
     }
 
     let disk = Mutex(Disk())
+    private let clock = TestClock()
     private let servers: [any Channel]
 
-    init() async throws {
+    init(streamsMax: Int = 100) async throws {
         let group = MultiThreadedEventLoopGroup.singleton
         let box = Box()
         let broker = try await ServerBootstrap(group: group).childChannelInitializer { channel in
-            channel.configureHTTP2Pipeline(mode: .server, connectionConfiguration: .init(), streamConfiguration: .init()) { stream in
+            var configuration = NIOHTTP2Handler.ConnectionConfiguration()
+            configuration.initialSettings = [HTTP2Setting(parameter: .maxConcurrentStreams, value: streamsMax)]
+            return channel.configureHTTP2Pipeline(mode: .server, connectionConfiguration: configuration, streamConfiguration: .init()) {
+                stream in
                 stream.eventLoop.makeCompletedFuture {
                     try stream.pipeline.syncOperations.addHandler(BrokerCall(box.owner, connection: channel))
                 }
@@ -68,11 +72,12 @@ final class StandIn: Sendable {
     func publisher(_ patience: Patience = .short) -> SeaweedPublisher {
         let addresses = servers.map { ServerAddress("127.0.0.1:\($0.localAddress!.port!)")! }
         return SeaweedPublisher(
-            broker: addresses[0], filer: addresses[1], clock: TestClock(), on: MultiThreadedEventLoopGroup.singleton.next(), patience)
+            broker: addresses[0], filer: addresses[1], clock: clock, on: MultiThreadedEventLoopGroup.singleton.next(), patience)
     }
 
     /// Writes what the broker has in memory into files, as SeaweedMQ does.
     func write() {
+        clock.seconds.add(5, ordering: .relaxed)
         disk.withLock { disk in
             for (partition, records) in disk.buffers.sorted(by: { $0.key < $1.key }) where !records.isEmpty {
                 let begin = disk.next[partition, default: 0] - Int64(records.count)
@@ -99,10 +104,11 @@ final class StandIn: Sendable {
     }
 }
 
-struct TestClock: Environment.Clock {
+final class TestClock: Environment.Clock {
+    let seconds = Atomic<Int64>(0)
     var now: Instant { Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds)) }
-    /// 2026-12-24 21:29:35.
-    var wallTime: WallTime { WallTime(milliseconds: 1_798_147_775_000) }
+    /// Begins at 2026-12-24 21:29:35.
+    var wallTime: WallTime { WallTime(milliseconds: 1_798_147_775_000 + 1000 * seconds.load(ordering: .relaxed)) }
 }
 
 extension Patience {
@@ -226,6 +232,7 @@ private final class FilerRequest: ChannelInboundHandler {
     }
 
     private static func answer(_ target: String, _ disk: StandIn.Disk) -> ByteBuffer? {
+        if target.hasSuffix(".parquet") { return nil }
         if target.hasSuffix("topic.conf") { return disk.hasTopic ? ByteBuffer(string: "{") : nil }
         if let id = target.split(separator: "=").last, target.hasPrefix("/?proxyChunkId=") {
             return disk.files.flatMap { begin, files in files.map { ("\(begin),\($0.name)", $0.content) } }.first { $0.0 == id }?.1

@@ -8,34 +8,41 @@ private let second: Int64 = 1_000_000_000
 /// 2026-12-24 21:29:35.
 private let now = WallTime(milliseconds: 1_798_147_775_000)
 
-@Test func timesNeverGoBack() {
-    var times = RecordTimes(now: now, newest: nil)
-    #expect(RecordTimes.name(times.first) == "2026-12-24-21-29-36")
-    #expect(times.next(for: 5, now: now) == times.first)
-    #expect(times.next(for: now.milliseconds, now: now) == times.first + 1)
-    let later = WallTime(milliseconds: now.milliseconds + 5000)
-    #expect(times.next(for: later.milliseconds - 100, now: later) == (later.milliseconds - 100) * 1_000_000)
-    #expect(times.next(for: later.milliseconds - 100, now: later) == (later.milliseconds - 100) * 1_000_000 + 1)
-    // A clock in the future would hold for all records after it, and one in the past for as many files as there are flushes between.
-    #expect(times.next(for: .max, now: later) == later.milliseconds * 1_000_000)
-    #expect(times.next(for: .min, now: later) == later.milliseconds * 1_000_000 + 1)
-    let muchLater = WallTime(milliseconds: now.milliseconds + 3_600_000)
-    #expect(times.next(for: later.milliseconds + 1, now: muchLater) == muchLater.milliseconds * 1_000_000)
+@Test func aRecentRecordKeepsItsTimeAndTimesNeverGoBack() {
+    var times = RecordTimes(now: now, newest: nil, lastStored: 0)
+    let (old, current) = (now.milliseconds - 120_000, now.milliseconds * 1_000_000)
+    #expect(times.next(for: old, now: now) == old * 1_000_000)
+    #expect(times.next(for: old - 1, now: now) == old * 1_000_000 + 1)
+    // A time in the future would hold for all records after it, and one in the distant past would create a file for each flush since.
+    #expect(times.next(for: .max, now: now) == current)
+    #expect(times.next(for: .min, now: now) == current + 1)
+    let later = WallTime(milliseconds: now.milliseconds + 3_600_000)
+    #expect(times.next(for: later.milliseconds - 600_001, now: later) == later.milliseconds * 1_000_000)
+}
+
+@Test func timesBeginAfterTheLastRecordOnDisk() {
+    let stored = (now.milliseconds - 60_000) * 1_000_000
+    var times = RecordTimes(now: now, newest: RecordTimes.name(stored), lastStored: stored)
+    #expect(times.next(for: now.milliseconds - 120_000, now: now) == stored + 1)
+    #expect(times.next(for: now.milliseconds - 30_000, now: now) == stored + 30 * second)
+    var unsure = RecordTimes(now: now, newest: nil, lastStored: nil)
+    #expect(unsure.next(for: now.milliseconds - 30_000, now: now) == unsure.fresh)
+    #expect(RecordTimes(now: now, newest: nil, lastStored: .max).fresh > 0)
 }
 
 @Test func aStreamBeginsBehindAllFiles() {
-    #expect(RecordTimes.name(RecordTimes(now: now, newest: "2026-12-24-21-31-59").first) == "2026-12-24-21-32-00")
-    #expect(RecordTimes.name(RecordTimes(now: now, newest: "2026-12-24-21-29-01").first) == "2026-12-24-21-29-36")
+    #expect(RecordTimes.name(RecordTimes(now: now, newest: "2026-12-24-21-31-59", lastStored: nil).fresh) == "2026-12-24-21-32-00")
+    #expect(RecordTimes.name(RecordTimes(now: now, newest: "2026-12-24-21-29-01", lastStored: nil).fresh) == "2026-12-24-21-29-36")
     for name in ["9999-99-99-99-99-99", "2000-999999-1-1-1-1", "2026", "-------------------"] {
-        #expect(RecordTimes.name(RecordTimes(now: now, newest: name).first) == "2026-12-24-21-29-36")
+        #expect(RecordTimes.name(RecordTimes(now: now, newest: name, lastStored: nil).fresh) == "2026-12-24-21-29-36")
     }
 }
 
 @Test func numbersFromBeforeTheStreamProveNothing() throws {
     // The broker was killed, and now gives numbers from 300 on again.
     let former = try entries([("2026-12-24-21-29-20", 100, 250), ("2026-12-24-21-29-30", 100, 500)])
-    let times = RecordTimes(now: now, newest: "2026-12-24-21-29-30")
-    var mark = StoredMark(first: times.first, files: former)
+    let times = RecordTimes(now: now, newest: "2026-12-24-21-29-30", lastStored: nil)
+    var mark = StoredMark(first: times.fresh, files: former)
     #expect(mark.note(former).isEmpty)
     #expect(mark.number == -1)
     #expect(mark.note(try entries([("2026-12-24-21-29-30", 100, 500), ("2026-12-24-21-29-36", 80, 310)])).isEmpty)
@@ -44,7 +51,7 @@ private let now = WallTime(milliseconds: 1_798_147_775_000)
 }
 
 @Test func theFirstBufferOfATopicIsRead() throws {
-    var mark = StoredMark(first: RecordTimes(now: now, newest: nil).first, files: [])
+    var mark = StoredMark(first: RecordTimes(now: now, newest: nil, lastStored: nil).fresh, files: [])
     let unread = mark.note(try entries([("2026-12-24-21-29-36", 163, nil)]))
     #expect(unread.map(\.size) == [163])
     #expect(mark.number == -1)
@@ -56,7 +63,7 @@ private let now = WallTime(milliseconds: 1_798_147_775_000)
 }
 
 @Test func aBufferThatWasBegunBeforeCountsOnlyIfItEndsWithOurs() throws {
-    var mark = StoredMark(first: RecordTimes(now: now, newest: nil).first, files: [])
+    var mark = StoredMark(first: RecordTimes(now: now, newest: nil, lastStored: nil).fresh, files: [])
     let unread = mark.note(try entries([("2026-12-24-21-29-33", 163, 900)]))
     #expect(unread.count == 1)
     #expect(mark.number == -1)
@@ -70,7 +77,7 @@ private let now = WallTime(milliseconds: 1_798_147_775_000)
 }
 
 @Test func otherFilesAreLeftAlone() throws {
-    var mark = StoredMark(first: RecordTimes(now: now, newest: nil).first, files: [])
+    var mark = StoredMark(first: RecordTimes(now: now, newest: nil, lastStored: nil).fresh, files: [])
     #expect(mark.note(try entries([("checkpoint.offset", 8, 7), ("2026-12-24-21-29-40.parquet", 8, 7)])).isEmpty)
     #expect(mark.number == -1)
 }

@@ -23,6 +23,7 @@ final class TopicPublisher: CoreService {
     private var ledSince: [RaftGroupID: Instant] = [:]
     /// The backoff of each partition whose last stream failed.
     private var pauses: [RaftGroupID: PublishingPause] = [:]
+    private var stalls = PublishingStalls()
     private var nextRound = Instant.origin
     private var nextNumber = 0
 
@@ -51,6 +52,17 @@ final class TopicPublisher: CoreService {
         for group in streams.keys.sorted() where !groups.contains(group) { closeStream(group) }
         pauses = pauses.filter { groups.contains($0.key) }
         ledSince = ledSince.filter { groups.contains($0.key) }
+        reportStalls(at: now)
+    }
+
+    private func reportStalls(at now: Instant) {
+        let backlogs = partitions.filter { $0.publishing.isActive && $0.publishing.publishedTo < $0.lastStableOffset }.map {
+            PublishingStalls.Backlog(
+                group: $0.group, name: "\($0.settings.place.topic)-\($0.settings.place.partition)", publishedTo: $0.publishing.publishedTo,
+                failure: pauses[$0.group]?.reason)
+        }
+        let problem = stalls.check(backlogs, limit: context.node.configuration.limits.publishingStallMax, at: now)
+        context.node.problems.set("publishing on core \(context.index)", problem)
     }
 
     private func closeStream(_ group: RaftGroupID) { streams.removeValue(forKey: group)?.stream.close() }
@@ -139,7 +151,7 @@ final class TopicPublisher: CoreService {
 
     private func pause(_ group: RaftGroupID, _ reason: String) {
         let isFirstFailure = pauses[group] == nil
-        pauses[group, default: PublishingPause()].begin(at: context.environment.clock.now)
+        pauses[group, default: PublishingPause()].begin(at: context.environment.clock.now, because: reason)
         guard let partition = context.engine.partition(group), isFirstFailure else { return }
         let place = partition.settings.place
         context.environment.log(
@@ -160,12 +172,14 @@ private struct PublishedStream {
 
 private struct PublishingPause {
     private(set) var until = Instant.origin
+    private(set) var reason = ""
     private var next = Self.shortest
 
     private static let shortest: Duration = .seconds(1)
     private static let longest: Duration = .seconds(60)
 
-    mutating func begin(at now: Instant) {
+    mutating func begin(at now: Instant, because reason: String) {
+        self.reason = reason
         until = now + next
         next = min(next * 2, Self.longest)
     }

@@ -32,6 +32,7 @@ package enum LimitKeys {
         "limits.archive.object-bytes-max": .bytes(\.archive.objectBytesMax),
         "limits.archive.uploads-max": .count(\.archive.uploadsMax),
         "limits.archive.copies-bytes-max": .bytes64(\.archive.copiesBytesMax),
+        "limits.seaweedmq.stall-max-ms": .duration(\.publishingStallMax),
         "limits.snapshots.bytes-per-second": .bytes(\.snapshots.bytesPerSecond),
         "limits.record-log.tail-bytes-max": .bytes(\.recordLog.tailBytesMax),
         "limits.record-log.node-tail-bytes-max": .bytes(\.recordLog.nodeTailBytesMax),

@@ -4,7 +4,7 @@ import NIOPosix
 import NetworkErrors
 import SwiftProtobuf
 
-/// The HTTP/2 connection that all calls to a broker share. Confined to one event loop.
+/// An HTTP/2 connection that calls to a broker share. Confined to one event loop.
 final class BrokerConnection {
     let address: ServerAddress
     private let loop: any EventLoop
@@ -12,7 +12,7 @@ final class BrokerConnection {
     private let multiplexer: EventLoopFuture<NIOHTTP2Handler.StreamMultiplexer>
     /// Succeeds when the broker is ready for topic lookups.
     let settled: EventLoopFuture<Void>
-    private var callCount = 0
+    private(set) var callCount = 0
 
     /// The HTTP/2 receive window. It mostly carries acknowledgements, of 30 bytes each.
     private static let windowSize = 4 << 20

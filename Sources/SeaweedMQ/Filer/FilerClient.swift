@@ -8,6 +8,9 @@ final class FilerClient {
     let address: ServerAddress
     private let loop: any EventLoop
     private let patience: Patience
+    private var runningCount = 0
+    /// The requests that wait for ``Patience/filerRequestsMax``, at most a few for each stream.
+    private var waiting = CircularBuffer<EventLoopPromise<Void>>()
 
     private static let answerMax = 16 << 20
     /// Bytes of a buffer to read per request.
@@ -23,19 +26,23 @@ final class FilerClient {
     func list(_ directory: String, after name: String) -> EventLoopFuture<[MQListing.Entry]> {
         let own = NIOLoopBound(self, eventLoop: loop)
         let query = "limit=\(Self.entriesMax)&lastFileName=\(Self.escaped(name))"
-        return get("\(Self.escaped(directory))/?\(query)", ["accept": "application/json"]).flatMapThrowing { content throws -> MQListing in
+        return listPage(directory, query: query).flatMap { listing in
+            // Stop if the listing does not advance, to avoid an endless loop.
+            guard listing.hasMore_p, let last = listing.entries.last?.name, last > name else {
+                return own.value.loop.makeSucceededFuture(listing.entries)
+            }
+            return own.value.list(directory, after: last).map { listing.entries + $0 }
+        }
+    }
+
+    private func listPage(_ directory: String, query: String) -> EventLoopFuture<MQListing> {
+        get("\(Self.escaped(directory))/?\(query)", ["accept": "application/json"]).flatMapThrowing { content throws -> MQListing in
             guard let content else { return MQListing() }
             var options = JSONDecodingOptions()
             options.ignoreUnknownFields = true
             do { return try MQListing(jsonUTF8Bytes: Array(buffer: content), options: options) } catch {
                 throw CallFailure("its listing of \(directory) cannot be decoded")
             }
-        }.flatMap { listing in
-            // Stop if the listing does not advance, to avoid an endless loop.
-            guard listing.hasMore_p, let last = listing.entries.last?.name, last > name else {
-                return own.value.loop.makeSucceededFuture(listing.entries)
-            }
-            return own.value.list(directory, after: last).map { listing.entries + $0 }
         }
     }
 
@@ -60,6 +67,11 @@ final class FilerClient {
         }
     }
 
+    /// Whether SeaweedMQ has compacted log files of a partition's directory into Parquet files.
+    func hasParquet(_ directory: String) -> EventLoopFuture<Bool> {
+        listPage(directory, query: "limit=1&namePattern=\(Self.escaped("*.parquet"))").map { !$0.entries.isEmpty }
+    }
+
     /// Whether there is a file.
     func has(_ path: String) -> EventLoopFuture<Bool> { get(Self.escaped(path), range: 0..<1).map { $0 != nil } }
 
@@ -71,7 +83,7 @@ final class FilerClient {
     private func get(_ target: String, _ headers: HTTPHeaders) -> EventLoopFuture<ByteBuffer?> {
         var request = HTTPGet(target, host: address.host, port: address.port, timeout: .nanoseconds(patience.answer.nanoseconds))
         (request.headers, request.connectTimeout, request.bytesMax) = (headers, patience.connecting, Self.answerMax)
-        return request.send(on: loop).flatMapThrowing { [address, patience] result -> ByteBuffer? in
+        return sendInTurn(request).flatMapThrowing { [address, patience] result -> ByteBuffer? in
             let problem: String
             switch result {
             case .success(let response):
@@ -89,6 +101,21 @@ final class FilerClient {
             }
             throw CallFailure("the filer at \(address): \(problem)")
         }
+    }
+
+    private func sendInTurn(_ request: HTTPGet) -> EventLoopFuture<Result<HTTPGet.Response, HTTPGet.Failure>> {
+        let turn = loop.makePromise(of: Void.self)
+        if runningCount < patience.filerRequestsMax {
+            runningCount += 1
+            turn.succeed()
+        } else {
+            waiting.append(turn)
+        }
+        let response = turn.futureResult.flatMap { [loop] in request.send(on: loop) }
+        response.assumeIsolated().whenComplete { _ in
+            if let next = self.waiting.popFirst() { next.succeed() } else { self.runningCount -= 1 }
+        }
+        return response
     }
 
     private static func escaped(_ path: String) -> String {

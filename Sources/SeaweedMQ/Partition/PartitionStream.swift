@@ -44,19 +44,16 @@ final class PartitionStream {
         let own = NIOLoopBound(self, eventLoop: hub.loop)
         hub.whenFree(partition).flatMap {
             let stream = own.value
-            return TopicSearch(
-                partition: stream.partition, connection: { stream.hub.connection() }, filer: stream.hub.filer, loop: stream.hub.loop,
-                patience: stream.hub.patience, isWanted: { stream.isOpening }
-            ).run()
+            return TopicSearch(partition: stream.partition, hub: stream.hub, isWanted: { stream.isOpening }).run()
         }.flatMap { place in
             own.value.greet(place).flatMap { () -> EventLoopFuture<[MQListing.Entry]> in
                 let hub = own.value.hub
                 // Existing files are not from this stream, whatever their record numbers.
                 return hub.filer.list(place.directory, after: StoredMark.oldest(hub.clock.wallTime.milliseconds * 1_000_000))
-            }.map { (place, $0) }
+            }.flatMap { files in own.value.lastStoredTime(of: place, files).map { (place, files, $0) } }
         }.assumeIsolated().whenComplete { result in
             switch result {
-            case .success(let (place, files)): self.begin(place, files)
+            case .success(let (place, files, lastStored)): self.begin(place, files, lastStored)
             case .failure(let error): self.fail("\(error)")
             }
         }
@@ -92,10 +89,21 @@ final class PartitionStream {
         return greeted.futureResult
     }
 
-    private func begin(_ place: PublishTarget, _ files: [MQListing.Entry]) {
+    /// The time of the last record on disk, or 0 if it is too old to matter. Nil if it is unknown.
+    /// - Parameter files: the partition's recent files.
+    private func lastStoredTime(of place: PublishTarget, _ files: [MQListing.Entry]) -> EventLoopFuture<Int64?> {
+        guard let newest = files.last(where: { StoredMark.isLog($0.name) }) else {
+            // A Parquet file is named by its first record, and may end with recent ones.
+            return hub.filer.hasParquet(place.directory).map { $0 ? nil : 0 }
+        }
+        guard let buffer = newest.chunks.last else { return hub.loop.makeSucceededFuture(nil) }
+        return hub.filer.lastEntry(of: buffer).map { $0?.timeNs }
+    }
+
+    private func begin(_ place: PublishTarget, _ files: [MQListing.Entry], _ lastStored: Int64?) {
         guard case .opening(let waiting) = state, let call else { return }
-        let times = RecordTimes(now: hub.clock.wallTime, newest: files.map(\.name).filter(StoredMark.isLog).max())
-        state = .open(Publication(call: call, place: place, times: times, mark: StoredMark(first: times.first, files: files)))
+        let times = RecordTimes(now: hub.clock.wallTime, newest: files.map(\.name).filter(StoredMark.isLog).max(), lastStored: lastStored)
+        state = .open(Publication(call: call, place: place, times: times, mark: StoredMark(first: times.fresh, files: files)))
         send(waiting)
     }
 
@@ -115,8 +123,9 @@ final class PartitionStream {
             var messages = ByteBuffer()
             messages.reserveCapacity(new.reduce(0) { $0 + 64 + ($1.key?.readableBytes ?? 0) + ($1.value?.readableBytes ?? 0) })
             for record in new {
-                messages.write(record, time: publication.times.next(for: record.timestamp, now: now))
-                records.note(sent: record.offset)
+                let time = publication.times.next(for: record.timestamp, now: now)
+                messages.write(record, time: time)
+                records.note(sent: record.offset, earlyTime: time < publication.times.fresh ? time : nil)
             }
             state = .open(publication)
             publication.call.send(messages)
@@ -189,16 +198,17 @@ final class PartitionStream {
         guard case .open(var publication) = state else { return hub.loop.makeSucceededVoidFuture() }
         let unread = publication.mark.note(files)
         state = .open(publication)
-        records.note(storedUpTo: publication.mark.number)
+        records.note(publication.mark)
         guard !records.isAllStored else { return hub.loop.makeSucceededVoidFuture() }
         let own = NIOLoopBound(self, eventLoop: hub.loop)
+        // The newest buffers prove the most. The next polls read the others, if records still wait.
         return EventLoopFuture.andAllSucceed(
-            unread.map { buffer in
+            unread.suffix(2).map { buffer in
                 hub.filer.lastEntry(of: buffer).map { entry in
                     guard let entry, case .open(var publication) = own.value.state else { return }
                     publication.mark.note(buffer, last: entry)
                     own.value.state = .open(publication)
-                    own.value.records.note(storedUpTo: publication.mark.number)
+                    own.value.records.note(publication.mark)
                 }
             }, on: hub.loop)
     }

@@ -13,6 +13,8 @@ struct SentRecords {
     private var sent = CircularBuffer<Run>()
     /// Acknowledged, but not stored yet.
     private var taken = CircularBuffer<Run>()
+    /// The times of the first records that are not stored yet, as far as they are before ``RecordTimes/fresh``.
+    private var earlyTimes = CircularBuffer<Int64>()
     private var lastNumber: Int64 = -1
 
     /// All records before this offset are acknowledged. `storedBefore` is the same for stored records.
@@ -22,7 +24,19 @@ struct SentRecords {
     var isAllTaken: Bool { sent.isEmpty }
     var isAllStored: Bool { sent.isEmpty && taken.isEmpty }
 
-    mutating func note(sent offset: Int64) { Self.append(Run(offset: offset, number: 0, count: 1), to: &sent, isNumbered: false) }
+    /// - Parameter earlyTime: the record's time, if it is before ``RecordTimes/fresh``.
+    mutating func note(sent offset: Int64, earlyTime: Int64? = nil) {
+        Self.append(Run(offset: offset, number: 0, count: 1), to: &sent, isNumbered: false)
+        if let earlyTime { earlyTimes.append(earlyTime) }
+    }
+
+    /// Notes what the filer's files prove.
+    mutating func note(_ mark: StoredMark) {
+        note(storedUpTo: mark.number)
+        for entry in mark.earlyEntries where (taken.first?.number ?? .max) <= entry.offset {
+            note(storedUpTo: entry.offset, countMax: Int64(earlyTimes.prefix { $0 <= entry.timeNs }.count))
+        }
+    }
 
     /// Notes that the broker acknowledged the next record, with this number.
     mutating func note(taken number: Int64) throws(CallFailure) {
@@ -41,9 +55,12 @@ struct SentRecords {
     }
 
     /// Notes that all records up to this number are on disk. Unacknowledged records are not affected.
-    mutating func note(storedUpTo number: Int64) {
-        while let first = taken.first, first.number <= number {
-            let count = min(first.count - 1, number - first.number) + 1
+    mutating func note(storedUpTo number: Int64, countMax: Int64 = .max) {
+        var left = countMax
+        while let first = taken.first, first.number <= number, left > 0 {
+            let count = min(first.count - 1, number - first.number, left - 1) + 1
+            left -= count
+            earlyTimes.removeFirst(min(Int(count), earlyTimes.count))
             storedBefore = first.offset + count
             if count == first.count {
                 taken.removeFirst()

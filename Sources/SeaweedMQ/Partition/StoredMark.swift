@@ -5,21 +5,26 @@ import SwiftProtobuf
 ///
 /// A broker flushes its buffers in order, every few seconds, and names each file by the buffer's first timestamp. The attribute
 /// `offset_max` is the file's highest record number. Numbers alone prove nothing, because a killed broker reuses some. But a file named by
-/// a timestamp of this stream holds only this stream's records, and all earlier records are on disk too.
+/// a timestamp from ``RecordTimes/fresh`` on holds only this stream's records, and all earlier records are on disk too. Of an earlier file,
+/// the last entry is read: whichever stream wrote it, the records up to both its number and its time are on disk.
 struct StoredMark {
     /// All records up to this number are on disk; -1: none.
     private(set) var number: Int64 = -1
+    /// The latest last entries with a time before ``first``.
+    private(set) var earlyEntries: [MQLogEntry] = []
     let first: Int64
     private let firstName: String
     /// Buffers that need not be read: they were on disk before the stream, or have been read.
     private var known: Set<String>
     private var newest: String
 
-    /// The oldest relevant file name, 60 s before `now`. Brokers flush more often than that.
-    static func oldest(_ now: Int64) -> String { RecordTimes.name(now - 60 * 1_000_000_000) }
+    private static let earlyEntriesMax = 64
+
+    /// The oldest relevant file name: 60 s before the oldest time that a record can get at `now`. Brokers flush more often than that.
+    static func oldest(_ now: Int64) -> String { RecordTimes.name(now - (RecordTimes.ageMax + 60_000) * 1_000_000) }
 
     /// - Parameters:
-    ///   - first: the time of the stream's first record.
+    ///   - first: see ``RecordTimes/fresh``.
     ///   - files: the directory's files from ``oldest`` on, listed before the first record is sent.
     init(first: Int64, files: [MQListing.Entry]) {
         self.first = first
@@ -42,7 +47,7 @@ struct StoredMark {
                     continue
                 }
             }
-            // Either the buffer predates this stream, or it holds the partition's record 0, for which the broker omits the attribute.
+            // Either the buffer may be of another stream, or it holds the partition's record 0, for which the broker omits the attribute.
             unread += file.chunks.filter { !known.contains($0.id) }
         }
         return unread
@@ -51,7 +56,11 @@ struct StoredMark {
     /// - Parameter last: the buffer's last entry.
     mutating func note(_ buffer: MQListing.Chunk, last: MQLogEntry) {
         known.insert(buffer.id)
-        if last.timeNs >= first { number = max(number, last.offset) }
+        if last.timeNs >= first {
+            number = max(number, last.offset)
+        } else {
+            earlyEntries = Array(earlyEntries.suffix(Self.earlyEntriesMax - 1)) + [last]
+        }
     }
 
     static func isLog(_ name: String) -> Bool {

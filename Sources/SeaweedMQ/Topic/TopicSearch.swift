@@ -29,26 +29,23 @@ extension MQTopic {
 /// Looks up a partition's ``PublishTarget``, and creates the topic if it is missing.
 struct TopicSearch {
     let partition: PublishedPartition
-    /// Returns the broker connection. Called for each attempt, because idle connections are closed.
-    let connection: () -> BrokerConnection
-    let filer: FilerClient
-    let loop: any EventLoop
-    let patience: Patience
+    let hub: PublisherHub
     /// Whether the caller still needs the result.
     let isWanted: () -> Bool
 
     func run() -> EventLoopFuture<PublishTarget> { lookUp(until: loop.now + patience.searching) }
 
+    private var loop: any EventLoop { hub.loop }
+    private var patience: Patience { hub.patience }
     private var topic: MQTopic { MQTopic(of: partition) }
     private var name: String { "\(partition.namespace).\(partition.topic)" }
 
     private func lookUp(until end: NIODeadline) -> EventLoopFuture<PublishTarget> {
         let own = NIOLoopBound(self, eventLoop: loop)
-        let broker = NIOLoopBound(connection(), eventLoop: loop)
+        // Each attempt gets a connection, because idle ones are closed.
+        let broker = NIOLoopBound(hub.connection(), eventLoop: loop)
         return broker.value.settled.flatMapErrorThrowing { throw broker.value.failure($0) }.flatMap {
-            var question = MQLookupRequest()
-            question.topic = own.value.topic
-            return broker.value.ask("LookupTopicBrokers", question).map { (answer: MQAssignments) -> MQAssignments? in answer }
+            own.value.askForAssignments(broker.value).map { (answer: MQAssignments) -> MQAssignments? in answer }
                 .flatMapError { own.value.find(after: $0, from: broker.value, until: end) }
         }.flatMap { answer in
             let search = own.value
@@ -61,6 +58,14 @@ struct TopicSearch {
         }
     }
 
+    private func askForAssignments(_ broker: BrokerConnection) -> EventLoopFuture<MQAssignments> {
+        hub.lookups.result(for: topic.directory) {
+            var question = MQLookupRequest()
+            question.topic = topic
+            return broker.ask("LookupTopicBrokers", question).map { (answer: MQAssignments) in answer.inOrder }
+        }
+    }
+
     /// A broker returns the same error for a missing topic and for an unreachable filer. Creating a topic that exists would orphan its
     /// data, so check with the filer first.
     /// - Returns: nil if the lookup should be retried.
@@ -69,7 +74,7 @@ struct TopicSearch {
     ) -> EventLoopFuture<MQAssignments?> {
         let own = NIOLoopBound(self, eventLoop: loop)
         let broker = NIOLoopBound(broker, eventLoop: loop)
-        return filer.has("\(topic.directory)/topic.conf").flatMap { exists in
+        return hub.topicChecks.result(for: topic.directory) { hub.filer.has("\(topic.directory)/topic.conf") }.flatMap { exists in
             let search = own.value
             // Only the publisher of partition 0 creates the topic. Concurrent creations would produce two generations of partitions.
             let answer = !exists && search.partition.partition == 0 ? search.make(broker.value) : search.loop.makeFailedFuture(error)
@@ -90,12 +95,12 @@ struct TopicSearch {
         var value = MQColumns.Column()
         (value.name, value.kind.scalar) = ("_value", 6)
         question.columns.columns = [value]
-        return broker.ask("ConfigureTopic", question)
+        return broker.ask("ConfigureTopic", question).map { (answer: MQAssignments) in answer.inOrder }
     }
 
     /// - Returns: nil if no broker has the partition yet.
     private func place(_ answer: MQAssignments) throws(CallFailure) -> PublishTarget? {
-        let all = answer.assignments.sorted { $0.partition.rangeStart < $1.partition.rangeStart }
+        let all = answer.assignments
         guard all.count == Int(partition.partitionCount), all.indices.contains(Int(partition.partition)) else {
             // SeaweedMQ cannot add partitions: it would replace them all with empty ones.
             throw CallFailure(
@@ -104,5 +109,14 @@ struct TopicSearch {
         }
         let found = all[Int(partition.partition)]
         return ServerAddress(found.leaderBroker).map { PublishTarget(topic: topic, partition: found.partition, leader: $0) }
+    }
+}
+
+extension MQAssignments {
+    /// Sorted by range, so that an assignment's index is its Kafka partition.
+    fileprivate var inOrder: MQAssignments {
+        var sorted = self
+        sorted.assignments.sort { $0.partition.rangeStart < $1.partition.rangeStart }
+        return sorted
     }
 }
