@@ -46,7 +46,9 @@ extension ConsumerGroups {
     }
 
     /// One group of DeleteGroups. Only a group without members is deleted, together with its offsets.
-    package func delete(_ group: String, reply: @escaping Reply<ErrorCode>, _ decision: inout GroupDecision) {
+    package func delete(
+        _ group: String, from client: GroupClient? = nil, reply: @escaping Reply<ErrorCode>, _ decision: inout GroupDecision
+    ) {
         let isLogged = state.image.groups[group] != nil
         var isKnown = isLogged
         switch state.membership(of: group) {
@@ -56,7 +58,10 @@ extension ConsumerGroups {
             classic.table.forgetPendingMembers(of: live)
             isKnown = true
         }
-        if isLogged { state.log(.deleted, of: group, in: &decision) }
+        if isLogged {
+            offsets.history.noteDeletion(of: group, by: client, &decision)
+            state.log(.deleted, of: group, in: &decision)
+        }
         decision.answer(reply, isKnown ? .none : group.isEmpty ? .invalidGroupId : .groupIdNotFound)
     }
 

@@ -8,17 +8,20 @@ package struct GroupSettings: Equatable, Sendable {
     package var offsetMetadataMax: Int
     /// `offsets.retention.minutes`, as milliseconds.
     package var offsetsRetentionMilliseconds: Int64
+    /// `offsets.history.retention.minutes`, as milliseconds. 0 turns the offset history off.
+    package var historyRetentionMilliseconds: Int64
     /// `offsets.retention.check.interval.ms`.
     package var expiryInterval: Duration
 
     package init(
         sessionTimeoutMilliseconds: ClosedRange<Int32>, membersMax: Int32, offsetMetadataMax: Int, offsetsRetentionMilliseconds: Int64,
-        expiryInterval: Duration
+        historyRetentionMilliseconds: Int64, expiryInterval: Duration
     ) {
         self.sessionTimeoutMilliseconds = sessionTimeoutMilliseconds
         self.membersMax = membersMax
         self.offsetMetadataMax = offsetMetadataMax
         self.offsetsRetentionMilliseconds = offsetsRetentionMilliseconds
+        self.historyRetentionMilliseconds = historyRetentionMilliseconds
         self.expiryInterval = expiryInterval
     }
 }

@@ -38,6 +38,8 @@ final class GroupShardState {
         case .deleted: tallies[group] = nil
         // This record names no group.
         case .transactionEnded: break
+        // The group may be deleted.
+        case .history: break
         default: tallies[group, default: GroupTally()].note(change)
         }
         meter.note(change, of: group)
@@ -50,6 +52,7 @@ final class GroupShardState {
         self.image = image
         memory.count(image)
         if mutant == .offsetsNotRebuilt { self.image.forgetOffsets() }
+        if mutant == .historyNotRebuilt { self.image.history = NameTable() }
     }
 
     /// This node no longer leads.
@@ -64,6 +67,7 @@ final class GroupShardState {
     private func noteUncopied(_ change: GroupRecord.Change, of group: String) {
         switch change {
         case .offsets, .offsetsRemoved, .deleted: uncopied?.note(group)
+        case .history: break
         case .transactionEnded(let transaction, let commits, _):
             if commits { for group in image.transactional.groups(of: transaction.producerID) { uncopied?.note(group) } }
         case .generation, .assignment, .membersRemoved, .memberReplaced, .transactionalOffsets, .latestPendingOffsets: break

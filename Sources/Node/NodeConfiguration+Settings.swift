@@ -38,6 +38,7 @@ extension GroupSettings {
             sessionTimeoutMilliseconds: least...max(least, settings[BrokerConfigs.groupMaxSessionTimeoutMilliseconds]),
             membersMax: settings[BrokerConfigs.groupMaxSize], offsetMetadataMax: settings[BrokerConfigs.offsetMetadataMaxBytes],
             offsetsRetentionMilliseconds: settings[BrokerConfigs.offsetsRetention].components.seconds * 1000,
+            historyRetentionMilliseconds: settings[BrokerConfigs.offsetsHistoryRetention].components.seconds * 1000,
             expiryInterval: settings[BrokerConfigs.offsetsRetentionCheckInterval])
     }
 }

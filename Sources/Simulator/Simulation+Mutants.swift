@@ -198,6 +198,10 @@ extension Simulation {
             profile.traffic.groups.members = 3
             profile.traffic.groups.staticChance = 1
             profile.traffic.groups.goingChance = 0.01
+        case .deletionNotInHistory, .historyNotRebuilt:
+            // A transactor makes the nodes start with the current release, which has the history.
+            (profile.traffic.groups.admins, profile.traffic.groups.checksHistory, profile.traffic.transactors) = (2, true, 1)
+            OffsetHistorian.adjust(&profile.limits.groups)
         case .expiryWhileMembers: profile.traffic.groups.keepers = 2
         case .expiryForgotten, .deletedGroupResurrects, .offsetsNotRebuilt: profile.traffic.groups.admins = 2
         case .caretakerTellsEnd:

@@ -20,6 +20,7 @@ enum ConsoleChanges {
             case "configure-topic": ConfigureTopic.self
             case "produce": ProduceRecord.self
             case "reset-offsets": CommitPlan.self
+            case "rewind-offsets": RewindChange.self
             case "delete-group": DeleteGroup.self
             case "abort-transaction": AbortTransaction.self
             default: throw ConsoleProblem(.notFound, "the console has no action \(name)")

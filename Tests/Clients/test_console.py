@@ -186,6 +186,44 @@ def test_offsets_are_reset_to_what_the_preview_has_shown(page: Page, cluster: Cl
     assert "replay" not in cluster.nodes[0].martlet("groups", "list")
 
 
+def test_the_lag_chart_has_a_past_and_a_deleted_group_is_restored(page: Page, cluster: Cluster) -> None:
+    cluster.nodes[0].martlet("topics", "create", "parcels", "--partitions", "1")
+    producer = Producer({"bootstrap.servers": cluster.address, "enable.idempotence": True})
+    for count, offset in ((300, 50), (100, 390)):
+        for _ in range(count):
+            producer.produce("parcels", b"parcel")
+        assert producer.flush(DEADLINE) == 0
+        commit(cluster, "shipping", {0: offset}, "parcels")
+    visit(page, cluster, "group", name="shipping")
+    # The page has seen only a lag of 10.
+    expect(page.get_by_role("img", name=re.compile("Lag went from 250 to 10 .* at most 350"))).to_be_visible()
+    photograph(page, "past-lag")
+    press(page, "Delete group")
+    press(page, "Delete")
+    page.get_by_label("Find a group").fill("shipping")
+    page.get_by_role("link", name="Open its offset history").click()
+    expect(rows(page, "Offset history").first).to_contain_text(re.compile("group deleted1 offset of parcels.*martlet-console"))
+    check_access(page, "offset-history")
+    rows(page, "Offset history").first.get_by_role("button", name="Undo").click()
+    press(page, "Preview")
+    expect(rows(page, "Preview")).to_contain_text(["parcels-0–390starts there"])
+    photograph(page, "undo")
+    assert cluster.committed("shipping", "parcels", [0]) == {0: -1}
+    press(page, "Restore 1 offset")
+    expect(page.get_by_text("Restored an offset of group shipping.")).to_be_visible()
+    assert cluster.committed("shipping", "parcels", [0]) == {0: 390}
+    press(page, "Show the group")
+    press(page, "Reset offsets")
+    page.get_by_label("Move to").select_option("commit")
+    page.get_by_label("Local time").fill("2020-01-01T00:00:30")
+    press(page, "Preview")
+    expect(page.get_by_role("dialog").get_by_role("alert")).to_contain_text("the history begins at")
+    page.get_by_label("Local time").fill("2100-01-01T00:00:30")
+    press(page, "Preview")
+    expect(rows(page, "Preview")).to_contain_text(["390390stays"])
+    cluster.nodes[0].martlet("topics", "delete", "parcels")
+
+
 def test_records_are_found_and_shown_as_json_text_and_hex(page: Page, cluster: Cluster) -> None:
     visit(page, cluster, "topic", name="orders")
     keys = page.locator(".record-key")

@@ -14,7 +14,7 @@ import Testing
         .sessionChangeForgotten, .sessionRecordsKeptBack, .fullDiskAcknowledged, .skipGenerationFence, .zombieCommitAccepted,
         .memberDedupedByClientID, .expiryForgotten, .deletedGroupResurrects, .staticNotFenced, .expiryWhileMembers, .undecidedRead,
         .abortedNotTold, .markerWrittenTwice, .lateTransactionalBatchTaken, .offsetsCountEarly, .publishedTooEarly,
-        .healthIgnoresNodeState, .abortIndexIgnored, .archivedAbortsForgotten,
+        .healthIgnoresNodeState, .abortIndexIgnored, .archivedAbortsForgotten, .deletionNotInHistory,
     ])
     func isCaughtWithinSixSeeds(mutant: Mutant) { expectCaught(mutant, seeds: 6) }
 
@@ -33,7 +33,7 @@ import Testing
     @Test(arguments: [
         Mutant.answerBeforeSync, .stalledEntriesDropped, .offsetsNotRebuilt, .leaveUnlogged, .answerBeforeQuorum, .newestRecordCleaned,
         .cleanedOffsetsMove, .fencedProducerHeard, .outcomeForgotten, .carriedForgotten, .outcomeOvertaken, .unarchivedDropped,
-        .unsentCountsAsArchived, .leftoversRestored, .damagedRecordsServed,
+        .unsentCountsAsArchived, .leftoversRestored, .damagedRecordsServed, .historyNotRebuilt,
     ])
     func isCaughtWithinFifteenSeeds(mutant: Mutant) { expectCaught(mutant, seeds: 15) }
 

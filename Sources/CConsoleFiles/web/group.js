@@ -4,14 +4,15 @@ import { address, post } from "./api.js";
 import { h } from "./dom.js";
 import { count, counted, sentence, span, time, visible } from "./format.js";
 import { stateBadge } from "./groups.js";
-import { chart, record, series } from "./history.js";
+import { record } from "./history.js";
+import { lagChart, loadPastLag } from "./offset-history.js";
 import { lagMark, picture } from "./picture.js";
 import { resetOffsets } from "./reset.js";
 import { heldBackCard } from "./transactions.js";
 import { ask, badge, button, card, heading, link, muted, named, notice, paged, table } from "./widgets.js";
 
 /** @param {string} group */
-const remove = (group) => ask("Delete the group", h("p", {}, "The committed offsets of ", named(group), " will be permanently deleted."), "Delete", async () => {
+const remove = (group) => ask("Delete the group", h("p", {}, "The committed offsets of ", named(group), " will be deleted. Its offset history can restore them while it is retained."), "Delete", async () => {
   const done = await post("delete-group", { group });
   location.assign(address("groups"));
   return done;
@@ -60,7 +61,10 @@ function offsets({ partitions }) {
 }
 
 /** @param {GroupPage} group @param {Fields} query */
-export const note = (group, query) => record(`lag ${query.name}`, group.lag);
+export function note(group, query) {
+  record(`lag ${query.name}`, group.lag);
+  loadPastLag(query);
+}
 
 /** @param {GroupPage} group @param {Fields} query */
 export function view(group, { name }) {
@@ -73,13 +77,14 @@ export function view(group, { name }) {
   ];
   return [
     heading(named(name), [stateBadge(group.state), " ", visible(facts.filter(Boolean).join(" · "))],
+      button("Offset history", () => location.assign(address("offset-history", { name }))),
       group.may.includes("Read") && button("Reset offsets", () => resetOffsets(name, group)),
       group.may.includes("Delete") && button("Delete group", () => remove(name), { class: "danger" })),
     heldBackCard(group.heldBack),
     h("div.split", {},
       card("Partition assignment", picture(group)),
       h("div.stack", {},
-        card("Lag over time", h("p", {}, h("span.figure", {}, count(group.lag)), muted(" records behind")), chart("Lag", series(`lag ${name}`))),
+        card("Lag over time", h("p", {}, h("span.figure", {}, count(group.lag)), muted(" records behind")), lagChart(name)),
         card("Rebalances", story(group)))),
     card("Offsets", offsets(group)),
   ];

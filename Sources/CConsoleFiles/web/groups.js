@@ -1,5 +1,6 @@
 // The list of consumer groups. The node searches and sorts it, and sends one page.
 
+import { address } from "./api.js";
 import { h } from "./dom.js";
 import { count, counted, span, sum } from "./format.js";
 import { record, series, sparkline } from "./history.js";
@@ -34,8 +35,8 @@ export function note({ groups }) {
   for (const group of groups) record(`lag ${group.name}`, group.lag);
 }
 
-/** @param {GroupsPage} page */
-export function view(page) {
+/** @param {GroupsPage} page @param {Fields} query */
+export function view(page, { search }) {
   const total = sum(Object.values(page.states));
   const options = Object.entries(states).map(([state, label]) => [state, `${label} (${count(page.states[state] ?? 0)})`]);
   return [
@@ -45,6 +46,8 @@ export function view(page) {
         filter("Find a group"),
         choice("State", "state", { "": "Any", ...Object.fromEntries(options) }),
         choice("Order", "sort", { "": "Most lag first", name: "By name" })),
-      groupsTable(page, total ? "No group matches." : "There are no consumer groups that you are authorized to see.")),
+      groupsTable(page, total ? "No group matches." : "There are no consumer groups that you are authorized to see."),
+      !!search && !page.groups.some((group) => group.name === search) &&
+        h("p.muted", {}, "Was it deleted? ", h("a", { href: address("offset-history", { name: search }) }, "Open its offset history"), ".")),
   ];
 }

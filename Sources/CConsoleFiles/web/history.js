@@ -37,8 +37,8 @@ function curve(samples, top) {
   const [first, last] = [samples[0].at, samples[samples.length - 1].at];
   /** @type {string[][][]} */
   const runs = [];
-  samples.forEach(({ at, value }, index) => {
-    if (!index || at - samples[index - 1].at > gapMs) runs.push([]);
+  samples.forEach(({ at, value, isJoined }, index) => {
+    if (!index || (!isJoined && at - samples[index - 1].at > gapMs)) runs.push([]);
     runs[runs.length - 1].push([(100 * (at - first) / (last - first)).toFixed(2), (100 - 100 * value / top).toFixed(2)]);
   });
   return [
@@ -66,8 +66,9 @@ export function chart(label, samples) {
   const step = 2 * 10 ** Math.floor(Math.log10(Math.max(1, most / 2)));
   const top = (Math.floor(most / step) + 1) * step;
   const words = `${label} went from ${count(first.value)} to ${count(last.value)} in ${span(last.at - first.at)}; at most ${count(most)}`;
+  const clock = (/** @type {number} */ at) => (last.at - first.at > 12 * 3_600_000 ? time(at).slice(5, -3) : time(at).slice(-8));
   return h("div.chart", { role: "img", "aria-label": words, title: words },
     h("div.values", {}, [top, top / 2, 0].map((value) => h("span", {}, short(value)))),
     h("svg", canvas, h("path.grid", { d: "M0,0H100M0,50H100M0,100H100" }), curve(samples, top)),
-    h("div.times", {}, [first.at, (first.at + last.at) / 2, last.at].map((at) => h("span", {}, time(at).slice(-8)))));
+    h("div.times", {}, [first.at, (first.at + last.at) / 2, last.at].map((at) => h("span", {}, clock(at)))));
 }

@@ -13,6 +13,7 @@ const pages = {
   topic: { section: "Topics", load: () => import("./topic.js") },
   groups: { section: "Groups", load: () => import("./groups.js") },
   group: { section: "Groups", load: () => import("./group.js") },
+  "offset-history": { section: "Groups", load: () => import("./offset-history.js") },
   transactions: { section: "Transactions", load: () => import("./transactions.js") },
   access: { section: "Access", load: () => import("./access.js") },
 };

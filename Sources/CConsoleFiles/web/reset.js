@@ -5,28 +5,33 @@ import { h } from "./dom.js";
 import { count, counted } from "./format.js";
 import { ask, field, muted, named, notice, select, table, valueOf } from "./widgets.js";
 
-const targets = { earliest: "The oldest record", latest: "The end", time: "A time", offset: "An offset", shift: "A number of records forward or back" };
+const targets = {
+  earliest: "The oldest record", latest: "The end", time: "A time", commit: "What the group had committed at a time", offset: "An offset",
+  shift: "A number of records forward or back",
+};
 
 /** What a target needs beside its name.
  * @type {Record<string, [string, Attributes] | undefined>} */
 const amounts = {
   time: ["Local time", { type: "datetime-local", step: 1 }],
+  commit: ["Local time", { type: "datetime-local", step: 1 }],
   offset: ["Offset", { type: "number", min: 0 }],
   shift: ["Records (negative moves back)", { type: "number" }],
 };
 
 /** @param {PlannedOffset} row */
 function effect(row) {
+  if (row.new < 0) return "has no offset";
   if (row.committed === undefined) return "starts there";
   const distance = row.new - row.committed;
   return distance > 0 ? `skips ${counted(distance, "record")}` : distance < 0 ? `reads ${counted(-distance, "record")} again` : "stays";
 }
 
 /** @param {PlannedOffset[]} plan */
-const preview = (plan) => table("Preview", plan, (row) => `${row.topic} ${row.partition}`, [
+export const preview = (plan) => table("Preview", plan, (row) => `${row.topic} ${row.partition}`, [
   { head: "Partition", cell: (row) => named(`${row.topic}-${row.partition}`) },
   { head: "Committed", isNumber: true, cell: (row) => count(row.committed) },
-  { head: "New", isNumber: true, cell: (row) => count(row.new) },
+  { head: "New", isNumber: true, cell: (row) => count(row.new < 0 ? undefined : row.new) },
   { head: "The group", cell: (row) => [effect(row), row.note && muted(` (${row.note})`)] },
 ]);
 
@@ -56,7 +61,9 @@ export function resetOffsets(name, group) {
       if (plan) return post("reset-offsets", { group: name, plan });
       const before = edits;
       /** @type {PlannedOffset[]} */
-      const planned = await get("reset-preview", { name, to, topic, at: to === "time" ? new Date(at).toJSON() : at });
+      const planned = await get(to === "commit" ? "rewind-preview" : "reset-preview", {
+        name, to, topic, at: to === "time" || to === "commit" ? new Date(at).toJSON() : at,
+      });
       return edits === before ? show(planned) : undefined;
     });
   }

@@ -6,7 +6,8 @@ type Attributes = Record<string, string | number | boolean | undefined | ((event
 interface Shape { tag: string; attributes: Attributes; children: (Shape | string)[] }
 type Content = Shape | string | number | false | undefined | Content[];
 interface Column<Row> { head: string; cell: (row: Row) => Content; isNumber?: boolean }
-interface Sample { at: number; value: number }
+/** `isJoined`: a line leads to it, however long ago the sample before it was. */
+interface Sample { at: number; value: number; isJoined?: boolean }
 
 /** A module that shows a page. `note` hears each new state once; `view` may be called at any time. */
 interface PageModule {
@@ -63,6 +64,9 @@ interface GroupPage {
   partitions: PartitionLag[]; lag?: number; heldBack: HeldBack[]; rebalances: Rebalance[]; advice: string[]; may: string[];
 }
 interface PlannedOffset extends Place { committed?: number; new: number; note?: string }
+interface HistoryEntry { id: number; kind: string; isEvent: boolean; atMs: number; summary: string; author?: string }
+interface OffsetHistoryPage { entries: HistoryEntry[]; paging: Paging; retentionMs: number; hasOffsets: boolean; isReadOnly: boolean }
+interface PastLag { agoMs: number; lag: number }
 
 interface Transaction { id: string; state: string; producer: number; timeoutMs: number; startedAtMs?: number; openForMs?: number; partitions: string[] }
 interface TransactionsPage { open: Transaction[]; paging: Paging; heldBack: HeldBack[] }

@@ -22,6 +22,10 @@ extension GroupsImage {
         case .deleted:
             groups[record.group] = nil
             transactional.remove(record.group)
+        case .history(let change):
+            featureLevel = max(featureLevel, .offsetHistory)
+            history[record.group, default: OffsetHistory()].replay(change)
+            if history[record.group]?.entries.isEmpty == true { history[record.group] = nil }
         case .transactionalOffsets(let changes, let transaction, let time):
             featureLevel = max(featureLevel, FeatureLevel.transactions)
             transactional.commit(changes, of: record.group, in: transaction, at: time)

@@ -6,6 +6,8 @@ import Replication
 package struct GroupsImage: CoordinatorImage, Equatable {
     package internal(set) var groups = NameTable<GroupImage>()
     package internal(set) var transactional = TransactionalOffsets()
+    /// By group. It includes deleted groups.
+    var history = NameTable<OffsetHistory>()
     package var featureLevel = FeatureLevel.first
 
     package init() {}

@@ -15,10 +15,11 @@ extension GroupRecord {
         case transactionalOffsets = 8
         case transactionEnded = 9
         case latestPendingOffsets = 10
+        case history = 40
     }
 
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
-    /// Version 3 added their write order.
+    /// Version 3 added their write order, and the offset history.
     static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder)
 
     package func encode(into writer: inout EntryWriter) {
@@ -52,6 +53,9 @@ extension GroupRecord {
             packed.begin(.offsetsRemoved, group)
             packed.partitions(partitions)
         case .deleted: packed.begin(.deleted, group)
+        case .history(let change):
+            packed.begin(.history, group)
+            packed.historyChange(change)
         case .transactionalOffsets(let changes, let transaction, let time):
             packed.begin(.transactionalOffsets, group)
             packed.transaction(transaction)
@@ -106,6 +110,7 @@ extension GroupRecord {
             change = .offsets(changes, at: time)
         case .offsetsRemoved: change = .offsetsRemoved(try packed.partitions())
         case .deleted: change = .deleted
+        case .history: change = .history(try packed.historyChange())
         case .transactionalOffsets:
             let transaction = try packed.transaction()
             let (changes, time) = try packed.offsets()

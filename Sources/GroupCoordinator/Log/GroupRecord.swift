@@ -25,8 +25,10 @@ package struct GroupRecord: CoordinatorRecord, Equatable {
         case offsets([OffsetChange], at: WallTime)
         /// Offsets were deleted by an admin, expired, or their topic was deleted.
         case offsetsRemoved([GroupPartition])
-        /// The group and its offsets are gone.
+        /// The group and its offsets are gone. Its offset history stays.
         case deleted
+        /// A change to the group's offset history. The group need not exist. Since feature level 10.
+        case history(OffsetHistoryChange)
         /// Offsets that take effect if their transaction commits. This case and the next require the feature level of transactions.
         case transactionalOffsets([OffsetChange], in: GroupTransaction, at: WallTime)
         /// A transaction marker. It applies to all groups of the shard, so the record names no group.

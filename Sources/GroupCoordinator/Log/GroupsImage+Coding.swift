@@ -15,11 +15,12 @@ extension GroupsImage {
         }
         if version >= 2 { packed.transactional(transactional) }
         if version >= 3 { packed.order(transactional.order) }
+        if version >= 3 { packed.histories(history) }
         packed.finish(into: &writer)
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
-        (groups, transactional) = try PackedReader.read(from: &reader) { packed throws(EntryCodingError) in
+        (groups, transactional, history) = try PackedReader.read(from: &reader) { packed throws(EntryCodingError) in
             try packed.begin(GroupRecord.versions, "a snapshot of consumer groups")
             let count = try packed.count(elementBytes: 8)
             var groups = NameTable<GroupImage>()
@@ -33,7 +34,7 @@ extension GroupsImage {
             }
             var transactional = packed.version >= 2 ? try packed.transactional() : TransactionalOffsets()
             if packed.version >= 3 { transactional.order = try packed.order() }
-            return (groups, transactional)
+            return (groups, transactional, packed.version >= 3 ? try packed.histories() : NameTable<OffsetHistory>())
         }
         featureLevel = reader.featureLevel
     }

@@ -24,6 +24,9 @@ struct PackedWriter: ~Copyable {
         writer.buffer.writeBytes(UnsafeRawBufferPointer(start: base, count: count))
     }
 
+    /// A copy of all that was written.
+    var written: Bytes { Bytes(UnsafeRawBufferPointer(start: base, count: count)) }
+
     mutating func byte(_ value: UInt8) {
         reserve(1)
         base.storeBytes(of: value, toByteOffset: count, as: UInt8.self)

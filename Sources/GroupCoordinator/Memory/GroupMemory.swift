@@ -50,6 +50,8 @@ final class GroupMemory {
         case .membersRemoved: if !(image.groups[group]?.membership.hasMembers ?? false) { countMembers(of: group, in: image) }
         case .assignment: countAssignments(of: group, in: image)
         case .offsetsRemoved: countOffsets(of: group, in: image)
+        // `OffsetHistoryRecorder` counts it as spare memory, which is charged to no user.
+        case .history: break
         case .deleted:
             countMembers(of: group, in: image)
             countOffsets(of: group, in: image)

@@ -32,6 +32,7 @@ extension OffsetCleaner {
                 continue
             }
             let removed = offsets(of: group, in: deletion, atMost: budget)
+            history.noteRemoval(.topicDeleted, of: removed, from: group, &decision)
             if !removed.isEmpty { state.log(.offsetsRemoved(removed), of: group, in: &decision) }
             if removed.count < budget { deletions[0].groups.removeLast() }
             // A group with nothing to remove also uses budget, because scanning it takes time.

@@ -16,6 +16,7 @@ extension OffsetCleaner {
         guard case .sweeping(var groups) = expiry else { return }
         while budget > 0, let group = groups.last {
             let expired = expiredOffsets(of: group, at: decision.wallTime, atMost: budget)
+            history.noteRemoval(.expired, of: expired, from: group, &decision)
             if !expired.isEmpty { state.log(.offsetsRemoved(expired), of: group, in: &decision) }
             if isForgotten(group, at: decision.wallTime, expired: !expired.isEmpty) { state.log(.deleted, of: group, in: &decision) }
             if expired.count < budget { groups.removeLast() }

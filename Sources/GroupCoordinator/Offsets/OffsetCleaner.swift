@@ -23,14 +23,16 @@ package final class OffsetCleaner {
 
     let state: GroupShardState
     let memberships: Memberships
+    let history: OffsetHistoryRecorder
     /// Nil if this node does not lead.
     var expiry: Expiry?
     /// The oldest first.
     var deletions: [TopicDeletion] = []
 
-    init(state: GroupShardState, memberships: Memberships) {
+    init(state: GroupShardState, memberships: Memberships, history: OffsetHistoryRecorder) {
         self.state = state
         self.memberships = memberships
+        self.history = history
     }
 
     /// The first scan is at a random time, so that a node does not scan all of its shards at once.

@@ -45,12 +45,19 @@ extension OffsetManager {
             }
             response.topics.append(answer)
         }
-        var growth = offsetTable(of: request.groupId).growth(by: changes)
+        let table = offsetTable(of: request.groupId)
+        var growth = table.growth(by: changes)
         if !state.memory.admits(growth, for: request.groupId, by: client) {
             changes = rejectGrowing(changes, of: request.groupId, in: &response)
-            growth = offsetTable(of: request.groupId).growth(by: changes)
+            growth = table.growth(by: changes)
         }
+        if committer.generation < 0, !changes.isEmpty {
+            history.noteCommit(changes, over: table, of: request.groupId, byNonMember: client, &decision)
+        }
+        // With a second reference, the commit would copy the table.
+        _ = consume table
         if !changes.isEmpty {
+            history.noteChange(decision)
             state.log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
             if growth != 0 { state.memory.addOffsets(growth, to: request.groupId, in: state.image) }
         }

@@ -8,7 +8,8 @@ extension OffsetManager {
     /// A consumer group keeps the offsets of topics that it subscribes to. A group of another protocol type must have no members, since its
     /// subscription is unknown. Deleting the last offset does not delete the group: the next expiry scan does.
     package func deleteOffsets(
-        _ request: OffsetDeleteRequest, reply: @escaping Reply<OffsetDeleteResponse>, _ decision: inout GroupDecision
+        _ request: OffsetDeleteRequest, from client: GroupClient? = nil, reply: @escaping Reply<OffsetDeleteResponse>,
+        _ decision: inout GroupDecision
     ) {
         var response = OffsetDeleteResponse()
         if request.groupId.isEmpty {
@@ -38,6 +39,7 @@ extension OffsetManager {
             }
             response.topics.append(answer)
         }
+        history.noteRemoval(.deleted, of: removed, from: request.groupId, by: client, &decision)
         if !removed.isEmpty { state.log(.offsetsRemoved(removed), of: request.groupId, in: &decision) }
         decision.answer(reply, response)
     }

@@ -111,6 +111,7 @@ extension OffsetManager {
                 let changes = commits ? pendingTable(of: name, by: transaction.producerID).changes : []
                 return (name: name, growth: offsetTable(of: name).growth(by: changes))
             }
+            if commits, !groups.isEmpty { history.noteChange(decision) }
             state.log(.transactionEnded(transaction, commits: commits, at: decision.wallTime), of: "", in: &decision)
             for (name, growth) in groups where state.image.transactional.open(of: transaction.producerID) == nil {
                 state.memory.addOffsets(growth, to: name, in: state.image)

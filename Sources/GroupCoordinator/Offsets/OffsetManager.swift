@@ -8,6 +8,7 @@ import KafkaProtocol
 package final class OffsetManager {
     /// Removes the offsets that have expired or whose topic was deleted.
     package let cleaner: OffsetCleaner
+    let history: OffsetHistoryRecorder
     let state: GroupShardState
     let memberships: Memberships
     /// By producer id.
@@ -21,11 +22,13 @@ package final class OffsetManager {
         self.state = state
         self.memberships = memberships
         self.exports = exports
-        cleaner = OffsetCleaner(state: state, memberships: memberships)
+        history = OffsetHistoryRecorder(state: state)
+        cleaner = OffsetCleaner(state: state, memberships: memberships, history: history)
     }
 
     func lead(at now: Instant) {
         cleaner.start(at: now)
+        history.lead(at: now)
         guard exports else { return }
         var uncopied = UncopiedGroups()
         uncopied.inherit(state.image.groups.inOrder.filter { !$0.value.offsets.isEmpty }.map(\.name))
@@ -35,12 +38,14 @@ package final class OffsetManager {
     func resign(_ error: CoordinatorError) {
         failEarlyOffsets(error)
         cleaner.stop()
+        history.resign()
     }
 
-    var nextDeadline: Instant? { Instant.earliest(earlyOffsetsDue, cleaner.nextDeadline) }
+    var nextDeadline: Instant? { Instant.earliest(Instant.earliest(earlyOffsetsDue, history.nextDeadline), cleaner.nextDeadline) }
 
     func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
         cleaner.timePassed(topics: topics, &decision)
+        history.timePassed(&decision)
         failEarlyOffsets(.overloaded, dueBy: decision.now)
     }
 

@@ -97,5 +97,7 @@ package enum Coverage: String, CaseIterable, Sendable {
     case offsetCommitted
     case offsetsFetched
     case offsetExpired
+    /// An offset history with samples and several events was checked.
+    case offsetHistoryRead
     case groupDeleted
 }

@@ -17,6 +17,8 @@ struct GroupTraffic: Sendable {
     var keepers = 1
     /// Clients that create, use and delete groups of their own.
     var admins = 1
+    /// Whether as many clients reset and delete offsets, and check their history (``OffsetHistorian``).
+    var checksHistory = false
     /// The longest session timeout of a member.
     var sessionMax: Duration = .seconds(3)
     /// The probability, per step, that a running member crashes or leaves.
@@ -33,6 +35,7 @@ struct GroupTraffic: Sendable {
         committers = Int.random(in: 0...3, using: &random)
         keepers = Int.random(in: 0...1, using: &random)
         admins = Int.random(in: 0...1, using: &random)
+        checksHistory = admins > 0 && committers.isMultiple(of: 2)
         sessionMax = .milliseconds([700, 3000].randomElement(using: &random) ?? 3000)
         goingChance = [0, 0.001, 0.005].randomElement(using: &random) ?? 0.001
     }

@@ -140,6 +140,7 @@ struct Profile: Sendable {
         limits.groups.deadlinesPerTurn = [1, 1000].randomElement(using: &random) ?? 1000
         limits.groups.offsetsRemovedMax = [1, 1000].randomElement(using: &random) ?? 1000
         limits.groups.membersPerConnectionMax = [1, 16].randomElement(using: &random) ?? 16
+        if traffic.groups.checksHistory { OffsetHistorian.adjust(&limits.groups) }
     }
 
     /// Draws small limits, so that a node that was briefly down needs a snapshot and gets it in many chunks.

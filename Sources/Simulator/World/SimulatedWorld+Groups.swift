@@ -56,9 +56,7 @@ extension SimulatedWorld {
                 }
             }
         }
-        for _ in 0..<traffic.admins {
-            add { GroupAdmin(index: $0, place: places[0], operationsMax: traffic.operationsMax, nodes: nodes, random: $1) }
-        }
+        GroupAdmin.add(to: self)
     }
 
     private func history(of name: String) -> GroupHistory {

@@ -17,7 +17,8 @@ import TransactionCoordinator
     @Test func groupsHaveKafkasDefaults() {
         let kafka = GroupSettings(
             sessionTimeoutMilliseconds: 6000...1_800_000, membersMax: .max, offsetMetadataMax: 4096,
-            offsetsRetentionMilliseconds: 7 * 24 * 3600 * 1000, expiryInterval: .seconds(600))
+            offsetsRetentionMilliseconds: 7 * 24 * 3600 * 1000, historyRetentionMilliseconds: 7 * 24 * 3600 * 1000,
+            expiryInterval: .seconds(600))
         #expect(GroupSettings(BrokerSettings(staticConfigs: [:])) == kafka)
     }
 

@@ -19,6 +19,8 @@ final class OffsetsHost {
     private(set) var confirmsLeadership = false
     private(set) var immediateEffects: [GroupEffect] = []
     var cluster = TestCluster()
+    /// The client that commits.
+    var client = OffsetsHost.client
     /// The cluster's feature level.
     var featureLevel = FeatureLevel.first
     private var checksMemory: Bool { mutant == nil && log.count < 200 }
@@ -32,14 +34,15 @@ final class OffsetsHost {
 
     init(
         _ image: GroupsImage = GroupsImage(), settings: GroupSettings = GroupSettings(), limits: GroupLimits = GroupLimits(),
-        mutant: Mutant? = nil, seed: UInt64 = 1
+        mutant: Mutant? = nil, seed: UInt64 = 1, memoryMax: Int = .max
     ) {
         self.settings = settings
         self.limits = limits
         self.mutant = mutant
         committed = image
         random = SeededRandom(seed: seed)
-        groups = ConsumerGroups(settings: settings, limits: limits, random: random.fork(), mutant: mutant)
+        groups = ConsumerGroups(
+            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: ShardMemory(bytesMax: memoryMax))
         groups.lead(image, at: now, in: TestCluster())
     }
 
@@ -121,7 +124,7 @@ final class OffsetsHost {
         }
         change(&request)
         var answer: OffsetCommitResponse?
-        try perform { $0.offsets.commit(request, version: version, from: Self.client, reply: { answer = try? $0.get() }, &$1) }
+        try perform { $0.offsets.commit(request, version: version, from: client, reply: { answer = try? $0.get() }, &$1) }
         return try #require(answer).topics.flatMap { $0.partitions.map(\.errorCode) }
     }
 

@@ -34,9 +34,10 @@ struct DeleteGroupsHandler: RequestHandler {
             for position in names.indices { collector.set(position, .policyViolation) }
             return
         }
+        let client = request.groupSession.client
         for (position, group) in names.enumerated() {
             coordinatorClient.onGroup(group, for: request) { groups, reply, decision in
-                groups.delete(group, reply: reply, &decision)
+                groups.delete(group, from: client, reply: reply, &decision)
             } done: { result in
                 switch result {
                 case .success(let code): collector.set(position, code)

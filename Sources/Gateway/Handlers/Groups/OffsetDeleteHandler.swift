@@ -33,8 +33,9 @@ struct OffsetDeleteHandler: RequestHandler {
             return request.respond(OffsetDeleteResponse.with { $0.errorCode = .policyViolation })
         }
         let (asked, refused) = Self.divide(message, cluster.metadata)
+        let client = request.groupSession.client
         coordinatorClient.onGroup(message.groupId, for: request) { groups, reply, decision in
-            groups.offsets.deleteOffsets(asked, reply: reply, &decision)
+            groups.offsets.deleteOffsets(asked, from: client, reply: reply, &decision)
         } done: { result in
             switch result {
             case .success(var response):

@@ -6,6 +6,7 @@ import KafkaProtocol
 ///
 /// - v2: all topics (null); a group-level error. v3: throttle time. v5: leader epochs. v6: flexible. v7: stable offsets (KIP-447).
 /// - v8: many groups (KIP-709). v9: members (KIP-848). v10: topics by id.
+/// - From v8, on request: the offset history instead of the offsets (`IncludeHistory`, a Martlet extension).
 struct OffsetFetchHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...10
 
@@ -37,6 +38,7 @@ struct OffsetFetchHandler: RequestHandler {
             guard access.allows(.describe, on: .group, group.groupId) else {
                 return done(Self.failure(group, .groupAuthorizationFailed, version))
             }
+            if group.includeHistory { return fetchHistory(of: group, request, done: done) }
             if version >= 10 { refused = Self.name(&group, metadata) }
             if var topics = group.topics {
                 refused += access.withhold(from: &topics, .describe, on: .topic, name: \.name).map { topic in
@@ -66,6 +68,26 @@ struct OffsetFetchHandler: RequestHandler {
             request.respond(version >= 8 ? .with { $0.groups = groups } : Self.old(groups[0], version))
         }
         fanOut.begin()
+    }
+
+    /// The history omits the topics that the client may not describe. An entry that loses a topic is marked as incomplete.
+    private func fetchHistory(of group: AskedGroup, _ request: Request, done: @escaping (Group) -> Void) {
+        let name = group.groupId
+        coordinatorClient.onGroup(name, for: request) { groups, reply, decision in
+            groups.offsets.fetchHistory(of: name, reply: reply, &decision)
+        } done: { result in
+            switch result {
+            case .failure(let error): done(Self.failure(group, ErrorCode(error, to: request.apiKey), request.version))
+            case .success(var answer):
+                let access = accessControl.access(of: request)
+                for index in answer.history.indices {
+                    let count = answer.history[index].topics.count
+                    answer.history[index].topics.removeAll { !access.shows(.topic, $0.name) }
+                    if answer.history[index].topics.count < count { answer.history[index].isIncomplete = true }
+                }
+                done(answer)
+            }
+        }
     }
 
     private static func single(_ message: OffsetFetchRequest) -> AskedGroup {
@@ -158,7 +180,13 @@ struct OffsetFetchHandler: RequestHandler {
 extension OffsetFetchResponse.OffsetFetchResponseGroup {
     /// The approximate encoded size.
     fileprivate var wireBytes: Int {
-        topics.reduce(groupId.utf8.count + 16) { bytes, topic in
+        let past = history.reduce(0) { bytes, entry in
+            let client = entry.clientId.utf8.count + entry.clientHost.utf8.count + entry.user.utf8.count
+            return entry.topics.reduce(bytes + 24 + client) { bytes, topic in
+                topic.partitions.reduce(bytes + topic.name.utf8.count + 8) { $0 + 32 + $1.metadata.utf8.count }
+            }
+        }
+        return topics.reduce(groupId.utf8.count + 16 + past) { bytes, topic in
             topic.partitions.reduce(bytes + topic.name.utf8.count + 24) { $0 + 24 + ($1.metadata?.utf8.count ?? 0) }
         }
     }

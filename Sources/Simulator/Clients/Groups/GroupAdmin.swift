@@ -29,6 +29,15 @@ final class GroupAdmin: SimulatedClient {
 
     private static let expiryPatience: Int64 = 4_000_000_000
 
+    /// Adds the admins of the profile, each with an ``OffsetHistorian`` if the profile has them.
+    static func add(to world: SimulatedWorld) {
+        let (places, nodes, traffic) = (world.places, world.profile.nodes, world.profile.traffic.groups)
+        for _ in 0..<traffic.admins {
+            world.add { GroupAdmin(index: $0, place: places[0], operationsMax: traffic.operationsMax, nodes: nodes, random: $1) }
+            if traffic.checksHistory { world.add { OffsetHistorian(index: $0, world: world, random: $1) } }
+        }
+    }
+
     init(index: Int, place: PartitionPlace, operationsMax: Int, nodes: Int, random: SeededRandom) {
         self.index = index
         self.random = random

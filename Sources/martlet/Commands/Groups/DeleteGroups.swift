@@ -8,8 +8,9 @@ struct DeleteGroups: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete groups and their committed offsets.",
         discussion: """
-            This cannot be undone, unless you first save the offsets with `martlet groups export`. On a terminal the command asks \
-            for confirmation, unless you give --yes.
+            On a Martlet cluster, `martlet groups undo-reset` brings the offsets back while the group's offset history is \
+            retained. Elsewhere, first save them with `martlet groups export`. On a terminal the command asks for confirmation, \
+            unless you give --yes.
 
             EXAMPLES
               martlet groups delete old-app

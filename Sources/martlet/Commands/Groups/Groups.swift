@@ -4,19 +4,21 @@ struct Groups: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Inspect consumer groups, explain their rebalances, and reset, export or import their offsets.",
         discussion: """
-            All subcommands except `explain` work with any server that speaks the Kafka protocol.
+            All subcommands except `explain`, `history` and `undo-reset` work with any server that speaks the Kafka protocol.
 
             EXAMPLES
               martlet groups list --state Stable
               martlet groups describe orders-app
               martlet groups explain orders-app
               martlet groups reset-offsets orders-app --topic orders --to-earliest --execute
+              martlet groups history orders-app
+              martlet groups undo-reset orders-app --execute
               martlet groups export orders-app --format csv > offsets.csv
               martlet groups import offsets.csv --bootstrap other:9092 --execute
               martlet groups delete old-app
             """,
         subcommands: [
-            ListGroups.self, DescribeGroups.self, ExplainGroup.self, DeleteGroups.self, ResetOffsets.self, ExportOffsets.self,
-            ImportOffsets.self,
+            ListGroups.self, DescribeGroups.self, ExplainGroup.self, DeleteGroups.self, ResetOffsets.self, ShowOffsetHistory.self,
+            UndoReset.self, ExportOffsets.self, ImportOffsets.self,
         ])
 }

@@ -7,12 +7,13 @@ struct ResetOffsets: AsyncParsableCommand {
         commandName: "reset-offsets", abstract: "Reset a group's committed offsets.",
         discussion: """
             Without --execute the command only shows what it would do. The group must have no members: stop its consumers first. An \
-            offset outside a partition's range is moved to the nearer end of that range.
+            offset outside a partition's range is moved to the nearer end of that range. `martlet groups undo-reset` undoes a reset.
 
             EXAMPLES
               martlet groups reset-offsets orders-app --topic orders --to-earliest
               martlet groups reset-offsets orders-app --topic orders:0,1 --to-offset 1000 --execute
               martlet groups reset-offsets orders-app --all-topics --to-datetime 2026-11-22T10:00:00Z --execute
+              martlet groups reset-offsets orders-app --to-commit-of 2026-11-22T10:00:00Z --execute
               martlet groups reset-offsets orders-app --all-topics --shift-by -100 --execute
               martlet groups reset-offsets orders-app --from-file offsets.csv --execute
             """)
@@ -35,6 +36,12 @@ struct ResetOffsets: AsyncParsableCommand {
     @Option(help: ArgumentHelp("To the first record at or after this time, such as 2026-11-22T10:00:00Z.", valueName: "time"))
     var toDatetime: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "To what the group had committed at this time, according to `martlet groups history`. All topics, unless some are named.",
+            valueName: "time"))
+    var toCommitOf: String?
+
     @Option(parsing: .unconditional, help: ArgumentHelp("Shift by this many records; a negative number moves back.", valueName: "records"))
     var shiftBy: Int64?
 
@@ -56,23 +63,27 @@ struct ResetOffsets: AsyncParsableCommand {
     }
 
     func validate() throws {
-        let targets = [toEarliest, toLatest, toOffset != nil, toDatetime != nil, shiftBy != nil, fromFile != nil]
+        let targets = [toEarliest, toLatest, toOffset != nil, toDatetime != nil, toCommitOf != nil, shiftBy != nil, fromFile != nil]
         guard targets.filter({ $0 }).count == 1 else {
-            throw ValidationError("name one of --to-earliest, --to-latest, --to-offset, --to-datetime, --shift-by and --from-file")
+            throw ValidationError(
+                "name one of --to-earliest, --to-latest, --to-offset, --to-datetime, --to-commit-of, --shift-by and --from-file")
         }
-        if fromFile == nil, topics.isEmpty, !allTopics { throw ValidationError("name the topics with --topic, or give --all-topics") }
+        if fromFile == nil, toCommitOf == nil, topics.isEmpty, !allTopics {
+            throw ValidationError("name the topics with --topic, or give --all-topics")
+        }
         if fromFile != nil || !topics.isEmpty, allTopics { throw ValidationError("--all-topics excludes --topic and --from-file") }
         if fromFile != nil, !topics.isEmpty { throw ValidationError("--from-file already names the topics: omit --topic") }
         if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
         if let toOffset, toOffset < 0 { throw ValidationError("--to-offset \(toOffset): expected 0 or more") }
-        if let toDatetime {
-            guard case .timestamp? = StartPoint(argument: toDatetime) else {
-                throw ValidationError("--to-datetime \(toDatetime): expected a time such as 2026-11-22T10:00:00Z")
+        for case (let flag, let time?) in [("--to-datetime", toDatetime), ("--to-commit-of", toCommitOf)] {
+            guard case .timestamp? = StartPoint(argument: time) else {
+                throw ValidationError("\(flag) \(time): expected a time such as 2026-11-22T10:00:00Z")
             }
         }
     }
 
     func run() async throws {
+        if let toCommitOf, case .timestamp(let time)? = StartPoint(argument: toCommitOf) { return try await rewind(to: time) }
         let target = try target()
         try await cluster.withClient { client in
             guard let description = try await client.describeGroups([group]).first else { return }
@@ -85,10 +96,27 @@ struct ResetOffsets: AsyncParsableCommand {
                 let offsets = plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }
                 try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: group)
             }
-            switch output {
-            case .json: try Console.json(Line(group: group, executed: execute, partitions: plan))
-            case .table: show(plan)
+            try report(plan)
+        }
+    }
+
+    private func rewind(to time: Int64) async throws {
+        try await cluster.withClient { client in
+            for description in try await client.describeGroups([group]) {
+                try GroupMessages.requireNoMembers(description, to: "resetting offsets")
             }
+            let timeline = try await OffsetTimeline(of: group, client)
+            let rewind = try await OffsetRewind(toCommitOf: time, in: timeline, only: try await topics.places(client), client)
+            if execute { try await rewind.apply(client) }
+            rewind.noteMissing()
+            try report(rewind.plan)
+        }
+    }
+
+    private func report(_ plan: [PlannedOffset]) throws {
+        switch output {
+        case .json: try Console.json(Line(group: group, executed: execute, partitions: plan))
+        case .table: Self.show(plan, executed: execute)
         }
     }
 
@@ -109,15 +137,15 @@ struct ResetOffsets: AsyncParsableCommand {
     ) async throws(KafkaClientError) -> [TopicPartition] {
         if case .each(let offsets) = target { return offsets.keys.sorted() }
         if allTopics { return committed.keys.sorted() }
-        var places: Set<TopicPartition> = []
-        for topic in topics { places.formUnion(try await topic.places(client)) }
-        return places.sorted()
+        return try await topics.places(client)?.sorted() ?? []
     }
 
-    private func show(_ plan: [PlannedOffset]) {
-        Console.table(
-            ["TOPIC", "PARTITION", "COMMITTED", "NEW", "NOTE"],
-            plan.map { [$0.topic, "\($0.partition)", $0.committed.map(String.init) ?? "-", "\($0.new)", $0.note ?? ""] })
-        if !execute { Console.note("nothing was changed: add --execute to apply") }
+    static func show(_ plan: [PlannedOffset], executed: Bool) {
+        let rows = plan.map { row -> [String] in
+            let new = row.new == OffsetRewind.noOffset ? "-" : "\(row.new)"
+            return [row.topic, "\(row.partition)", row.committed.map(String.init) ?? "-", new, row.note ?? ""]
+        }
+        Console.table(["TOPIC", "PARTITION", "COMMITTED", "NEW", "NOTE"], rows)
+        if !executed { Console.note("nothing was changed: add --execute to apply") }
     }
 }

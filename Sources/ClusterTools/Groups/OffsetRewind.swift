@@ -1,0 +1,127 @@
+package import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+
+/// Returns a group's committed offsets to what its offset history has. Planning changes nothing.
+package struct OffsetRewind {
+    /// The new offset of a partition that is to have none.
+    package static let noOffset: Int64 = -1
+
+    package let group: String
+    package private(set) var plan: [PlannedOffset] = []
+    /// The partitions that were left out because they no longer exist.
+    package private(set) var missing: [TopicPartition] = []
+    private var metadata: [TopicPartition: String] = [:]
+
+    /// Plans to undo an event: each partition that it changed gets the offset and the metadata from before.
+    /// - Parameter only: nil for all partitions of the event.
+    package init(
+        undoing entry: OffsetTimeline.Entry, of timeline: OffsetTimeline, only: Set<TopicPartition>?, _ client: KafkaClient
+    ) async throws(KafkaClientError) {
+        group = timeline.group
+        let what = "entry \(entry.id) (\(entry.kind.words) at \(entry.time))"
+        guard entry.kind.isEvent else {
+            throw .invalid("\(what) changed nothing: to return to its offsets, use `reset-offsets --to-commit-of \(entry.time)`")
+        }
+        if entry.isIncomplete, only == nil {
+            throw .invalid(
+                "\(what) lacks offsets, because of a limit or because you may not describe their topics: name the topics to restore, "
+                    + "or use `reset-offsets --to-commit-of`")
+        }
+        let rows = entry.partitions.filter { only?.contains($0.place) ?? true }
+        let starts = try await client.offsets(of: .earliest, in: rows.map(\.place))
+        let ends = try await client.offsets(of: .latest, in: rows.map(\.place))
+        let committed = timeline.current.offsets
+        for row in rows {
+            guard let start = starts[row.place], let end = ends[row.place] else {
+                missing.append(row.place)
+                continue
+            }
+            var planned = PlannedOffset(
+                topic: row.topic, partition: row.partition, committed: committed[row.place], new: Self.noOffset,
+                note: "there was no offset before")
+            if let old = row.committed {
+                // An offset before the start would trigger `auto.offset.reset`, which may skip to the end.
+                planned.new = max(old, start)
+                planned.note =
+                    old < start
+                    ? "\(old) is before the start of the partition" : old > end ? "\(old) is past the end of the partition" : nil
+                metadata[row.place] = row.metadata
+            }
+            plan.append(planned)
+        }
+        if plan.isEmpty { throw .invalid("\(what) has no offsets of \(only == nil ? "partitions that still exist" : "those partitions")") }
+    }
+
+    /// Plans to return to the last known commits at or before `time`.
+    /// - Parameter only: nil for all partitions that had an offset then, or have one now.
+    /// - Throws: if no such commit is known for one of the partitions.
+    package init(
+        toCommitOf time: Int64, in timeline: OffsetTimeline, only: Set<TopicPartition>?, _ client: KafkaClient
+    ) async throws(KafkaClientError) {
+        group = timeline.group
+        let (wanted, committed) = (timeline.offsets(committedBy: time), timeline.current.offsets)
+        let all = (only ?? Set(wanted.keys).union(committed.keys)).sorted()
+        let starts = try await client.offsets(of: .earliest, in: all)
+        let ends = try await client.offsets(of: .latest, in: all)
+        missing = all.filter { starts[$0] == nil || ends[$0] == nil }
+        let places = all.filter { starts[$0] != nil && ends[$0] != nil }
+        let unknown = places.filter { wanted[$0] == nil }
+        guard !places.isEmpty, unknown.isEmpty else {
+            let whose = unknown.count == places.count ? "" : " for \(unknown.abridged)"
+            let begin = timeline.entries.first.map { "the history begins at \($0.time)" } ?? timeline.limitWords
+            throw .invalid(
+                "no commit of group \(group) at or before \(OffsetTimeline.text(of: time)) is known\(whose): "
+                    + (whose.isEmpty ? begin : "name the other topics or partitions"))
+        }
+        plan = try PlannedOffset.plan(
+            places, to: .each(wanted), committed: committed.mapValues { GroupOffset(offset: $0) }, starts: starts, ends: ends)
+    }
+
+    /// Commits the planned offsets, which recreates a deleted group. The group must have no members.
+    package func apply(_ client: KafkaClient) async throws(KafkaClientError) {
+        var offsets: [TopicPartition: GroupOffset] = [:]
+        var deleted: [TopicPartition] = []
+        for row in plan {
+            let place = TopicPartition(row.topic, row.partition)
+            if row.new != Self.noOffset {
+                offsets[place] = GroupOffset(offset: row.new, metadata: metadata[place] ?? "")
+            } else if row.committed != nil {
+                deleted.append(place)
+            }
+        }
+        // Deleting needs a further permission, so it comes first: if it is denied, nothing has changed.
+        if !deleted.isEmpty { try await delete(deleted, client) }
+        do throws(KafkaClientError) {
+            try await client.commitOffsets(offsets, of: group)
+        } catch {
+            throw deleted.isEmpty ? error : .invalid("\(error). Already changed: the offsets of \(deleted.abridged) were deleted")
+        }
+    }
+
+    private func delete(_ places: [TopicPartition], _ client: KafkaClient) async throws(KafkaClientError) {
+        let group = group
+        var topics: [OffsetDeleteRequest.OffsetDeleteRequestTopic] = []
+        for (name, places) in Dictionary(grouping: places, by: \.topic).sorted(by: { $0.key < $1.key }) {
+            var topic = OffsetDeleteRequest.OffsetDeleteRequestTopic()
+            topic.name = name
+            topic.partitions = places.map { place in .with { $0.partitionIndex = place.partition } }
+            topics.append(topic)
+        }
+        let request = OffsetDeleteRequest.with { ($0.groupId, $0.topics) = (group, topics) }
+        try await client.retrying { () async throws(KafkaClientError) in
+            let response = try await client.send(request, to: .coordinator(group))
+            let codes = [response.errorCode] + response.topics.flatMap { $0.partitions.map(\.errorCode) }
+            if let code = codes.first(where: { !$0.isNone }) {
+                throw .refused(code, about: "deleting offsets of group \(group)", detail: nil)
+            }
+        }
+    }
+}
+
+extension OffsetTimeline.Entry {
+    /// The committed offsets; for an event, those from before it.
+    var offsets: [TopicPartition: Int64] {
+        partitions.reduce(into: [:]) { offsets, row in offsets[row.place] = row.committed }
+    }
+}

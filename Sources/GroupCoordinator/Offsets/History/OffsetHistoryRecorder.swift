@@ -1,0 +1,229 @@
+import Coordination
+import Environment
+import KafkaProtocol
+
+/// Writes the offset history of one shard's groups, while this node leads the shard.
+///
+/// An operation that resets or removes offsets calls it first, so the event and the change are in one log entry. Samples are taken in a
+/// periodic sweep, so a member's commit costs only the test of a flag. The history uses spare memory only, and shrinks when groups need it.
+final class OffsetHistoryRecorder {
+    private let state: GroupShardState
+    private var consumers = StandaloneConsumers()
+    /// When the next sweep begins; nil if there is nothing to sweep.
+    private var sweepAt: Instant?
+    /// The groups that the current sweep has yet to visit, in descending order of name.
+    private var unswept: [String] = []
+    /// Whether offsets have changed since the last sweep began.
+    private var hasChanges = false
+
+    /// Samples grow only while less than this many eighths of the coordinator's memory are in use, which leaves an eighth for events.
+    private static let sampleEighths = 3
+    /// The memory of one sample for each of its offsets, counting at least five. A group whose samples need more gets fewer of them.
+    private static let sampleBytesPerOffset = 34
+    /// What a group's events may use even without spare memory.
+    private static let eventBytesMin = 1024
+    /// Removals of one kind that follow each other within this time are one event.
+    private static let removalMilliseconds: Int64 = 10_000
+
+    init(state: GroupShardState) { self.state = state }
+
+    func lead(at now: Instant) {
+        state.memory.shard.countSpare(state.image.history.reduce(0) { $0 + $1.value.footprint(of: $1.name) })
+        sweepAt = state.image.history.isEmpty ? nil : now + interval
+    }
+
+    func resign() {
+        consumers = StandaloneConsumers()
+        (sweepAt, unswept, hasChanges) = (nil, [], false)
+    }
+
+    /// A node that has a history knows that the cluster has the feature level, even if its metadata lags.
+    func isSupported(_ decision: GroupDecision) -> Bool { decision.featureLevel >= .offsetHistory || !state.image.history.isEmpty }
+
+    private func isOn(_ decision: GroupDecision) -> Bool { state.settings.historyRetentionMilliseconds > 0 && isSupported(decision) }
+
+    private var interval: Duration { max(.milliseconds(1), state.limits.historyInterval) }
+
+    private func history(of group: String) -> OffsetHistory { state.image.history[group] ?? OffsetHistory() }
+
+    private func offsets(of group: String) -> OffsetTable { state.image.groups[group]?.offsets ?? OffsetTable() }
+
+    private func log(_ change: OffsetHistoryChange, of group: String, _ decision: inout GroupDecision) {
+        if change == .dropped(ids: []) { return }
+        let before = history(of: group).footprint(of: group)
+        state.log(.history(change), of: group, in: &decision)
+        state.memory.shard.countSpare(history(of: group).footprint(of: group) - before)
+    }
+
+    // MARK: - Events
+
+    /// Offsets are about to change, so a sample is due within the interval.
+    func noteChange(_ decision: GroupDecision) {
+        guard !hasChanges, isOn(decision) else { return }
+        hasChanges = true
+        sweepAt = Instant.earliest(sweepAt, decision.now + interval)
+    }
+
+    /// A client that is not a member is about to commit.
+    /// - Parameter table: the group's offsets.
+    func noteCommit(
+        _ changes: [GroupRecord.OffsetChange], over table: OffsetTable, of group: String, byNonMember client: GroupClient,
+        _ decision: inout GroupDecision
+    ) {
+        guard isOn(decision) else { return }
+        var isReset = false
+        var replacing: WallTime?
+        for change in changes {
+            guard let old = table[change.partition.topic, change.partition.partition] else { continue }
+            if change.offset.offset < old.offset { isReset = true }
+            replacing = max(replacing ?? old.committedAt, old.committedAt)
+        }
+        if !isReset {
+            switch consumers.extendStreak(of: client.connection, in: group, replacing: replacing, at: decision.now) {
+            case .known?: return
+            case .recognised(let entries)?: return relabel(entries, of: group, &decision)
+            case .unknown?: break
+            case nil:
+                // The default ids of Java's admin client, and the id of the web console.
+                isReset = client.clientID.utf8.starts(with: "adminclient-".utf8) || client.clientID == "martlet-console"
+                if !isReset { consumers.beginStreak(of: client.connection, in: group, at: decision.now, decision.wallTime) }
+            }
+        }
+        // The last change of a partition counts.
+        var seen: Set<GroupPartition> = []
+        let moves = changes.reversed().filter { seen.insert($0.partition).inserted }.reversed().map { change in
+            HistoryPayload.Move(
+                partition: change.partition, old: table[change.partition.topic, change.partition.partition], new: change.offset.offset)
+        }.filter { $0.old?.offset != $0.new }
+        guard !moves.isEmpty else { return }
+        if !isReset { consumers.noteEntry(history(of: group).nextID, of: client.connection, in: group) }
+        add(isReset ? .reset : .forwardReset, moves, of: group, by: client, &decision)
+    }
+
+    /// Keeps the first of a consumer's entries, which has the position from before the consumer started.
+    private func relabel(_ ids: [UInt32], of group: String, _ decision: inout GroupDecision) {
+        let entries = history(of: group).entries.filter { $0.kind == .forwardReset && ids.contains($0.id) }
+        guard let first = entries.first else { return }
+        log(.amended(id: first.id, kind: .standalone, isIncomplete: first.isIncomplete), of: group, &decision)
+        log(.dropped(ids: entries.dropFirst().map(\.id)), of: group, &decision)
+    }
+
+    /// These offsets are about to be removed.
+    func noteRemoval(
+        _ kind: OffsetHistoryEntry.Kind, of partitions: [GroupPartition], from group: String, by client: GroupClient? = nil,
+        _ decision: inout GroupDecision
+    ) {
+        guard !partitions.isEmpty, isOn(decision) else { return }
+        let table = offsets(of: group)
+        var seen: Set<GroupPartition> = []
+        let moves = partitions.filter { seen.insert($0).inserted }.map {
+            HistoryPayload.Move(partition: $0, old: table[$0.topic, $0.partition])
+        }
+        guard !kind.hasClient, let last = history(of: group).events.last, last.kind == kind,
+            decision.wallTime.milliseconds <= last.time.milliseconds.saturatingAdd(Self.removalMilliseconds)
+        else { return add(kind, moves, of: group, by: client, &decision) }
+        guard !last.isIncomplete else { return }
+        let payload = HistoryPayload.event(kind, moves, by: nil)
+        let bytesMax = eventBytesMax(of: group, adding: payload.count)
+        guard last.footprint + payload.count <= bytesMax else {
+            return log(.amended(id: last.id, kind: kind, isIncomplete: true), of: group, &decision)
+        }
+        log(.extended(id: last.id, payload: payload), of: group, &decision)
+        log(.dropped(ids: history(of: group).excessEvents(beyond: .max, bytesMax: bytesMax)), of: group, &decision)
+    }
+
+    /// A client is about to delete the group.
+    func noteDeletion(of group: String, by client: GroupClient?, _ decision: inout GroupDecision) {
+        guard isOn(decision), state.mutant != .deletionNotInHistory else { return }
+        // Nothing else limits the number of deleted groups.
+        guard state.memory.shard.hasSpareRoom(for: 0) else {
+            return log(.dropped(ids: history(of: group).entries.map(\.id)), of: group, &decision)
+        }
+        noteRemoval(.groupDeleted, of: offsets(of: group).changes.map(\.partition), from: group, by: client, &decision)
+    }
+
+    private func add(
+        _ kind: OffsetHistoryEntry.Kind, _ moves: [HistoryPayload.Move], of group: String, by client: GroupClient?,
+        _ decision: inout GroupDecision
+    ) {
+        var entry = OffsetHistoryEntry(
+            time: decision.wallTime, payload: HistoryPayload.event(kind, moves, by: client), id: history(of: group).nextID, kind: kind)
+        let bytesMax = eventBytesMax(of: group, adding: entry.footprint)
+        if entry.footprint > bytesMax { (entry.payload, entry.isIncomplete) = (HistoryPayload.event(kind, [], by: client), true) }
+        let dropped = history(of: group).excessEvents(beyond: state.limits.historyEventsMax - 1, bytesMax: bytesMax - entry.footprint)
+        // Add first: the ids of a history that has become empty start over.
+        log(.added(entry), of: group, &decision)
+        log(.dropped(ids: dropped), of: group, &decision)
+        noteChange(decision)
+    }
+
+    /// Without spare memory, a new event has to replace older ones.
+    private func eventBytesMax(of group: String, adding bytes: Int) -> Int {
+        if state.memory.shard.hasSpareRoom(for: bytes) { return state.limits.historyBytesMax }
+        return min(state.limits.historyBytesMax, max(Self.eventBytesMin, history(of: group).events.footprint))
+    }
+
+    // MARK: - Sweeps
+
+    var nextDeadline: Instant? { unswept.isEmpty ? sweepAt : Instant(nanoseconds: .min) }
+
+    /// Visits groups with about `GroupLimits.offsetsRemovedMax` offsets and entries in all. The others follow in the next turns.
+    func timePassed(_ decision: inout GroupDecision) {
+        if unswept.isEmpty {
+            guard let due = sweepAt else {
+                // Groups that do not commit get their first sample this way, after an upgrade or when the history is turned on.
+                if !state.image.groups.isEmpty { noteChange(decision) }
+                return
+            }
+            guard due <= decision.now else { return }
+            let live = isOn(decision) ? state.image.groups.map { Name($0.name) } : []
+            unswept = Set(live).union(state.image.history.map { Name($0.name) }).sorted(by: >).map(\.text)
+            // Without changes, a sweep has only to drop what has expired.
+            let isBusy = hasChanges || !state.memory.shard.hasSpareRoom(for: 0)
+            sweepAt = unswept.isEmpty ? nil : decision.now + (isBusy ? interval : max(interval, state.settings.expiryInterval))
+            hasChanges = false
+        }
+        var budget = state.limits.offsetsRemovedMax
+        while budget > 0, let group = unswept.popLast() {
+            budget -= 1 + offsets(of: group).count + history(of: group).entries.count
+            sweep(group, &decision)
+        }
+    }
+
+    private func sweep(_ group: String, _ decision: inout GroupDecision) {
+        guard isOn(decision) else { return log(.dropped(ids: history(of: group).entries.map(\.id)), of: group, &decision) }
+        let (table, now) = (offsets(of: group), decision.wallTime)
+        if state.memory.shard.hasSpareRoom(for: 0) {
+            if !table.isEmpty { sample(table, of: group, &decision) }
+        } else {
+            // Groups need the memory. Samples go first, and then events.
+            let past = history(of: group)
+            let samples = past.excessSamples(beyond: past.samples.count / 2, bytesMax: .max, at: now, interval: interval)
+            log(.dropped(ids: samples.isEmpty ? past.excessEvents(beyond: past.events.count / 2, bytesMax: .max) : samples), of: group, &decision)
+        }
+        let cutoff = WallTime(milliseconds: now.milliseconds.saturatingAdd(-state.settings.historyRetentionMilliseconds))
+        log(.dropped(ids: history(of: group).expiredEntries(before: cutoff, hasOffsets: !table.isEmpty)), of: group, &decision)
+    }
+
+    /// Adds a sample unless the offsets are those of the last one, and thins out the older samples.
+    private func sample(_ table: OffsetTable, of group: String, _ decision: inout GroupDecision) {
+        let payload = HistoryPayload.sample(of: table)
+        let last = history(of: group).entries.last
+        if let last, last.kind == .sample, last.payload == payload { return }
+        let committedAt = table.topics.lazy.flatMap(\.partitions).map(\.offset.committedAt).max() ?? decision.wallTime
+        let time = min(committedAt, decision.wallTime)
+        let entry = OffsetHistoryEntry(time: max(time, last?.time ?? time), payload: payload, id: history(of: group).nextID, kind: .sample)
+        let limits = state.limits
+        guard entry.footprint <= limits.historyBytesMax, limits.historySamplesMax > 0 else { return }
+        let share = min(1, Double(Self.sampleBytesPerOffset * max(5, table.count)) / Double(entry.footprint))
+        var countMax = max(1, Int(Double(min(limits.historySamplesMax, Int(Int32.max))) * share))
+        if !state.memory.shard.hasSpareRoom(for: entry.footprint, eighths: Self.sampleEighths) {
+            // Groups with many samples give up more than those with few, so their numbers converge.
+            countMax = min(countMax, max(2, history(of: group).samples.count * 7 / 8))
+        }
+        log(.added(entry), of: group, &decision)
+        let dropped = history(of: group).excessSamples(
+            beyond: countMax, bytesMax: limits.historyBytesMax, at: decision.wallTime, interval: interval)
+        log(.dropped(ids: dropped), of: group, &decision)
+    }
+}

@@ -1,0 +1,67 @@
+import Environment
+import KafkaProtocol
+
+/// Tells the commits of standalone consumers from resets. The requests are the same: both come from a client that is not a member.
+///
+/// A connection is a consumer's once it has repeatedly committed over offsets of its own without moving them back. Until then its commits
+/// count as resets. Only the leader knows the connections.
+struct StandaloneConsumers {
+    enum Verdict: Equatable {
+        case unknown
+        /// Recognised with this commit. The ids are those of the history entries that its earlier commits have caused.
+        case recognised(entries: [UInt32])
+        case known
+    }
+
+    private struct Streak {
+        var since: WallTime
+        var lastAt: Instant
+        var repeats = 0
+        var entries: [UInt32] = []
+
+        /// - Returns: nil if the streak has ended.
+        mutating func extend(replacing: WallTime?, at now: Instant) -> Verdict? {
+            guard now.nanoseconds - lastAt.nanoseconds <= StandaloneConsumers.pauseNanosecondsMax else { return nil }
+            lastAt = now
+            if repeats >= StandaloneConsumers.repeatsNeeded { return .known }
+            if let replacing, replacing >= since { repeats += 1 }
+            return repeats < StandaloneConsumers.repeatsNeeded ? .unknown : .recognised(entries: entries)
+        }
+    }
+
+    private struct Key: Hashable {
+        var connection: ConnectionID
+        var group: Name
+    }
+
+    static let repeatsNeeded = 5
+    /// A connection that pauses for longer starts over. The resets of a long-running admin tool are further apart.
+    static let pauseNanosecondsMax: Int64 = 15 * 60 * 1_000_000_000
+    /// The estimated memory of all streaks. At the limit all connections start over, which also forgets the closed ones.
+    private static let bytesMax = 1 << 20
+    /// Older entries of a connection stay resets.
+    private static let entriesMax = 16
+
+    private var streaks: [Key: Streak] = [:]
+    private var bytes = 0
+
+    /// Notes a commit that moves no offset back.
+    /// - Parameter replacing: when the newest of the offsets that it replaces was committed; nil if it replaces none.
+    /// - Returns: nil if the connection has no streak.
+    mutating func extendStreak(of connection: ConnectionID, in group: String, replacing: WallTime?, at now: Instant) -> Verdict? {
+        streaks[Key(connection: connection, group: Name(group))]?.extend(replacing: replacing, at: now)
+    }
+
+    mutating func beginStreak(of connection: ConnectionID, in group: String, at now: Instant, _ time: WallTime) {
+        if bytes >= Self.bytesMax { self = StandaloneConsumers() }
+        let former = streaks.updateValue(Streak(since: time, lastAt: now), forKey: Key(connection: connection, group: Name(group)))
+        if former == nil { bytes += 192 + group.utf8.count }
+    }
+
+    /// Notes the history entry that a commit of the streak has caused.
+    mutating func noteEntry(_ id: UInt32, of connection: ConnectionID, in group: String) {
+        let key = Key(connection: connection, group: Name(group))
+        guard let entries = streaks[key]?.entries else { return }
+        streaks[key]?.entries = entries.suffix(Self.entriesMax - 1) + [id]
+    }
+}
