@@ -88,6 +88,8 @@ def test_a_reset_by_javas_admin_client_is_undone_after_the_coordinator_was_kille
         assert "needs a group without members" in cluster.nodes[0].martlet("groups", "undo-reset", group, "--execute", status=1)
     wait_until_empty(cluster.nodes[0], group)
     assert "has no reset or deletion" in cluster.nodes[0].martlet("groups", "undo-reset", group, status=1)
+    before = java.committed(group, "orders", [0, 1])
+    assert [(offset, "state" in metadata) for offset, metadata in before.values()] == [(40, True), (50, True)]
     java.alter(group, "orders", {0: 100, 1: 100})
 
     coordinator = cluster.coordinator(group)
@@ -103,7 +105,7 @@ def test_a_reset_by_javas_admin_client_is_undone_after_the_coordinator_was_kille
     finally:
         coordinator.start()
     cluster.wait_whole()
-    assert java.committed(group, "orders", [0, 1]) == {0: (40, "state"), 1: (50, "state")}
+    assert java.committed(group, "orders", [0, 1]) == before
     assert events(node, group)[1:] == [("reset", [(100, 40), (100, 50)])]
 
 

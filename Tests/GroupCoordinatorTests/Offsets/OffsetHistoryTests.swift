@@ -215,6 +215,26 @@ struct OffsetHistoryTests {
         host.expectConsistentHistory()
     }
 
+    @Test func recordsAndSnapshotsDecodeToWhatWasEncodedAndDamageGivesAnError() throws {
+        for seed in GroupSeeds.chosen(1...3) {
+            var make = RandomRecords(seed: seed)
+            var image = GroupsImage()
+            var errors = 0
+            for _ in 0..<60 {
+                let record = GroupRecord(group: make.record().group, .history(make.historyChange()))
+                try #require(try GroupRecord(encoded: record.encoded) == record, "\(GroupSeeds.repeatIt(seed, "OffsetHistoryTests"))")
+                image.replay(record)
+                try #require(try GroupsImage(encoded: image.encoded) == image, "\(GroupSeeds.repeatIt(seed, "OffsetHistoryTests"))")
+                for _ in 0..<5 {
+                    let (entry, snapshot) = (record.encoded.damaged(using: &make.random), image.encoded.damaged(using: &make.random))
+                    do throws(EntryCodingError) { _ = try GroupRecord(encoded: entry) } catch { errors += 1 }
+                    do throws(EntryCodingError) { _ = try GroupsImage(encoded: snapshot) } catch { errors += 1 }
+                }
+            }
+            #expect(!image.history.isEmpty && errors > 0)
+        }
+    }
+
     @Test func aDamagedPayloadGivesAnErrorOrAnEntry() throws {
         let host = OffsetsHost.withHistory()
         try host.reset([5, 6, 7], connection: 1)

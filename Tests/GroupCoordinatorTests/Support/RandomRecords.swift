@@ -25,8 +25,7 @@ struct RandomRecords {
         case 3...4: .assignment(generation: generationNumber(), byMember: assignments(), syncMilliseconds: number(0...5000))
         case 5...6: .membersRemoved(some { $0.memberID() }, at: time())
         case 7: .memberReplaced(old: memberID(), with: member())
-        case 8...9: .history(historyChange())
-        case 10...16: .offsets(some { $0.offsetChange() }, at: WallTime(milliseconds: clock))
+        case 8...16: .offsets(some { $0.offsetChange() }, at: WallTime(milliseconds: clock))
         case 17...18: .offsetsRemoved(some { $0.partition() })
         case 19...21:
             .transactionalOffsets(
@@ -41,7 +40,7 @@ struct RandomRecords {
         }
     }
 
-    private mutating func historyChange() -> OffsetHistoryChange {
+    mutating func historyChange() -> OffsetHistoryChange {
         let (id, kind): (UInt32, OffsetHistoryEntry.Kind) = (pick([1, 2, 3, .max]), pick([.sample, .reset, .groupDeleted, .topicDeleted]))
         switch number(0...5) {
         case 0: return .extended(id: id, payload: bytes())
