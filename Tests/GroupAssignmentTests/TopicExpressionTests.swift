@@ -28,12 +28,16 @@ import Testing
         ("a{3,2}", "minimum"), ("*", "nothing to repeat"), ("(a", "missing closing )"), ("a)", "no parenthesis"),
         ("[a", "missing closing ]"), ("[b-a]", "range"), (#"\p{Klingon}"#, "unknown Unicode"), ("[[:big:]]", "unknown character"),
         (#"a\"#, "backslash"), (#"\y"#, "escape"), (#"\xg"#, "hexadecimal"), ("(?x)", "unknown flag"), ("(?P<a>)(?P<a>)", "same name"),
-        ("((a{1000}){1000}){1000}", "20000 instructions"), (String(repeating: "(", count: 2000), "nested"),
-        (String(repeating: "a", count: 40_000), "the limit is 32768"),
+        ("((a{1000}){1000}){1000}", "20000 instructions"),
     ])
     func anInvalidExpressionIsRejectedWithItsReason(text: String, reason: String) {
         let error = #expect(throws: TopicExpression.Invalid.self) { try TopicExpression(text) }
         #expect(error?.description.contains(reason) == true)
+    }
+
+    @Test func lengthAndNestingAreLimited() {
+        anInvalidExpressionIsRejectedWithItsReason(text: String(repeating: "(", count: 2000), reason: "nested")
+        anInvalidExpressionIsRejectedWithItsReason(text: String(repeating: "a", count: 40_000), reason: "the limit is 32768")
     }
 
     /// A backtracking engine would not finish.

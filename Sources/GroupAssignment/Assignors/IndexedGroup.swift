@@ -41,7 +41,9 @@ struct IndexedGroup {
     init(_ input: AssignmentInput) {
         self.input = input
         let names = input.members.map { $0.instanceID ?? $0.id }
-        let byName = names.indices.sorted { names[$0] < names[$1] }
+        // Most comparisons are decided by the first eight bytes, which is much faster than comparing strings.
+        let starts = names.map { $0.utf8.prefix(8).enumerated().reduce(UInt64(0)) { $0 | UInt64($1.element) << (56 - 8 * $1.offset) } }
+        let byName = names.indices.sorted { starts[$0] != starts[$1] ? starts[$0] < starts[$1] : names[$0] < names[$1] }
         inputIndexes = byName.filter { input.members[$0].instanceID != nil } + byName.filter { input.members[$0].instanceID == nil }
         cohortsOfTopic = Array(repeating: [], count: input.topics.count)
         formCohorts()

@@ -32,7 +32,7 @@ struct UniformAssignor {
     private init(_ group: IndexedGroup, _ racks: RackPreference?) {
         self.group = group
         previousOwners = group.previousOwners()
-        holdings = Holdings(members: group.memberCount, partitions: group.partitionCount)
+        holdings = Holdings(group)
         topicDistances = Array(repeating: Self.none, count: group.cohortsOfTopic.count)
         cohortDistances = Array(repeating: Self.none, count: group.membersOfCohort.count)
         memberDistances = Array(repeating: Self.none, count: group.memberCount)
@@ -52,7 +52,7 @@ struct UniformAssignor {
         var turns = [Int](repeating: 0, count: group.membersOfCohort.count)
         var turn = 0
         for partition in previousOwners.indices where previousOwners[partition] == Self.none {
-            let topic = Int(group.topicOfPartition[partition])
+            let topic = holdings.topic(of: partition)
             var best = Self.none
             for _ in 0..<min(4, group.cohortsOfTopic[topic].count) {
                 turn += 1
@@ -95,20 +95,19 @@ struct UniformAssignor {
         for topic in reachedTopics { topicDistances[topic] = Self.none }
         reachedTopics.removeAll(keepingCapacity: true)
         for donor in donors { memberDistances[donor] = 0 }
-        var (queue, visited, found) = (donors, 0, false)
+        var (queue, visited) = (donors, 0)
         while visited < queue.count {
             let member = queue[visited]
             visited += 1
-            found = found || holdings.loads[member] < level
             var partition = holdings.newest[member]
-            nextPartitions[member] = partition
             while partition != Self.none {
-                let topic = Int(group.topicOfPartition[partition])
+                let topic = holdings.topic(of: partition)
                 if topicDistances[topic] == Self.none { reach(topic, at: memberDistances[member] + 1, &queue) }
-                partition = holdings.older[partition]
+                partition = holdings.older(than: partition)
             }
         }
-        return found
+        for member in queue { nextPartitions[member] = holdings.newest[member] }
+        return queue.contains { holdings.loads[$0] < level }
     }
 
     private mutating func reach(_ topic: Int, at distance: Int, _ queue: inout [Int]) {
@@ -146,12 +145,12 @@ struct UniformAssignor {
             } else {
                 guard let last = chain.popLast() else { return }
                 nextMembers[group.cohortOfMember[member]] += 1
-                member = holdings.owners[last]
+                member = holdings.owner(of: last)
             }
         }
         while let partition = chain.popLast() {
-            let giver = holdings.owners[partition]
-            nextPartitions[giver] = holdings.older[partition]
+            let giver = holdings.owner(of: partition)
+            nextPartitions[giver] = holdings.older(than: partition)
             holdings.give(partition, to: member)
             member = giver
         }
@@ -161,7 +160,7 @@ struct UniformAssignor {
     private mutating func nextTaker(from giver: Int) -> Int? {
         let distance = memberDistances[giver] + 1
         while case let partition = nextPartitions[giver], partition != Self.none {
-            let topic = Int(group.topicOfPartition[partition])
+            let topic = holdings.topic(of: partition)
             while topicDistances[topic] == distance, nextCohorts[topic] < group.cohortsOfTopic[topic].count {
                 let cohort = Int(group.cohortsOfTopic[topic][nextCohorts[topic]])
                 while cohortDistances[cohort] == distance, nextMembers[cohort] < group.membersOfCohort[cohort].count {
@@ -171,7 +170,7 @@ struct UniformAssignor {
                 }
                 nextCohorts[topic] += 1
             }
-            nextPartitions[giver] = holdings.older[partition]
+            nextPartitions[giver] = holdings.older(than: partition)
         }
         return nil
     }
@@ -179,28 +178,45 @@ struct UniformAssignor {
 
 /// Each member's partitions as a doubly linked list, newest first.
 private struct Holdings {
-    private(set) var owners: [Int]
-    private(set) var loads: [Int]
-    private(set) var newest: [Int]
-    private(set) var older: [Int]
-    private var newer: [Int]
-
-    init(members: Int, partitions: Int) {
-        owners = Array(repeating: IndexedGroup.none, count: partitions)
-        (older, newer) = (owners, owners)
-        loads = Array(repeating: 0, count: members)
-        newest = Array(repeating: IndexedGroup.none, count: members)
+    /// Small and in one place, because the searches visit partitions in no order and mostly wait for memory.
+    private struct Link {
+        let topic: Int32
+        var owner = Int32(IndexedGroup.none)
+        var older = Int32(IndexedGroup.none)
+        var newer = Int32(IndexedGroup.none)
     }
 
+    private var links: [Link]
+    private(set) var loads: [Int]
+    private(set) var newest: [Int]
+
+    init(_ group: IndexedGroup) {
+        links = group.topicOfPartition.map { Link(topic: $0) }
+        loads = Array(repeating: 0, count: group.memberCount)
+        newest = Array(repeating: IndexedGroup.none, count: group.memberCount)
+    }
+
+    var owners: [Int] { links.map { Int($0.owner) } }
+
+    func owner(of partition: Int) -> Int { Int(links[partition].owner) }
+
+    func topic(of partition: Int) -> Int { Int(links[partition].topic) }
+
+    func older(than partition: Int) -> Int { Int(links[partition].older) }
+
     mutating func give(_ partition: Int, to member: Int) {
-        let (owner, before, after) = (owners[partition], newer[partition], older[partition])
-        if owner != IndexedGroup.none {
-            if before == IndexedGroup.none { newest[owner] = after } else { older[before] = after }
-            if after != IndexedGroup.none { newer[after] = before }
-            loads[owner] -= 1
+        let link = links[partition]
+        if link.owner != IndexedGroup.none {
+            if link.newer == IndexedGroup.none {
+                newest[Int(link.owner)] = Int(link.older)
+            } else {
+                links[Int(link.newer)].older = link.older
+            }
+            if link.older != IndexedGroup.none { links[Int(link.older)].newer = link.newer }
+            loads[Int(link.owner)] -= 1
         }
-        if newest[member] != IndexedGroup.none { newer[newest[member]] = partition }
-        (owners[partition], newer[partition], older[partition]) = (member, IndexedGroup.none, newest[member])
+        if newest[member] != IndexedGroup.none { links[newest[member]].newer = Int32(partition) }
+        links[partition] = Link(topic: link.topic, owner: Int32(member), older: Int32(newest[member]))
         newest[member] = partition
         loads[member] += 1
     }
