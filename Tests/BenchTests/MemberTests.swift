@@ -26,6 +26,18 @@ struct MemberTests {
         #expect(course.total == .seconds(4) + .milliseconds(2))
     }
 
+    @Test func aGroupIsBalancedOnceEachPartitionHasMovedToItsNewOwner() {
+        var ownership = PartitionOwnership()
+        let changes: [([Int32]?, [Int32]?)] = [(nil, [0, 1, 2]), (nil, []), ([0, 1, 2], [0, 1]), ([], [2])]
+        var balanced: [Bool] = []
+        for (before, after) in changes {
+            #expect(ownership.replace(before, with: after) == nil)
+            balanced.append(ownership.isBalanced(members: 2, partitions: 3))
+        }
+        #expect(balanced == [false, false, false, true])
+        #expect(ownership.replace(nil, with: [1]) == 1)
+    }
+
     @Test(arguments: [(1, 0), (3, 100_000), (2, 3), (10_000, 50_000)])
     func offsetsAreSharedOutWhole(_ groups: Int, _ offsets: Int) {
         var options = GroupsOptions()

@@ -7,17 +7,19 @@ package struct GroupsBench: Sendable {
     /// The results of a run.
     package struct Report: Sendable, Codable {
         package var mode = "groups"
+        package var groupProtocol: BenchGroupProtocol
         package var members: Int
         package var groups: Int
         /// The time until all members were connected.
         package var connectSeconds: Double?
-        /// The time from the first JoinGroup until every group was stable with all its members. All members join at once.
+        /// The time from the first join until every group was stable with all its members. All members join at once.
         package var stableSeconds: Double?
-        /// The average number of generations that a group needed to become stable. The minimum is 1.
+        /// The average number of generations or epochs that a group needed to become stable. The minimum is 1.
         package var generationsPerGroup: Double?
+        /// With the consumer protocol, the interval that the server gave last.
         package var heartbeatIntervalMs: Double
         /// The round-trip time of a heartbeat while the groups were stable, in milliseconds. The members' heartbeats are spread over the
-        /// interval.
+        /// interval. It includes the time for which the server holds a heartbeat open.
         package var heartbeatMs: LatencySummary?
         /// The load generator's event loop lag during that time. This part of the heartbeat latency is not caused by the server.
         package var generatorLagMs: LatencySummary?
@@ -54,7 +56,7 @@ package struct GroupsBench: Sendable {
 
     private func run(on group: MultiThreadedEventLoopGroup) async throws -> Report {
         var report = Report(
-            members: options.members, groups: options.members > 0 ? options.groups : 0,
+            groupProtocol: options.groupProtocol, members: options.members, groups: options.members > 0 ? options.groups : 0,
             heartbeatIntervalMs: Double(TimeAmount(options.heartbeatInterval).nanoseconds) / 1e6, offsetGroups: options.offsetGroups,
             offsets: options.offsetsPerGroup * options.offsetGroups)
         let meter = try UseMeter(server: options.serverPID)
@@ -74,9 +76,13 @@ package struct GroupsBench: Sendable {
     private func connect(_ report: inout Report, on group: MultiThreadedEventLoopGroup) async throws -> Fleets {
         let shares = Share.of(options.members, among: options.groups)
         let groups = shares.enumerated().map { (name: "\(options.groupPrefix)-\($0.offset)", members: $0.element) }
-        let settings = MemberSettings(
+        var settings = MemberSettings(
             sessionTimeoutMilliseconds: Int32(clamping: TimeAmount(options.sessionTimeout).nanoseconds / 1_000_000),
             heartbeatInterval: TimeAmount(options.heartbeatInterval), topic: options.topic, patience: options.client.requestTimeout)
+        if options.groupProtocol == .consumer {
+            try await settings.useConsumerProtocol(
+                partitions: max(options.partitions, shares.max() ?? 0), bootstrap: bootstrap, options: options.client)
+        }
         let start = NIODeadline.now()
         let fleets = try await Fleets.connect(
             groups, settings: settings, bootstrap: bootstrap, options: options.client, loops: Array(group.makeIterator()))
@@ -91,6 +97,8 @@ package struct GroupsBench: Sendable {
         try await Task.sleep(for: options.measured)
         let (heartbeats, lag) = try await fleets.take()
         report.heartbeatMs = LatencySummary(heartbeats)
+        let intervals = try await fleets.onEach { $0.loop.makeSucceededFuture($0.meter.intervalMilliseconds) }
+        if let interval = intervals.compactMap({ $0 }).first { report.heartbeatIntervalMs = Double(interval) }
         report.generatorLagMs = LatencySummary(lag)
         if heartbeats.count > 0 {
             report.clientCPUMicrosecondsPerHeartbeat = rounded(try meter.ownCPUSeconds() * 1e6 / Double(heartbeats.count), 2)

@@ -15,7 +15,10 @@ package struct GroupsOptions: Sendable {
     package var offsets = 0
     /// How many times ListGroups is timed at the end; may be 0.
     package var lists = 5
-    /// The topic to subscribe to and commit offsets for. It is created if it does not exist and offsets are to be committed.
+    package var groupProtocol = BenchGroupProtocol.classic
+    /// With the consumer protocol, the fewest partitions that the topic must have. It needs one for each member of a group anyway.
+    package var partitions = 6
+    /// The topic to subscribe to and commit offsets for. It is created if it does not exist and is needed.
     package var topic = "bench"
     /// The prefix of the group names.
     package var groupPrefix = "bench-groups"

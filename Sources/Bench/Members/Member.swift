@@ -5,7 +5,7 @@ import NIOCore
 
 /// A group member that uses the classic protocol on its own connection. It joins, syncs, sends heartbeats, and rejoins when the coordinator
 /// requires it. Confined to its event loop.
-final class Member {
+final class Member: BenchMember {
     private static let pause: TimeAmount = .milliseconds(20)
 
     private struct Versions {
@@ -51,7 +51,7 @@ final class Member {
     /// Joins or rejoins the group.
     ///
     /// - Parameter changed: join with a different subscription, which triggers a rebalance.
-    func join(changed: Bool = false) {
+    func join(changed: Bool) {
         timer?.cancel()
         timer = nil
         if changed { subscription += 1 << 20 }
@@ -200,7 +200,7 @@ final class Member {
     // MARK: Leaving
 
     /// Leaves the group. The member may join again later.
-    func leave(_ done: @escaping () -> Void = {}) {
+    func leave(_ done: @escaping () -> Void) {
         timer?.cancel()
         timer = nil
         state = .left

@@ -6,13 +6,13 @@ import NIOPosix
 package struct RebalanceBench: Sendable {
     package struct Kind: Sendable, Codable {
         /// The time from the last JoinGroup request to the last response, plus the same for SyncGroup, in milliseconds. It excludes the
-        /// time that the coordinator waited for members.
-        package var coordinatorMs: LatencySummary
-        /// The time from the triggering JoinGroup or LeaveGroup until the last member had its assignment, in milliseconds.
+        /// time that the coordinator waited for members. nil with the consumer protocol, which has no such phases.
+        package var coordinatorMs: LatencySummary?
+        /// The time from the triggering join or leave until the last member had its assignment, in milliseconds.
         package var totalMs: LatencySummary
 
-        init(_ kind: RebalanceDriver.Kind) {
-            coordinatorMs = LatencySummary(kind.coordinator)
+        init(_ kind: RebalanceDriver.Kind, _ groupProtocol: BenchGroupProtocol) {
+            coordinatorMs = groupProtocol == .classic ? LatencySummary(kind.coordinator) : nil
             totalMs = LatencySummary(kind.total)
         }
     }
@@ -20,9 +20,10 @@ package struct RebalanceBench: Sendable {
     /// The results of a run.
     package struct Report: Sendable, Codable {
         package var mode = "rebalance"
+        package var groupProtocol: BenchGroupProtocol
         package var members: Int
         package var rounds: Int
-        /// Nil if members sent heartbeats continuously during each rebalance.
+        /// Nil if members sent heartbeats continuously during each rebalance, or when the server told them to.
         package var heartbeatIntervalMs: Double?
         /// The rebalances in which the last member joined.
         package var join: Kind
@@ -51,9 +52,13 @@ package struct RebalanceBench: Sendable {
     }
 
     private func run(on group: MultiThreadedEventLoopGroup) async throws -> Report {
-        let settings = MemberSettings(
+        var settings = MemberSettings(
             heartbeatInterval: TimeAmount(options.heartbeatInterval ?? .seconds(3)), topic: options.topic,
             patience: options.client.requestTimeout)
+        if options.groupProtocol == .consumer {
+            try await settings.useConsumerProtocol(
+                partitions: max(options.partitions, options.members), bootstrap: bootstrap, options: options.client)
+        }
         let fleets = try await Fleets.connect(
             [(options.group, options.members)], settings: settings, bootstrap: bootstrap, options: options.client,
             loops: Array(group.makeIterator()))
@@ -69,7 +74,8 @@ package struct RebalanceBench: Sendable {
             }
             members.failed = { done.fail($0) }
             RebalanceDriver(
-                members, rounds: options.rounds, pause: TimeAmount(options.pause), looks: options.heartbeatInterval == nil,
+                members, rounds: options.rounds, pause: TimeAmount(options.pause),
+                looks: options.groupProtocol == .classic && options.heartbeatInterval == nil,
                 loop: fleet.loop, done: done
             ).start()
             return done.futureResult
@@ -77,9 +83,10 @@ package struct RebalanceBench: Sendable {
         let seconds = Double((NIODeadline.now() - start).nanoseconds) / 1e9
         let outcome = outcomes[0]
         let report = Report(
-            members: options.members, rounds: options.rounds,
-            heartbeatIntervalMs: options.heartbeatInterval.map { Double(TimeAmount($0).nanoseconds) / 1e6 }, join: Kind(outcome.join),
-            leave: Kind(outcome.leave), seconds: rounded(seconds, 3), clientCPUSeconds: rounded(try meter.ownCPUSeconds(), 3),
+            groupProtocol: options.groupProtocol, members: options.members, rounds: options.rounds,
+            heartbeatIntervalMs: options.heartbeatInterval.map { Double(TimeAmount($0).nanoseconds) / 1e6 },
+            join: Kind(outcome.join, options.groupProtocol), leave: Kind(outcome.leave, options.groupProtocol),
+            seconds: rounded(seconds, 3), clientCPUSeconds: rounded(try meter.ownCPUSeconds(), 3),
             server: try meter.serverCost(operations: 2 * options.rounds))
         try await fleets.stop()
         return report

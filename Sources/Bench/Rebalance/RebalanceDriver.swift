@@ -53,7 +53,7 @@ final class RebalanceDriver {
         } then: {
             self.join()
         }
-        group.members.last?.leave()
+        group.members.last?.leave {}
     }
 
     private func join() {

@@ -11,6 +11,9 @@ package struct RebalanceOptions: Sendable {
     package var heartbeatInterval: Duration?
     /// The wait between two rebalances.
     package var pause: Duration = .milliseconds(50)
+    package var groupProtocol = BenchGroupProtocol.classic
+    /// With the consumer protocol, the fewest partitions that the topic must have. It needs one for each member of a group anyway.
+    package var partitions = 6
     package var topic = "bench"
     /// The group's name; must not be in use.
     package var group = "bench-rebalance"

@@ -19,6 +19,7 @@ package struct StormBench: Sendable {
     /// The results of a run.
     package struct Report: Sendable, Codable {
         package var mode = "storm"
+        package var groupProtocol: BenchGroupProtocol
         package var stormMembers: Int
         package var neighbours: Int
         package var heartbeatIntervalMs: Double
@@ -56,7 +57,11 @@ package struct StormBench: Sendable {
     private func run(loops: [any EventLoop]) async throws -> Report {
         let interval = TimeAmount(options.heartbeatInterval)
         let calm = MemberSettings(heartbeatInterval: interval, topic: options.topic, patience: options.client.requestTimeout)
-        let wild = MemberSettings(heartbeatInterval: .seconds(3), topic: options.topic, patience: options.client.requestTimeout)
+        var wild = MemberSettings(heartbeatInterval: .seconds(3), topic: options.topic, patience: options.client.requestTimeout)
+        if options.groupProtocol == .consumer {
+            try await wild.useConsumerProtocol(
+                partitions: max(options.partitions, options.members), bootstrap: bootstrap, options: options.client)
+        }
         var wildClient = options.client
         wildClient.software = options.software
         let count = options.neighbours / 3
@@ -93,7 +98,8 @@ package struct StormBench: Sendable {
         try await neighbours.stop()
         try await large.stop()
         return Report(
-            stormMembers: options.members, neighbours: options.neighbours, heartbeatIntervalMs: Double(interval.nanoseconds) / 1e6,
+            groupProtocol: options.groupProtocol, stormMembers: options.members, neighbours: options.neighbours,
+            heartbeatIntervalMs: Double(interval.nanoseconds) / 1e6,
             peace: peace, storm: storm, movedP99Ms: rounded(storm.heartbeatMs.p99 - peace.heartbeatMs.p99, 4),
             rebalances: rebalances.count, rebalanceMs: LatencySummary(rebalances), clientCPUSeconds: rounded(own, 3), server: server)
     }

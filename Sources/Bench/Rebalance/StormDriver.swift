@@ -3,7 +3,7 @@ import NIOCore
 
 /// Makes a group rebalance continuously: as soon as it is stable, one member rejoins with a different subscription. The others learn of it
 /// as real clients do, from the heartbeat that each sent after syncing. The server holds that heartbeat open, so they rejoin as soon as it
-/// responds. Confined to its event loop.
+/// responds. With the consumer protocol, the member leaves and joins instead. Confined to its event loop.
 final class StormDriver {
     private let group: MemberGroup
     private var isOver = false

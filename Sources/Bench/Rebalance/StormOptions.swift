@@ -12,6 +12,10 @@ package struct StormOptions: Sendable {
     package var heartbeatInterval: Duration = .milliseconds(100)
     /// How long the neighbours are measured, first without the storm and then during it.
     package var measured: Duration = .seconds(10)
+    /// The protocol of the large group. The neighbours are always classic, because a heartbeat that is held open has no useful latency.
+    package var groupProtocol = BenchGroupProtocol.classic
+    /// With the consumer protocol, the fewest partitions that the topic must have. It needs one for each member of a group anyway.
+    package var partitions = 6
     package var topic = "bench"
     /// The prefix of the group names.
     package var groupPrefix = "bench-storm"

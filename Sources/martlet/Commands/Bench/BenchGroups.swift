@@ -9,18 +9,23 @@ struct BenchGroups: AsyncParsableCommand {
         discussion: """
             "generatorLagMs" is the load generator's own delay. That part of the heartbeat latency is not caused by the server.
 
+            With --protocol consumer, Martlet holds the heartbeats of known clients open, and "heartbeatMs" includes that time. To \
+            measure immediate responses, name an unknown client with --software.
+
             EXAMPLES
               martlet bench groups --members 1000 --groups 100 --server-pid PID
               martlet bench groups --members 0 --offset-groups 10000 --offsets 50000
               martlet bench groups --members 300 --groups 100 --heartbeat 100 --seconds 30
+              martlet bench groups --protocol consumer --members 1000 --groups 100 --software other/1
             """)
 
     @OptionGroup var cluster: ClusterOptions
 
     @Option(help: "Total number of members in all groups; 0 for none.") var members = 1000
     @Option(help: "Groups with members.") var groups = 100
-    @Option(help: ArgumentHelp("Heartbeat interval.", valueName: "ms")) var heartbeat = 3000
-    @Option(help: ArgumentHelp("Session timeout.", valueName: "ms")) var sessionTimeout = 45_000
+    @OptionGroup var member: BenchMemberOptions
+    @Option(help: ArgumentHelp("Heartbeat interval of the classic protocol. Default: 3000.", valueName: "ms")) var heartbeat: Int?
+    @Option(help: ArgumentHelp("Session timeout of the classic protocol. Default: 45000.", valueName: "ms")) var sessionTimeout: Int?
     @Option(help: ArgumentHelp("How long heartbeats are measured.", valueName: "seconds")) var seconds = 10.0
     @Option(help: "Groups without members to commit offsets for before the run.") var offsetGroups = 0
     @Option(help: "Total number of committed offsets in those groups.") var offsets = 0
@@ -30,13 +35,20 @@ struct BenchGroups: AsyncParsableCommand {
     @Option(help: "Threads of this load generator.") var threads = 1
     @Option(help: "Process id of a server on this machine. Reports the CPU and anonymous memory that it used.") var serverPid: Int32?
 
+    func validate() throws {
+        if member.groupProtocol == .consumer, heartbeat != nil || sessionTimeout != nil {
+            throw ValidationError("--heartbeat and --session-timeout do not apply to --protocol consumer: the server chooses them")
+        }
+    }
+
     func run() async throws {
         MemoryTuning.apply()
         var options = GroupsOptions()
         options.members = members
         options.groups = groups
-        options.heartbeatInterval = .milliseconds(heartbeat)
-        options.sessionTimeout = .milliseconds(sessionTimeout)
+        (options.groupProtocol, options.partitions) = (member.groupProtocol, member.partitions)
+        if let heartbeat { options.heartbeatInterval = .milliseconds(heartbeat) }
+        if let sessionTimeout { options.sessionTimeout = .milliseconds(sessionTimeout) }
         options.measured = .seconds(max(0, seconds))
         options.offsetGroups = offsetGroups
         options.offsets = offsets
@@ -46,6 +58,7 @@ struct BenchGroups: AsyncParsableCommand {
         options.threads = threads
         options.serverPID = serverPid
         options.client = try cluster.client()
+        if let software = member.softwareNameAndVersion { options.client.software = software }
         try Console.json(try await GroupsBench(options, bootstrap: try cluster.addresses()).run())
     }
 }

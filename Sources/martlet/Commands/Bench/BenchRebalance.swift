@@ -10,9 +10,13 @@ struct BenchRebalance: AsyncParsableCommand {
             as real clients do, and "totalMs" is the time that such clients see. With --storm-members, one large group rebalances \
             continuously, and the heartbeats of other groups are measured before and during this storm.
 
+            With --protocol consumer, "totalMs" ends when the members hold all partitions in even shares, and the run fails if two \
+            members ever hold the same partition. In a storm the flag applies to the large group only.
+
             EXAMPLES
               martlet bench rebalance --rounds 100 --server-pid PID
               martlet bench rebalance --heartbeat 3000 --rounds 10 --software librdkafka/2.6.0
+              martlet bench rebalance --protocol consumer --rounds 20
               martlet bench rebalance --storm-members 1000 --neighbours 30 --heartbeat 100
             """)
 
@@ -30,13 +34,12 @@ struct BenchRebalance: AsyncParsableCommand {
     @Option(help: ArgumentHelp("In a storm: how long to measure, both before and during it.", valueName: "seconds")) var seconds = 10.0
     @Option(help: "The topic that members subscribe to.") var topic = "bench"
     @Option(help: "The group's name, or the prefix of the group names.") var group = "bench-rebalance"
-    @Option(help: ArgumentHelp("The client software name and version that members report (KIP-511).", valueName: "name/version"))
-    var software: String?
+    @OptionGroup var member: BenchMemberOptions
     @Option(help: "Process id of a server on this machine. Reports the CPU and anonymous memory that it used.") var serverPid: Int32?
 
     func validate() throws {
-        if let software, software.split(separator: "/").count != 2 {
-            throw ValidationError("--software \(software): expected NAME/VERSION")
+        if member.groupProtocol == .consumer, heartbeat != nil, stormMembers == nil {
+            throw ValidationError("--heartbeat does not apply to --protocol consumer: the server chooses the interval")
         }
         if let heartbeat, heartbeat < 1 { throw ValidationError("--heartbeat \(heartbeat): expected 1 or more") }
     }
@@ -44,10 +47,11 @@ struct BenchRebalance: AsyncParsableCommand {
     func run() async throws {
         MemoryTuning.apply()
         var client = try cluster.client()
-        let software = software.map { $0.split(separator: "/") }.map { (name: String($0[0]), version: String($0[1])) }
+        let software = member.softwareNameAndVersion
         if let stormMembers {
             var options = StormOptions()
             if let software { options.software = software }
+            (options.groupProtocol, options.partitions) = (member.groupProtocol, member.partitions)
             options.members = stormMembers
             options.neighbours = neighbours
             if let heartbeat { options.heartbeatInterval = .milliseconds(heartbeat) }
@@ -60,6 +64,7 @@ struct BenchRebalance: AsyncParsableCommand {
         }
         if let software { client.software = software }
         var options = RebalanceOptions()
+        (options.groupProtocol, options.partitions) = (member.groupProtocol, member.partitions)
         options.members = members
         options.rounds = rounds
         options.heartbeatInterval = heartbeat.map { .milliseconds($0) }
