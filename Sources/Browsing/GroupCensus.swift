@@ -7,6 +7,8 @@ package struct GroupCensus: Sendable {
     package struct Group: Sendable, Encodable {
         package var name: String
         package var state: String
+        /// `classic` or `consumer`; empty if the node is too old to report it.
+        package var type: String
         package var coordinator: Int32
         /// The topics for which the group has committed offsets; nil if its offsets could not be fetched.
         package var topics: [String]?
@@ -36,7 +38,7 @@ package struct GroupCensus: Sendable {
             do throws(KafkaClientError) {
                 let response = try await client.send(ListGroupsRequest(), to: .node(node))
                 guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "its group list", detail: nil) }
-                groups += response.groups.map { Group(name: $0.groupId, state: $0.groupState, coordinator: node) }
+                groups += response.groups.map { Group(name: $0.groupId, state: $0.groupState, type: $0.groupType, coordinator: node) }
             } catch {
                 problems.insert("groups of node \(node) may be missing: \(error)")
             }
@@ -48,13 +50,13 @@ package struct GroupCensus: Sendable {
 
     /// Refreshes some groups of an earlier census, in the same order, and counts their members.
     package init(again earlier: [Group], _ client: KafkaClient) async {
-        groups = earlier.map { Group(name: $0.name, state: $0.state, coordinator: $0.coordinator) }
+        groups = earlier.map { Group(name: $0.name, state: $0.state, type: $0.type, coordinator: $0.coordinator) }
         await measureLags(client)
         // A user with Describe on the cluster can also list groups that it may not describe. Skip those.
         let allowed = groups.indices.filter { groups[$0].topics != nil }
         do throws(KafkaClientError) {
             for (index, described) in zip(allowed, try await client.describeGroups(allowed.map { groups[$0].name })) {
-                groups[index].state = described.state
+                (groups[index].state, groups[index].type) = (described.state, described.type)
                 groups[index].members = described.members.count
             }
         } catch {

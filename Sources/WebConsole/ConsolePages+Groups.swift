@@ -35,9 +35,13 @@ extension ConsolePages {
             var instance: String?
             var client: String
             var host: String
+            /// The member's own protocol, in a group of the consumer protocol.
+            var type: String?
+            var isAway: Bool
         }
 
         var state: String
+        var type: String
         var protocolType: String
         var assignor: String
         var generation: Int32?
@@ -58,7 +62,7 @@ extension ConsolePages {
         var notes: [String] = []
         var rows =
             await part("lag is not known", &notes) { try await client.partitionLags(of: group) }
-            ?? PartitionLag.rows(committed: [:], starts: [:], ends: [:], owners: group.owners)
+            ?? PartitionLag.rows(of: group, committed: [:], starts: [:], ends: [:])
         // Keep the response small: the members are listed separately, and commit metadata may be long.
         for index in rows.indices { (rows[index].client, rows[index].host, rows[index].metadata) = (nil, nil, nil) }
         let ends = rows.compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }
@@ -66,14 +70,20 @@ extension ConsolePages {
             try await client.heldBack(in: Dictionary(ends, uniquingKeysWith: { $1 }))
         }
         let may = try await allowed {
+            if group.type == "consumer" {
+                let request = ConsumerGroupDescribeRequest.with { ($0.groupIds, $0.includeAuthorizedOperations) = ([group.id], true) }
+                return try await client.send(request, to: .coordinator(group.id)).groups.first?.authorizedOperations
+            }
             let request = DescribeGroupsRequest.with { ($0.groups, $0.includeAuthorizedOperations) = ([group.id], true) }
             return try await client.send(request, to: .coordinator(group.id)).groups.first?.authorizedOperations
         }
-        let stories = (group.rebalances ?? []).map(RebalanceStory.init)
+        let stories = RebalanceStory.stories(of: group) ?? []
         return GroupPage(
-            state: group.state, protocolType: group.protocolType, assignor: group.assignor, generation: group.generation,
+            state: group.state, type: group.type, protocolType: group.protocolType, assignor: group.assignor, generation: group.generation,
             coordinator: group.coordinator,
-            members: group.members.map { GroupPage.Member(id: $0.id, instance: $0.instanceID, client: $0.clientID, host: $0.host) },
+            members: group.members.map {
+                GroupPage.Member(id: $0.id, instance: $0.instanceID, client: $0.clientID, host: $0.host, type: $0.type, isAway: $0.isAway)
+            },
             partitions: rows, lag: PartitionLag.sum(rows), heldBack: held ?? [], rebalances: stories.reversed(),
             advice: RebalanceStory.advice(for: stories), may: may, notes: notes)
     }

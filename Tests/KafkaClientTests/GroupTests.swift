@@ -148,6 +148,52 @@ struct GroupTests {
         try await cluster.stop()
     }
 
+    @Test func anExplainedConsumerGroupHasItsHistoryAndItsTargets() async throws {
+        let box = Mutex<Cluster?>(nil)
+        let cluster = try await Cluster.start(nodes: 1) { _, header, _ in
+            if header.apiKey == .findCoordinator { return box.withLock { $0 }?.coordinators(["g"], at: 1) }
+            if header.apiKey == .describeGroups {
+                var group = DescribeGroupsResponse.DescribedGroup()
+                (group.groupId, group.groupState, group.protocolType, group.generation) = ("g", "Reconciling", "consumer", 4)
+                group.rebalances = [.with { $0.generation = 4 }]
+                return DescribeGroupsResponse.with { $0.groups = [group] }
+            }
+            var member = ConsumerGroupDescribeResponse.Member()
+            member.assignment.topicPartitions = [.with { ($0.topicName, $0.partitions) = ("t", [0, 1]) }]
+            member.targetAssignment.topicPartitions = [.with { ($0.topicName, $0.partitions) = ("t", [1, 2]) }]
+            return ConsumerGroupDescribeResponse.with { $0.groups = [.with { ($0.groupId, $0.members) = ("g", [member]) }] }
+        }
+        box.withLock { $0 = cluster }
+        let client = cluster.client
+        let group = try #require(try await client.describeGroups(["g"], explaining: true).first)
+        #expect(group.type == "consumer" && group.rebalances?.map(\.generation) == [4])
+        #expect(group.members.map(\.revoking) == [[TopicPartition("t", 0)]])
+        #expect(group.members.map(\.awaited) == [[TopicPartition("t", 2)]])
+        await client.close()
+        try await cluster.stop()
+    }
+
+    /// It is a consumer group at the first request and a classic one at the second. Error 35 means that the protocol is disabled.
+    @Test(arguments: [ErrorCode.groupIdNotFound, .unsupportedVersion])
+    func aGroupThatBecomesClassicWhileItIsDescribedIsFound(code: ErrorCode) async throws {
+        let isClassic = Atomic<Bool>(false)
+        let box = Mutex<Cluster?>(nil)
+        let cluster = try await Cluster.start(nodes: 1) { _, header, _ in
+            if header.apiKey == .findCoordinator { return box.withLock { $0 }?.coordinators(["g"], at: 1) }
+            if header.apiKey == .describeGroups {
+                let state = isClassic.load(ordering: .relaxed) ? "Stable" : "Dead"
+                return DescribeGroupsResponse.with { $0.groups = [.with { ($0.groupId, $0.groupState) = ("g", state) }] }
+            }
+            isClassic.store(true, ordering: .relaxed)
+            return ConsumerGroupDescribeResponse.with { $0.groups = [.with { ($0.groupId, $0.errorCode) = ("g", code) }] }
+        }
+        box.withLock { $0 = cluster }
+        let client = cluster.client
+        #expect(try await client.describeGroups(["g"]).map(\.state) == ["Stable"])
+        await client.close()
+        try await cluster.stop()
+    }
+
     @Test func groupsOfAllNodesAreListedInOrder() async throws {
         let cluster = try await Cluster.start { node, _, _ in
             ListGroupsResponse.with { response in

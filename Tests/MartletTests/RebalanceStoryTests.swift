@@ -41,11 +41,29 @@ struct RebalanceStoryTests {
         #expect(story.words.last == "  in progress for 3.2 s, waiting for a, b")
     }
 
+    @Test func aConsumerProtocolRebalanceLastsUntilAllMembersHaveReconciled() {
+        var (replaced, latest) = (rebalance([1]), rebalance([13]))
+        (replaced.syncMs, latest.syncMs, latest.waitsFor) = (-1, -1, ["a"])
+        #expect(
+            RebalanceStory.stories(of: [rebalance([1]), replaced, latest], endingAs: "consumer").map(\.words.last) == [
+                "  assigned after 3.2 s to 2 members; reconciled after another 84 ms, last was y-1",
+                "  assigned after 3.2 s to 2 members; replaced before all members had reconciled",
+                "  assigned after 3.2 s to 2 members; waiting for a to revoke partitions",
+            ])
+    }
+
+    @Test func eachRebalanceKeepsTheProtocolOfItsTime() {
+        var (upgrade, downgrade) = (rebalance([16, 1]), rebalance([2, 16]))
+        (upgrade.causes[0].detail, downgrade.causes[1].detail) = ("consumer", "classic")
+        let stories = RebalanceStory.stories(of: [rebalance([1]), upgrade, rebalance([1]), downgrade], endingAs: "classic")
+        #expect(stories.map(\.type) == ["classic", "consumer", "consumer", "classic"])
+    }
+
     @Test func everyCauseHasWordsAndANameOfItsOwn() {
-        // 1...12 are those of RebalanceCause; 99 is one of a newer Martlet.
-        let causes = RebalanceStory(rebalance(Array(1...12) + [99])).causes
-        #expect(Set(causes.map(\.kind)).count == 13)
-        #expect(Set(causes.map(\.words)).count == 13)
+        // 1...16 are those of RebalanceCause; 99 is one of a newer Martlet.
+        let causes = RebalanceStory(rebalance(Array(1...16) + [99])).causes
+        #expect(Set(causes.map(\.kind)).count == 17)
+        #expect(Set(causes.map(\.words)).count == 17)
         #expect(causes.last?.kind == "unknown99")
     }
 

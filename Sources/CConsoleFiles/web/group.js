@@ -26,6 +26,17 @@ function course({ waitsFor, members, joinMilliseconds, syncMilliseconds, lastToJ
   return `formed after ${span(joinMilliseconds)} with ${counted(members, "member")}, ${assigned}${last}`;
 }
 
+/** The same for a group of the consumer protocol.
+ * @param {Rebalance} rebalance */
+function reconciliation({ generation, waitsFor, members, joinMilliseconds, syncMilliseconds, lastToJoin }) {
+  if (generation === undefined) return `in progress for ${span(joinMilliseconds)}, waiting for the target assignment`;
+  if (!members) return "the group was left without members";
+  const assigned = `assigned after ${span(joinMilliseconds)} to ${counted(members, "member")}`;
+  if (waitsFor) return `${assigned}; waiting for ${waitsFor.length ? `${waitsFor.join(", ")} to revoke partitions` : "members to take their partitions"}`;
+  if (syncMilliseconds === undefined) return `${assigned}; replaced before all members had reconciled`;
+  return `${assigned}; reconciled after another ${span(syncMilliseconds)}${members > 1 && lastToJoin ? `, last was ${lastToJoin}` : ""}`;
+}
+
 /** With the ids of members as short as in the picture.
  * @param {string} text */
 const brief = (text) => sentence(text.replace(/-[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{6}/g, "…"));
@@ -36,10 +47,10 @@ function story({ rebalances, advice }) {
   return [
     advice.map((text) => notice("warn", sentence(text))),
     h("ol.story", { tabindex: 0, "aria-label": "Rebalances, the newest first" }, rebalances.map((rebalance) => h("li", {},
-      h("strong", {}, rebalance.waitsFor ? "In progress " : `Generation ${rebalance.generation} `),
+      h("strong", {}, rebalance.waitsFor ? "In progress " : `${rebalance.type === "consumer" ? "Epoch" : "Generation"} ${rebalance.generation} `),
       muted(time(rebalance.begunAtMilliseconds)),
       rebalance.causes.map((cause, index) => h("p", {}, brief(`${index ? "then" : "because"} ${cause.words}`))),
-      h("p.muted", {}, brief(course(rebalance)))))),
+      h("p.muted", {}, brief((rebalance.type === "consumer" ? reconciliation : course)(rebalance)))))),
   ];
 }
 
@@ -53,7 +64,7 @@ function offsets({ partitions }) {
       { head: "Lag", isNumber: true, cell: (row) => [row.lost && badge("bad", `${count(row.lost)} deleted unread`), lagMark(row.lag)] },
       { head: "Committed", isNumber: true, cell: (row) => count(row.committed) },
       { head: "End", isNumber: true, cell: (row) => count(row.logEnd) },
-      { head: "Member", cell: (row) => muted(row.member ? named(row.member) : "unassigned") },
+      { head: "Member", cell: (row) => [row.revoking && badge("warn", "to revoke"), muted(row.member ? named(row.member) : "unassigned")] },
     ]),
     pager,
   ];
@@ -66,9 +77,10 @@ export const note = (group, query) => record(`lag ${query.name}`, group.lag);
 export function view(group, { name }) {
   const facts = [
     counted(group.members.length, "member"),
+    group.type === "consumer" && "consumer protocol",
     group.protocolType && group.protocolType !== "consumer" && `protocol ${group.protocolType}`,
     group.assignor && `assignor ${group.assignor}`,
-    group.generation && `generation ${group.generation}`,
+    group.generation && `${group.type === "consumer" ? "epoch" : "generation"} ${group.generation}`,
     `coordinated by node ${group.coordinator}`,
   ];
   return [

@@ -7,10 +7,13 @@ import { lagMark } from "./picture.js";
 import { badge, choice, filter, heading, link, muted, pager, table } from "./widgets.js";
 
 /** @type {Fields} */
-const states = { Stable: "Stable", PreparingRebalance: "Preparing a rebalance", CompletingRebalance: "Completing a rebalance", Empty: "Empty" };
+const states = {
+  Stable: "Stable", PreparingRebalance: "Preparing a rebalance", CompletingRebalance: "Completing a rebalance",
+  Assigning: "Assigning", Reconciling: "Reconciling", Empty: "Empty",
+};
 
 /** @param {string} state */
-export const stateBadge = (state) => badge(state === "Stable" ? "good" : state.endsWith("Rebalance") ? "warn" : "plain", states[state] ?? state);
+export const stateBadge = (state) => badge(state === "Stable" ? "good" : state in states && state !== "Empty" ? "warn" : "plain", states[state] ?? state);
 
 /** @param {GroupRow} group */
 const someTopics = ({ topics = [] }) =>
@@ -22,6 +25,7 @@ export const groupsTable = ({ groups, paging, ageMs }, empty) => [
     { head: "Group", cell: (group) => link("group", group.name) },
     { head: "Lag", isNumber: true, cell: (group) => [lagMark(group.lag), sparkline(series(`lag ${group.name}`))] },
     { head: "State", cell: (group) => stateBadge(group.state) },
+    { head: "Protocol", cell: (group) => muted(group.type) },
     { head: "Members", isNumber: true, cell: (group) => count(group.members) },
     { head: "Topics", cell: someTopics },
   ], empty),

@@ -4,7 +4,7 @@
 import { address } from "./api.js";
 import { h } from "./dom.js";
 import { count, counted, short, sum, visible } from "./format.js";
-import { link, muted, named, paged } from "./widgets.js";
+import { badge, link, muted, named, paged } from "./widgets.js";
 
 /** The lags at which the next colour begins. */
 const steps = [1, 100, 1000, 10_000];
@@ -26,46 +26,59 @@ function grouped(rows, key) {
 }
 
 /** Leads to the record that the group reads next.
- * @param {PartitionLag} row */
-function tile({ topic, partition, lag, committed }) {
-  const words = `${visible(topic)} partition ${partition}, lag ${lag === undefined ? "not known" : count(lag)}`;
+ * @param {PartitionLag} row @param {boolean} isAwaited Whether the tile is in the lane of the partition's next owner. */
+function tile({ topic, partition, lag, committed, revoking }, isAwaited) {
+  const [look, sign, meaning] = isAwaited ? ["awaited", " +", ", awaited"]
+    : revoking ? [`${level(lag)}.revoking`, " −", ", to be revoked"] : [level(lag), "", ""];
+  const words = `${visible(topic)} partition ${partition}, lag ${lag === undefined ? "not known" : count(lag)}${meaning}`;
   const href = address("topic", { name: topic, partition, ...(lag ? { from: "offset", at: committed } : {}) });
-  return h(`a.tile.${level(lag)}`, { key: `${partition}`, href, "aria-label": words, title: words }, h("small", {}, `#${partition}`), short(lag));
+  return h(`a.tile.${look}`, { key: `${partition}`, href, "aria-label": words, title: words }, h("small", {}, `#${partition}${sign}`), short(lag));
 }
 
 /** @param {Member | undefined} member Undefined for the partitions that nobody has.
- * @param {PartitionLag[]} rows */
-function lane(member, rows) {
-  const worst = new Set([...rows].sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0)).slice(0, tilesMax));
-  const topics = [...grouped(rows.filter((row) => worst.has(row)), (row) => row.topic)];
+ * @param {PartitionLag[]} rows @param {PartitionLag[]} awaited The partitions of its target that it does not have yet. */
+function lane(member, rows, awaited) {
+  const all = [...rows, ...awaited];
+  const worst = new Set([...all].sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0)).slice(0, tilesMax));
+  const topics = [...grouped(all.filter((row) => worst.has(row)), (row) => row.topic)];
   const isKnown = rows.some((row) => row.lag !== undefined);
+  const revoking = rows.filter((row) => row.revoking).length;
+  const badges = [
+    revoking > 0 && badge("warn", `${count(revoking)} to revoke`), awaited.length > 0 && badge("plain", `waits for ${count(awaited.length)}`),
+    member?.isAway && badge("warn", "away"), member?.type === "classic" && badge("plain", "classic protocol"),
+  ];
   return h(member ? "li" : "li.unread", { key: member?.id ?? "" },
     h("div.member", { title: member && visible(member.id) },
       h("strong", {}, member ? named(member.instance ?? (member.client || member.id)) : "Unassigned partitions"),
       member && muted(member.host.replace(/^\//, ""), " · …", named(member.id.slice(-6))),
-      muted(counted(rows.length, "partition"), isKnown && ` · lag ${count(sum(rows.map((row) => row.lag)))}`)),
+      muted(counted(rows.length, "partition"), isKnown && ` · lag ${count(sum(rows.map((row) => row.lag)))}`),
+      badges.some(Boolean) && h("div", {}, badges)),
     h("div.owned", {},
-      topics.map(([topic, partitions]) => h("div", { key: topic }, link("topic", topic), h("div.tiles", {}, partitions.map(tile)))),
-      !rows.length && muted("No partition is assigned to it."),
-      rows.length > tilesMax && muted(`and ${count(rows.length - tilesMax)} more, with no greater lag`)));
+      topics.map(([topic, partitions]) =>
+        h("div", { key: topic }, link("topic", topic), h("div.tiles", {}, partitions.map((row) => tile(row, row.member !== member?.id))))),
+      !all.length && muted("No partition is assigned to it."),
+      all.length > tilesMax && muted(`and ${count(all.length - tilesMax)} more, with no greater lag`)));
 }
 
-function legend() {
+/** @param {boolean} isMoving Whether any partition is changing its owner. */
+function legend(isMoving) {
   const labels = ["0", ...steps.slice(1).map((step) => `< ${short(step)}`), `≥ ${short(steps.at(-1))}`];
   return h("div.row.legend", {}, muted("Records behind"),
-    labels.map((label, index) => h(`span.lag.lag-${index}`, {}, label)), h("span.lag.lag-unknown", {}, "not known"));
+    labels.map((label, index) => h(`span.lag.lag-${index}`, {}, label)), h("span.lag.lag-unknown", {}, "not known"),
+    isMoving && [h("span.lag.revoking", {}, "− to be revoked"), h("span.lag.awaited", {}, "+ awaited")]);
 }
 
 /** @param {GroupPage} group */
 export function picture({ members, partitions }) {
   if (!members.length && !partitions.length) return h("p.empty", {}, "The group has no members and no committed offsets.");
   const owned = grouped(partitions, (row) => row.member);
+  const awaited = grouped(partitions, (row) => row.nextMember);
   const unread = owned.get(undefined);
   const { rows, pager } = paged(members, "members", 25);
   return [
     h("ul.picture", { "aria-label": "Members and their partitions" },
-      rows.map((member) => lane(member, owned.get(member.id) ?? [])), unread && lane(undefined, unread)),
+      rows.map((member) => lane(member, owned.get(member.id) ?? [], awaited.get(member.id) ?? [])), unread && lane(undefined, unread, [])),
     pager,
-    legend(),
+    legend(partitions.some((row) => row.revoking || row.nextMember)),
   ];
 }

@@ -49,17 +49,19 @@ interface FoundRecord {
 }
 interface RecordsPage { records: FoundRecord[]; next?: number[]; searched: number }
 
-interface GroupRow { name: string; state: string; topics?: string[]; lag?: number; members?: number }
+interface GroupRow { name: string; state: string; type: string; topics?: string[]; lag?: number; members?: number }
 interface GroupsPage { groups: GroupRow[]; paging: Paging; states: Record<string, number>; ageMs: number }
-interface Member { id: string; instance?: string; client: string; host: string }
-interface PartitionLag extends Place { committed?: number; logEnd?: number; lag?: number; lost?: number; member?: string }
+interface Member { id: string; instance?: string; client: string; host: string; type?: string; isAway: boolean }
+interface PartitionLag extends Place {
+  committed?: number; logEnd?: number; lag?: number; lost?: number; member?: string; revoking?: boolean; nextMember?: string;
+}
 interface HeldBack extends Place { offset: number; producer: number; transaction?: string; openForMs?: number }
 interface Rebalance {
-  generation?: number; begunAtMilliseconds: number; causes: { words: string }[]; joinMilliseconds: number; lastToJoin?: string;
+  type: string; generation?: number; begunAtMilliseconds: number; causes: { words: string }[]; joinMilliseconds: number; lastToJoin?: string;
   syncMilliseconds?: number; members: number; waitsFor?: string[];
 }
 interface GroupPage {
-  state: string; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
+  state: string; type: string; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
   partitions: PartitionLag[]; lag?: number; heldBack: HeldBack[]; rebalances: Rebalance[]; advice: string[]; may: string[];
 }
 interface PlannedOffset extends Place { committed?: number; new: number; note?: string }

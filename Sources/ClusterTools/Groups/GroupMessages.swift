@@ -15,7 +15,8 @@ package enum GroupMessages {
     package static func names(of members: [GroupDescription.Member]) -> String {
         let names = members.prefix(5).map { member in
             let instance = member.instanceID.map { ", instance \($0)" } ?? ""
-            return "\(member.id) (client \(member.clientID), host \(member.host)\(instance))"
+            let away = member.isAway ? ", which has left but keeps its place until its session ends" : ""
+            return "\(member.id) (client \(member.clientID), host \(member.host)\(instance)\(away))"
         }
         return names.joined(separator: "; ") + (members.count > 5 ? "; and \(members.count - 5) more" : "")
     }

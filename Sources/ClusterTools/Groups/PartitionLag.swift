@@ -21,13 +21,31 @@ package struct PartitionLag: Encodable, Equatable {
     package var member: String?
     package var client: String?
     package var host: String?
+    /// True if the member has yet to revoke the partition; otherwise nil.
+    package var revoking: Bool?
+    /// The member that has the partition in its target assignment, but does not own it yet.
+    package var nextMember: String?
+
+    /// One for each partition that has a committed offset, an owner or a next owner, in order.
+    package static func rows(
+        of group: GroupDescription, committed: [TopicPartition: GroupOffset], starts: [TopicPartition: Int64], ends: [TopicPartition: Int64]
+    ) -> [PartitionLag] {
+        let revoking = Set(group.members.flatMap(\.revoking))
+        let next = Dictionary(group.members.flatMap { member in member.awaited.map { ($0, member.id) } }) { first, _ in first }
+        return rows(committed: committed, starts: starts, ends: ends, owners: group.owners, including: Array(next.keys)).map { row in
+            var row = row
+            let place = TopicPartition(row.topic, row.partition)
+            (row.revoking, row.nextMember) = (revoking.contains(place) ? true : nil, next[place])
+            return row
+        }
+    }
 
     /// One for each partition that has a committed offset or an owner, in order.
-    package static func rows(
+    static func rows(
         committed: [TopicPartition: GroupOffset], starts: [TopicPartition: Int64], ends: [TopicPartition: Int64],
-        owners: [TopicPartition: GroupDescription.Member]
+        owners: [TopicPartition: GroupDescription.Member], including others: [TopicPartition] = []
     ) -> [PartitionLag] {
-        Set(committed.keys).union(owners.keys).sorted().map { place in
+        Set(committed.keys).union(owners.keys).union(others).sorted().map { place in
             let offset = committed[place]
             let owner = owners[place]
             var row = PartitionLag(
@@ -52,12 +70,11 @@ package struct PartitionLag: Encodable, Equatable {
 
 extension KafkaClient {
     package func partitionLags(of group: GroupDescription) async throws(KafkaClientError) -> [PartitionLag] {
-        let owners = group.owners
         // Read the committed offsets first, so that the end offsets are never older than them.
         let committed = try await committedOffsets(of: group.id)
-        let places = Set(committed.keys).union(owners.keys).sorted()
+        let places = Set(committed.keys).union(group.members.flatMap { ($0.assigned ?? []) + $0.awaited }).sorted()
         let starts = try await offsets(of: .earliest, in: places)
         let ends = try await offsets(of: .latest, in: places)
-        return PartitionLag.rows(committed: committed, starts: starts, ends: ends, owners: owners)
+        return PartitionLag.rows(of: group, committed: committed, starts: starts, ends: ends)
     }
 }

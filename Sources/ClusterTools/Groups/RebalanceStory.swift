@@ -1,5 +1,6 @@
 import Foundation
-package import KafkaMessages
+package import KafkaClient
+import KafkaMessages
 
 /// One rebalance, explained for text and JSON output.
 package struct RebalanceStory: Encodable, Equatable {
@@ -16,25 +17,49 @@ package struct RebalanceStory: Encodable, Equatable {
         var words: String
     }
 
-    /// Nil while the rebalance is in progress.
+    /// The group's protocol at the time: `classic` or `consumer`.
+    var type: String
+    /// The generation, or the epoch of the target assignment. Nil until there is one.
     var generation: Int32?
     /// UTC.
     var begunAt: String
     var begunAtMilliseconds: Int64
     /// The trigger, followed by further events during the rebalance.
     var causes: [Cause]
-    /// The duration of the join phase, or its duration so far.
+    /// The duration of the join phase, or its duration so far. With the consumer protocol, the time until there was a target assignment.
     var joinMilliseconds: Int64
+    /// With the consumer protocol, the last member to reach its target.
     var lastToJoin: String?
-    /// The time from the end of the join phase to the leader's assignment; nil if there is no assignment yet.
+    /// The time from the end of the join phase to the leader's assignment; nil if there is no assignment yet. With the consumer
+    /// protocol, the time from the target assignment until all members had reached it.
     var syncMilliseconds: Int64?
     var members: Int32
-    /// The members that have not rejoined, while the rebalance is in progress.
+    /// The members that have yet to rejoin or to revoke partitions, while the rebalance is in progress.
     var waitsFor: [String]?
 
-    package init(_ rebalance: DescribeGroupsResponse.Rebalance) {
-        let isOver = rebalance.generation >= 0
-        generation = isOver ? rebalance.generation : nil
+    /// A group's rebalances, oldest first; nil if the server does not report them.
+    package static func stories(of group: GroupDescription) -> [RebalanceStory]? {
+        group.rebalances.map { stories(of: $0, endingAs: group.type) }
+    }
+
+    /// The history outlasts a change of protocol. That change is a cause, so the earlier protocol is found by going backwards.
+    static func stories(of rebalances: [DescribeGroupsResponse.Rebalance], endingAs lastType: String) -> [RebalanceStory] {
+        var (type, stories) = (lastType, [RebalanceStory]())
+        for rebalance in rebalances.reversed() {
+            let story = RebalanceStory(rebalance, type: type, isLatest: stories.isEmpty)
+            if let change = story.causes.first(where: { $0.kind == "protocolChanged" }) {
+                type = change.reason == "consumer" ? "classic" : "consumer"
+            }
+            stories.append(story)
+        }
+        return stories.reversed()
+    }
+
+    init(_ rebalance: DescribeGroupsResponse.Rebalance, type: String = "classic", isLatest: Bool = true) {
+        let isReconciling = type == "consumer" && isLatest && rebalance.syncMs < 0 && rebalance.members > 0
+        let isOver = rebalance.generation >= 0 && !isReconciling
+        self.type = type
+        generation = rebalance.generation >= 0 ? rebalance.generation : nil
         begunAtMilliseconds = rebalance.begunAtMs
         begunAt = Self.time(rebalance.begunAtMs)
         causes = rebalance.causes.map(Cause.init)
@@ -48,10 +73,11 @@ package struct RebalanceStory: Encodable, Equatable {
     /// The explanation as lines of text. The first line is not indented.
     package var words: [String] {
         var lines: [String] = []
-        let subject = generation.map { "generation \($0)" } ?? "a rebalance"
+        let subject = generation.map { "\(type == "consumer" ? "epoch" : "generation") \($0)" } ?? "a rebalance"
         let because = causes.first.map { " because \($0.words)" } ?? ""
         lines.append("\(subject) began \(begunAt)\(because)")
         for cause in causes.dropFirst() { lines.append("  then \(cause.words)") }
+        if type == "consumer" { return lines + ["  \(reconciliation)"] }
         if let waitsFor {
             let awaited = waitsFor.isEmpty ? "for more members to join" : "for \(waitsFor.joined(separator: ", "))"
             lines.append("  in progress for \(Self.span(joinMilliseconds)), waiting \(awaited)")
@@ -66,6 +92,20 @@ package struct RebalanceStory: Encodable, Equatable {
         let synced = syncMilliseconds.map { "assigned after another \(Self.span($0))" } ?? "not assigned: its leader has not synced"
         lines.append("  formed after \(Self.span(joinMilliseconds)) with \(count)\(last); \(synced)")
         return lines
+    }
+
+    /// How far the members of a group of the consumer protocol have followed the new target assignment.
+    private var reconciliation: String {
+        guard generation != nil else { return "in progress for \(Self.span(joinMilliseconds)), waiting for the target assignment" }
+        guard members > 0 else { return "the group was left without members" }
+        let assigned = "assigned after \(Self.span(joinMilliseconds)) to \(members == 1 ? "1 member" : "\(members) members")"
+        if let waitsFor {
+            let awaited = waitsFor.isEmpty ? "members to take their partitions" : "\(waitsFor.joined(separator: ", ")) to revoke partitions"
+            return "\(assigned); waiting for \(awaited)"
+        }
+        guard let syncMilliseconds else { return "\(assigned); replaced before all members had reconciled" }
+        let last = members > 1 ? lastToJoin.map { ", last was \($0)" } ?? "" : ""
+        return "\(assigned); reconciled after another \(Self.span(syncMilliseconds))\(last)"
     }
 
     /// Advice for each cause that triggered at least three rebalances; empty for a stable group.
@@ -118,6 +158,10 @@ extension RebalanceStory.Cause {
             case 10: ("staticReplaced", "\(who) came back with a different subscription")
             case 11: ("pendingExpired", "\(who) was given a member id and never used it")
             case 12: ("coordinatorMoved", "another node became the coordinator while the group was rebalancing")
+            case 13: ("notRevoked", "\(who) did not revoke its partitions within \(span)")
+            case 14: ("topicsChanged", "a subscribed topic was created, deleted or changed\(reason)")
+            case 15: ("assignorChanged", "the members chose another assignor\(reason)")
+            case 16: ("protocolChanged", "the group changed to the \(cause.detail) protocol")
             default: ("unknown\(cause.kind)", "of a cause that this version of martlet does not know (\(cause.kind))")
             }
         milliseconds = cause.ms > 0 ? cause.ms : nil
@@ -137,6 +181,8 @@ extension RebalanceStory.Cause {
         "disconnected": "clients exit without leaving the group. Close the consumer on shutdown, or give each a group.instance.id",
         "notRejoined":
             "members do not rejoin in time: they process records for longer than max.poll.interval.ms. Poll fewer records, or raise it",
+        "notRevoked":
+            "members do not revoke in time: they process records for longer than max.poll.interval.ms. Poll fewer records, or raise it",
         "notSynced": "members join but do not request their assignment: they crash or stall during the rebalance",
         "memberJoined":
             "members join and leave often. Check whether they exceed max.poll.interval.ms. For restarts, give each a group.instance.id",

@@ -17,6 +17,27 @@ public struct GroupDescription: Sendable {
         /// The size of the assignment, to show if it cannot be decoded.
         public var assignmentBytes: Int
 
+        // The following are nil in a classic group.
+
+        /// The partitions that the coordinator wants the member to have, sorted.
+        public var target: [TopicPartition]?
+        /// The assignment epoch that the member has reached; -2 for a static member that has left and keeps its partitions.
+        public var epoch: Int32?
+        /// The regular expression that the member subscribes with, in addition to ``topics``.
+        public var expression: String?
+        public var rack: String?
+        /// The protocol that this member uses, `classic` or `consumer`. A group has both while it migrates.
+        public var type: String?
+
+        /// The partitions that the member has yet to revoke, sorted.
+        public var revoking: [TopicPartition] { target.map { Set(assigned ?? []).subtracting($0).sorted() } ?? [] }
+
+        /// The partitions of its target that the member does not have yet, sorted.
+        public var awaited: [TopicPartition] { Set(target ?? []).subtracting(assigned ?? []).sorted() }
+
+        /// Whether this is a static member that has left, and whose partitions are kept for its successor.
+        public var isAway: Bool { epoch == -2 }
+
         public init(
             id: String, instanceID: String? = nil, clientID: String, host: String, topics: [String]? = nil,
             assigned: [TopicPartition]? = nil,
@@ -40,8 +61,10 @@ public struct GroupDescription: Sendable {
     public var protocolType: String
     /// The assignor of a consumer group, or the selected protocol of another kind of group. Empty if there is none.
     public var assignor: String
-    /// Nil if the server does not report it.
+    /// The generation of a classic group, or the group epoch. Nil if the server does not report it.
     public var generation: Int32?
+    /// The group epoch for which the members' targets were computed; nil in a classic group.
+    public var assignmentEpoch: Int32?
     /// The id of the coordinator node.
     public var coordinator: Int32
     /// Sorted by id.
@@ -84,14 +107,21 @@ public struct GroupDescription: Sendable {
         protocolType = "consumer"
         assignor = group.assignorName
         generation = group.groupEpoch
+        assignmentEpoch = group.assignmentEpoch
         self.coordinator = coordinator
-        members = group.members.map { member in
-            Member(
-                id: member.memberId, instanceID: member.instanceId, clientID: member.clientId, host: member.clientHost,
-                topics: member.subscribedTopicNames.sorted(),
-                assigned: member.assignment.topicPartitions.flatMap { topic in
-                    topic.partitions.map { TopicPartition(topic.topicName, $0) }
-                }.sorted(), assignmentBytes: 0)
+        func partitions(of assignment: ConsumerGroupDescribeResponse.Assignment) -> [TopicPartition] {
+            assignment.topicPartitions.flatMap { topic in topic.partitions.map { TopicPartition(topic.topicName, $0) } }.sorted()
+        }
+        members = group.members.map { described in
+            var member = Member(
+                id: described.memberId, instanceID: described.instanceId, clientID: described.clientId, host: described.clientHost,
+                topics: described.subscribedTopicNames.sorted(), assigned: partitions(of: described.assignment))
+            (member.target, member.epoch, member.rack) = (
+                partitions(of: described.targetAssignment), described.memberEpoch, described.rackId
+            )
+            member.expression = described.subscribedTopicRegex.flatMap { $0.isEmpty ? nil : $0 }
+            member.type = [0: "classic", 1: "consumer"][described.memberType]
+            return member
         }.sorted { $0.id < $1.id }
     }
 

@@ -37,46 +37,13 @@ extension KafkaClient {
         try await retrying { () async throws(KafkaClientError) in
             var found: [String: GroupDescription] = [:]
             for (coordinator, names) in try await self.byCoordinator(names) {
+                let describer = GroupDescriber(client: self, coordinator: coordinator, explaining: explaining)
                 for chunk in names.chunks(of: 100) {
-                    let request = DescribeGroupsRequest.with {
-                        $0.groups = chunk
-                        $0.explainRebalances = explaining
-                    }
-                    let response = try await self.send(request, to: .coordinator(chunk[0]))
-                    var others: [String] = []
-                    for group in response.groups {
-                        // v6 returns GROUP_ID_NOT_FOUND, and older versions the state Dead. The group may still exist as a KIP-848 group.
-                        if group.errorCode == .groupIdNotFound || (group.errorCode.isNone && group.groupState == "Dead") {
-                            others.append(group.groupId)
-                            continue
-                        }
-                        try Self.check(group.errorCode, "group \(group.groupId)", group.errorMessage)
-                        found[group.groupId] = GroupDescription(group, coordinator: coordinator)
-                    }
-                    for group in try await self.describeNewGroups(others, coordinator: coordinator) { found[group.id] = group }
+                    for group in try await describer.describe(chunk) { found[group.id] = group }
                 }
             }
             return names.map { found[$0] ?? GroupDescription(missing: $0, coordinator: -1) }
         }
-    }
-
-    /// Describes groups that use the consumer protocol of KIP-848.
-    private func describeNewGroups(_ names: [String], coordinator: Int32) async throws(KafkaClientError) -> [GroupDescription] {
-        guard let first = names.first else { return [] }
-        guard try await version(of: ConsumerGroupDescribeRequest.self, at: .coordinator(first)) != nil else {
-            return names.map { GroupDescription(missing: $0, coordinator: coordinator) }
-        }
-        let response = try await send(ConsumerGroupDescribeRequest.with { $0.groupIds = names }, to: .coordinator(first))
-        var groups: [GroupDescription] = []
-        for group in response.groups {
-            if group.errorCode == .groupIdNotFound {
-                groups.append(GroupDescription(missing: group.groupId, coordinator: coordinator))
-                continue
-            }
-            try Self.check(group.errorCode, "group \(group.groupId)", group.errorMessage)
-            groups.append(GroupDescription(group, coordinator: coordinator))
-        }
-        return groups
     }
 
     /// Deletes a group and its committed offsets.

@@ -7,7 +7,8 @@ struct DescribeGroups: AsyncParsableCommand {
         commandName: "describe", abstract: "Show groups: members, partition assignments and lag.",
         discussion: """
             LAG counts the records that exist and have not been read, so it is never negative. Unread records that retention has \
-            deleted are shown next to it as "lost".
+            deleted are shown next to it as "lost". In a group of the consumer protocol (KIP-848), a member that has not reached its \
+            target assignment is shown with that target, the partitions that it has yet to revoke, and those that it waits for.
 
             EXAMPLES
               martlet groups describe orders-app
@@ -35,7 +36,25 @@ struct DescribeGroups: AsyncParsableCommand {
         var host: String
         var topics: [String]?
         /// The partitions by topic; nil if the assignment does not use the consumer protocol.
-        var assigned: [String: [Int32]]?
+        var assigned: PartitionsByTopic?
+        // The following are nil in a classic group.
+        var type: String?
+        var epoch: Int32?
+        var away: Bool?
+        var rack: String?
+        var expression: String?
+        var target: PartitionsByTopic?
+        var revoking: PartitionsByTopic?
+        var awaited: PartitionsByTopic?
+
+        init(_ described: GroupDescription.Member) {
+            (member, instance, client, host) = (described.id, described.instanceID, described.clientID, described.host)
+            (topics, assigned) = (described.topics, described.assigned.map(PartitionsByTopic.init))
+            guard let wanted = described.target else { return }
+            (type, epoch, away) = (described.type, described.epoch, described.isAway)
+            (rack, expression, target) = (described.rack, described.expression, PartitionsByTopic(wanted))
+            (revoking, awaited) = (PartitionsByTopic(described.revoking), PartitionsByTopic(described.awaited))
+        }
     }
 
     struct Description: Encodable {
@@ -45,6 +64,7 @@ struct DescribeGroups: AsyncParsableCommand {
         var protocolType: String
         var assignor: String
         var generation: Int32?
+        var assignmentEpoch: Int32?
         var coordinator: Int32
         var members: [Member]?
         var partitions: [PartitionLag]?
@@ -68,7 +88,8 @@ struct DescribeGroups: AsyncParsableCommand {
                 let heldBack = try await client.heldBack(in: Dictionary(ends, uniquingKeysWith: { $1 }))
                 let description = Description(
                     group: group.id, state: group.state, type: group.type, protocolType: group.protocolType, assignor: group.assignor,
-                    generation: group.generation, coordinator: group.coordinator, members: offsetsOnly ? nil : members(of: group),
+                    generation: group.generation, assignmentEpoch: group.assignmentEpoch, coordinator: group.coordinator,
+                    members: offsetsOnly ? nil : group.members.map(Member.init),
                     partitions: lags, lag: lags.flatMap(PartitionLag.sum), heldBack: heldBack.isEmpty ? nil : heldBack)
                 switch output {
                 case .json: try Console.json(description)
@@ -83,35 +104,31 @@ struct DescribeGroups: AsyncParsableCommand {
         return age ? try await client.addAges(to: rows) : rows
     }
 
-    private func members(of group: GroupDescription) -> [Member] {
-        group.members.map { member in
-            Member(
-                member: member.id, instance: member.instanceID, client: member.clientID, host: member.host, topics: member.topics,
-                assigned: member.assigned.map { Dictionary(grouping: $0, by: \.topic).mapValues { $0.map(\.partition).sorted() } })
-        }
+    private func text(_ value: String) -> String { value.isEmpty ? "-" : value }
+
+    private func show(_ member: Member, protocolType: String) {
+        let facts = [
+            member.member, member.instance.map { "instance \($0)" }, "client \(text(member.client))", "host \(text(member.host))",
+            member.rack.map { "rack \($0)" }, member.away == true ? "away" : member.epoch.map { "epoch \($0)" },
+            member.type == "classic" ? "type classic" : nil, member.expression.map { "expression \($0)" },
+        ]
+        Console.line("  " + facts.compactMap { $0 }.joined(separator: "  "))
+        Console.line("    \(member.assigned?.description ?? "(an assignment of protocol \(text(protocolType)))")")
+        if let target = member.target, target != member.assigned { Console.line("    target: \(target)") }
+        if let revoking = member.revoking, !revoking.isEmpty { Console.line("    has yet to revoke: \(revoking)") }
+        if let awaited = member.awaited, !awaited.isEmpty { Console.line("    waits for: \(awaited)") }
     }
 
     private func show(_ description: Description) {
-        func text(_ value: String) -> String { value.isEmpty ? "-" : value }
         func number(_ value: Int64?) -> String { value.map(String.init) ?? "-" }
         var head = "\(description.group)  state \(description.state)  type \(description.type)  protocol \(text(description.protocolType))"
         head += "  assignor \(text(description.assignor))  coordinator \(description.coordinator)"
-        if let generation = description.generation { head += "  generation \(generation)" }
+        if let generation = description.generation { head += "  \(description.type == "consumer" ? "epoch" : "generation") \(generation)" }
+        if let epoch = description.assignmentEpoch { head += "  assignment epoch \(epoch)" }
         Console.line(head)
         if let members = description.members {
             if members.isEmpty { Console.line("  (no members)") }
-            for member in members {
-                let instance = member.instance.map { "  instance \($0)" } ?? ""
-                Console.line("  \(member.member)\(instance)  client \(text(member.client))  host \(text(member.host))")
-                let assigned = member.assigned?.sorted { $0.key < $1.key }.map { topic, partitions in
-                    "\(topic):\(partitions.map(String.init).joined(separator: ","))"
-                }
-                switch assigned {
-                case nil: Console.line("    (an assignment of protocol \(text(description.protocolType)))")
-                case []?: Console.line("    (no partitions)")
-                case let assigned?: Console.line("    \(assigned.joined(separator: " "))")
-                }
-            }
+            for member in members { show(member, protocolType: description.protocolType) }
         }
         guard let partitions = description.partitions else { return }
         if partitions.isEmpty { return Console.line("  (no committed offsets)") }

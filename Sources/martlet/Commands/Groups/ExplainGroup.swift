@@ -26,12 +26,15 @@ struct ExplainGroup: AsyncParsableCommand {
     private struct Explanation: Encodable {
         var group: String
         var state: String
+        var type: String
         var generation: Int32?
         var members: Int
         var coordinator: Int32
         /// The oldest first.
         var rebalances: [RebalanceStory]
         var advice: [String]
+        /// For each member that has yet to revoke partitions, those partitions by topic; nil in a classic group.
+        var revoking: [String: PartitionsByTopic]?
     }
 
     func validate() throws {
@@ -42,16 +45,17 @@ struct ExplainGroup: AsyncParsableCommand {
         try await cluster.withClient { client in
             guard let group = try await client.describeGroups([name], explaining: true).first else { return }
             try GroupMessages.requireExists(group)
-            guard let rebalances = group.rebalances else {
+            guard let all = RebalanceStory.stories(of: group) else {
                 throw KafkaClientError.invalid(
                     "node \(group.coordinator), the coordinator of group \(name), does not report why its groups rebalance: only Martlet does"
                 )
             }
-            let all = rebalances.map(RebalanceStory.init)
             let stories = Array(all.suffix(last ?? all.count))
+            let revoking = group.members.filter { !$0.revoking.isEmpty }.map { ($0.id, PartitionsByTopic($0.revoking)) }
             let explanation = Explanation(
-                group: group.id, state: group.state, generation: group.generation, members: group.members.count,
-                coordinator: group.coordinator, rebalances: stories, advice: RebalanceStory.advice(for: all))
+                group: group.id, state: group.state, type: group.type, generation: group.generation, members: group.members.count,
+                coordinator: group.coordinator, rebalances: stories, advice: RebalanceStory.advice(for: all),
+                revoking: group.type == "consumer" ? Dictionary(revoking) { first, _ in first } : nil)
             switch output {
             case .json: try Console.json(explanation)
             case .table: show(explanation)
@@ -60,11 +64,14 @@ struct ExplainGroup: AsyncParsableCommand {
     }
 
     private func show(_ explanation: Explanation) {
-        let generation = explanation.generation.map { "generation \($0), " } ?? ""
+        let generation = explanation.generation.map { "\(explanation.type == "consumer" ? "epoch" : "generation") \($0), " } ?? ""
         let members = explanation.members == 1 ? "1 member" : "\(explanation.members) members"
         Console.line("\(explanation.group)  \(explanation.state), \(generation)\(members), coordinator \(explanation.coordinator)")
         if explanation.rebalances.isEmpty { Console.line("  (no rebalance is on record)") }
         for story in explanation.rebalances { for line in story.words { Console.line("  \(line)") } }
+        for (member, partitions) in (explanation.revoking ?? [:]).sorted(by: { $0.key < $1.key }) {
+            Console.line("  \(member) has yet to revoke \(partitions)")
+        }
         for advice in explanation.advice { Console.line(advice) }
     }
 }

@@ -15,7 +15,9 @@ struct ListGroups: AsyncParsableCommand {
 
     @Option(
         name: .customLong("state"),
-        help: "Only groups in this state: Stable, Empty, PreparingRebalance, CompletingRebalance, Dead; may be repeated.")
+        help: """
+            Only groups in this state: Stable, Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, Dead; may be repeated.
+            """)
     var states: [String] = []
 
     @Option(name: .customLong("type"), help: "Only groups of this type: classic or consumer; may be repeated.")

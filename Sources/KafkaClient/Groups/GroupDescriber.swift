@@ -1,0 +1,53 @@
+import KafkaMessages
+import KafkaProtocol
+
+/// Describes the groups of one coordinator. Classic groups and groups of the consumer protocol (KIP-848) each have their own request, and
+/// a name does not reveal which a group is.
+struct GroupDescriber {
+    let client: KafkaClient
+    let coordinator: Int32
+    /// Whether to request the causes of rebalances too.
+    let explaining: Bool
+
+    /// One description for each of `names`, in any order.
+    func describe(_ names: [String]) async throws(KafkaClientError) -> [GroupDescription] {
+        guard let first = names.first else { return [] }
+        var found = try await describeClassic(names)
+        // When asked to explain, Martlet describes both kinds of group in the classic form.
+        let undecided = names.filter { name in found[name].map { explaining && $0.protocolType == "consumer" } ?? true }
+        if !undecided.isEmpty, try await client.version(of: ConsumerGroupDescribeRequest.self, at: .coordinator(first)) != nil {
+            for var group in try await describeConsumer(undecided) {
+                group.rebalances = found[group.id]?.rebalances
+                found[group.id] = group
+            }
+            // A group that became classic between the two requests is in neither response.
+            found.merge(try await describeClassic(undecided.filter { found[$0] == nil })) { earlier, _ in earlier }
+        }
+        return names.map { found[$0] ?? GroupDescription(missing: $0, coordinator: coordinator) }
+    }
+
+    private func describeClassic(_ names: [String]) async throws(KafkaClientError) -> [String: GroupDescription] {
+        guard let first = names.first else { return [:] }
+        let request = DescribeGroupsRequest.with { ($0.groups, $0.explainRebalances) = (names, explaining) }
+        var found: [String: GroupDescription] = [:]
+        for group in try await client.send(request, to: .coordinator(first)).groups {
+            // v6 returns GROUP_ID_NOT_FOUND, and older versions the state Dead.
+            if group.errorCode == .groupIdNotFound || (group.errorCode.isNone && group.groupState == "Dead") { continue }
+            try KafkaClient.check(group.errorCode, "group \(group.groupId)", group.errorMessage)
+            found[group.groupId] = GroupDescription(group, coordinator: coordinator)
+        }
+        return found
+    }
+
+    private func describeConsumer(_ names: [String]) async throws(KafkaClientError) -> [GroupDescription] {
+        let request = ConsumerGroupDescribeRequest.with { $0.groupIds = names }
+        var found: [GroupDescription] = []
+        for group in try await client.send(request, to: .coordinator(names[0])).groups {
+            // A server on which the protocol is disabled may still offer the request.
+            if group.errorCode == .groupIdNotFound || group.errorCode == .unsupportedVersion { continue }
+            try KafkaClient.check(group.errorCode, "group \(group.groupId)", group.errorMessage)
+            found.append(GroupDescription(group, coordinator: coordinator))
+        }
+        return found
+    }
+}
