@@ -10,10 +10,12 @@ import KafkaProtocol
 /// If the result of a change is unknown, it switches to a new group.
 final class OffsetHistorian: SimulatedClient {
     /// An event, with the kind's number on the wire. -1 stands for no offset.
-    private struct Event: Equatable {
+    private struct Event: Equatable, CustomStringConvertible {
         var kind: Int8
         var old: Int64
         var new: Int64
+
+        var description: String { "kind \(kind) from \(old) to \(new)" }
     }
 
     private let index: Int
