@@ -40,6 +40,16 @@ struct RandomRecords {
         }
     }
 
+    mutating func historyChange() -> OffsetHistoryChange {
+        let (id, kind): (UInt32, OffsetHistoryEntry.Kind) = (pick([1, 2, 3, .max]), pick([.sample, .reset, .groupDeleted, .topicDeleted]))
+        switch number(0...5) {
+        case 0: return .extended(id: id, payload: bytes())
+        case 1: return .amended(id: id, kind: kind, isIncomplete: pick([false, true]))
+        case 2: return .dropped(ids: some { $0.pick([1, 2, 3, UInt32.max]) })
+        default: return .added(OffsetHistoryEntry(time: time(), payload: bytes(), id: id, kind: kind))
+        }
+    }
+
     private mutating func generation() -> GroupRecord.Generation {
         GroupRecord.Generation(
             number: generationNumber(), protocolType: pick(["consumer", "connect"]), protocolName: pick(["range", "cooperative-sticky"]),
