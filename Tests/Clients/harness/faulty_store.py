@@ -1,5 +1,6 @@
 """A store that speaks S3 (Moto), behind a server that fails in the ways that S3's documentation and networks have."""
 
+import hashlib
 import http.server
 import threading
 from collections import deque
@@ -48,6 +49,10 @@ class FaultyStore:
         """One of ERRORS, for all requests."""
         self.conditions = "known"
         """If-None-Match is "known", "ignored" or "refused"."""
+        self.key: str | None = None
+        """If set, requests with any other access key get ExpiredToken."""
+        self.downloaded = 0
+        """Bytes of objects with records that were sent."""
         self.awake = threading.Event()
         """While it is not set, requests hang."""
         self.awake.set()
@@ -75,7 +80,11 @@ class FaultyStore:
         with self.lock:
             planned = self.faults[request.command]
             fault = planned.popleft() if planned and "?" not in request.path and request.path.endswith(".log") else self.refusal
+            if self.key and f"Credential={self.key}/" not in request.headers["Authorization"]:
+                fault = "ExpiredToken"
             status, content = self._answer(request, sent, fault)
+            if request.command == "GET" and request.path.endswith(".log"):
+                self.downloaded += len(content)
         request.close_connection = fault in ("hangs up", "loses its answer", "breaks off")
         if fault in ("hangs up", "loses its answer"):
             return
@@ -83,6 +92,8 @@ class FaultyStore:
             content = content[:70] + bytes([content[70] ^ 1]) + content[71:]
         request.send_response(status)
         request.send_header("Content-Length", str(len(content)))
+        if request.command == "PUT" and status == 200:
+            request.send_header("ETag", f'"{hashlib.md5(sent).hexdigest()}"')
         request.end_headers()
         request.wfile.write(content[: len(content) // 2] if fault == "breaks off" else content)
 
