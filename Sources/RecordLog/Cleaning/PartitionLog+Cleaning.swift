@@ -21,14 +21,14 @@ extension PartitionLog {
     }
 
     /// Measures what can be compacted now: whole segments, except the active one.
-    ///
     /// - Parameters:
+    ///   - wantedUpTo: the active segment counts too if it is closed and starts below this offset.
     ///   - youngest: stop at a segment that has this timestamp or a later one, in milliseconds since the epoch.
     ///   - stable: stop at a segment that has a record at or after this offset.
     ///   - arrival: see ``Retention/arrival``.
-    package func dirt(youngest: Int64, stable: Int64 = .max, arrival: (_ endOffset: Int64) -> Int64?) -> Dirt {
+    package func dirt(youngest: Int64, stable: Int64 = .max, wantedUpTo: Int64 = 0, arrival: (_ endOffset: Int64) -> Int64?) -> Dirt {
         var dirt = Dirt()
-        for segment in segments.dropLast() {
+        for segment in segments where segment !== segments.last || segment.isClosed && segment.baseOffset < wantedUpTo {
             if segment.endOffset <= cleanedUpTo {
                 dirt.cleanBytes += segment.size
             } else {
@@ -51,7 +51,7 @@ extension PartitionLog {
     /// - Parameter end: see ``Dirt/end``.
     /// - Returns: nil if there is nothing to compact, or another compaction is in progress.
     package func beginCleaning(upTo end: Int64, _ rules: CleaningRules) -> CleaningJob? {
-        let sealed = segments.dropLast().prefix { $0.endOffset <= end }
+        let sealed = segments.prefix { $0.endOffset <= end && ($0 !== segments.last || $0.isClosed) }
         guard cleaning == nil, !sealed.isEmpty else { return nil }
         let stop = CleaningStop()
         cleaning = stop

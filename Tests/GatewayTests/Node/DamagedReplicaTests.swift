@@ -169,6 +169,29 @@ private final class DamagedPartition: PartitionScript {
         #expect(try script.committed(on: 1) == compacted)
     }
 
+    /// Replicas need not roll at the same offsets. Without further writes, the source would never seal the segment that it must compact.
+    @Test func theSourceOfARepairCompactsItsActiveSegment() throws {
+        let script = try DamagedPartition(on: [1, 2], policy: "compact")
+        let source = try #require(script.partition(on: 2)).state.log
+        source.configuration.segmentTime = .seconds(3600)
+        try script.write("e", "replaced")
+        try script.compact { try !script.committed(on: 1).contains("e=fifth") }
+        try #require(try script.committed(on: 2).contains("e=fifth") && source.lastSegment?.baseOffset == 4)
+        let compacted = try script.committed(on: 1)
+        try script.disk(of: 1).open(try script.files(".log", on: 1)[0], .readWrite).truncate(to: 10)
+        _ = try script.read(0, on: 1)
+        try script.awaitRepair(on: 1)
+        #expect(try script.committed(on: 1) == compacted)
+
+        try script.cluster.stop(2)
+        try script.cluster.start(2)
+        try script.cluster.advance(by: .seconds(15))
+        try script.write("f", "sixth")
+        try script.cluster.advance(by: .milliseconds(200))
+        #expect(try script.committed(on: 2).last == "f=sixth")
+        #expect(try !script.committed(on: 2).contains("e=fifth"))
+    }
+
     @Test func theScrubberRewritesIndexesManifestsAndCheckpoints() throws {
         let script = try DamagedPartition(on: [1, 2, 3]) { $0.limits.scrub.interval = .seconds(2) }
         try script.cluster.stop(3)

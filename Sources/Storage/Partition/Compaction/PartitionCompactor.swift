@@ -96,7 +96,7 @@ package final class PartitionCompactor {
         let archived = partition.settings.archive?.takesRecords ?? false ? partition.archiveEnd : .max
         return log.dirt(
             youngest: compaction.youngest(at: now), stable: min(partition.lastStableOffset, archived),
-            arrival: partition.image.arrivals.time(below:))
+            wantedUpTo: tally.wantedUpTo > log.cleanedUpTo ? tally.wantedUpTo : 0, arrival: partition.image.arrivals.time(below:))
     }
 
     /// How urgent a compaction is; nil if none is due.
